@@ -10,7 +10,7 @@ use rota_runner::metadata::Metadata;
 
 use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
-/// Agents below `OCF_ROOT` and the fence agents of the host.
+/// Provides metadata for the resource agents under `OCF_ROOT` and the fence agents on this host.
 pub struct HostAgents {
     /// The OCF `resource.d` directory. Resolved lazily, because most commands need no agent.
     ocf_dir: OnceCell<PathBuf>,
@@ -114,7 +114,7 @@ impl AgentMetadata for HostAgents {
                 load_ocf_metadata(&self.ocf_dir().join(provider).join(&agent.agent))
             }
             ("stonith", _) => load_fence_metadata(&agent.agent),
-            // Like the runner, prefer a systemd unit to an init script.
+            // Prefer a systemd unit to an init script, as the daemon's agent runner does.
             ("systemd" | "service", None) if self.has_unit(&agent.agent) => Some(AgentInfo {
                 at_boot: self.unit_disable_command(&agent.agent),
                 ..systemd_metadata()
@@ -157,7 +157,7 @@ const UNIT_DIRECTORIES: [&str; 5] = [
     "lib/systemd/system",
 ];
 
-/// The file of a unit; a plain name means a service.
+/// The file name of a systemd unit. A name without a suffix gets `.service`.
 fn unit_file(name: &str) -> String {
     if name.contains('.') { name.to_owned() } else { format!("{name}.service") }
 }
@@ -331,7 +331,7 @@ fn load_fence_metadata(name: &str) -> Option<AgentInfo> {
     let parameters = metadata
         .parameters
         .iter()
-        // The fencer sets the action.
+        // Omit the `action` parameter, which the fencer sets itself.
         .filter(|p| p.name != "action")
         .map(|p| Parameter {
             name: p.name.clone(),

@@ -68,7 +68,7 @@ pub(crate) mod plain_status {
 
     /// All problems, with times in the local time zone.
     pub fn troubles(report: &StatusReport) -> Vec<StatusProblem> {
-        crate::commands::status::list_troubles(report, &Conditions::from_text(report))
+        crate::commands::status::list_status_problems(report, &Conditions::from_text(report))
     }
 
     /// The colour of a status line, chosen by its keywords.

@@ -1,6 +1,6 @@
 //! The `rota` program.
 
-/// With the system allocator, page faults took half the time of a change in a large configuration.
+/// Uses mimalloc: with the system allocator, page faults take half the time of editing a large configuration.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

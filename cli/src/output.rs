@@ -23,14 +23,14 @@ macro_rules! out_part {
 
 static IS_MUTED: AtomicBool = AtomicBool::new(false);
 
-/// Discards text output, or stops doing so. A tool that answers in XML must print nothing else.
+/// Mutes or unmutes text output. A tool that produces XML must print nothing else.
 pub fn set_muted(is_muted: bool) {
     IS_MUTED.store(is_muted, Ordering::Relaxed);
 }
 
 static WRITE_ERROR: OnceLock<std::io::Error> = OnceLock::new();
 
-/// Why the output is incomplete, if it is. `cibadmin -Q >FILE` must not succeed on a full disk.
+/// The first error in writing standard output, if any. It makes `cibadmin -Q >FILE` fail on a full disk.
 pub fn first_write_error() -> Option<&'static std::io::Error> {
     WRITE_ERROR.get()
 }
@@ -44,12 +44,12 @@ fn write_stdout(text: &str) {
     }
 }
 
-/// See `out!`.
+/// Prints a line with control characters escaped. Implements `out!`.
 pub fn print_line(text: Arguments<'_>) {
     write_stdout(&escape_control_chars(&format!("{text}\n")));
 }
 
-/// See `out_part!`.
+/// Prints text without a newline, with control characters escaped. Implements `out_part!`.
 pub fn print_fragment(text: Arguments<'_>) {
     write_stdout(&escape_control_chars(&text.to_string()));
 }
@@ -70,7 +70,7 @@ pub fn print_coloured(text: &StyledText) {
     write_stdout(&colourize(text));
 }
 
-/// A highlight colour. The text always carries the same information.
+/// A highlight colour. Colour only adds emphasis; the text must be complete without it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Colour {
     /// Something is wrong.
@@ -124,7 +124,7 @@ impl std::fmt::Write for StyledText {
     }
 }
 
-/// Whether colours are wanted.
+/// Whether coloured output is allowed, which is the case unless `NO_COLOR` is set.
 pub fn colours_enabled() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|set| set.is_empty())
 }
@@ -140,7 +140,7 @@ fn colourize(text: &StyledText) -> String {
 
 fn colour_line(line: &str, colour: Option<Colour>) -> String {
     let (text, end) = line.strip_suffix('\n').map_or((line, ""), |text| (text, "\n"));
-    // ECMA-48, "select graphic rendition".
+    // The colour codes are ECMA-48 "select graphic rendition" sequences.
     match colour {
         None => line.to_owned(),
         Some(Colour::Red) => format!("\u{1b}[31m{text}\u{1b}[0m{end}"),
@@ -187,7 +187,7 @@ mod tests {
     use super::{Colour, StyledText, colour_line, escape_control_chars};
 
     #[test]
-    fn a_colour_applies_to_one_line_whatever_the_text_says() {
+    fn colour_applies_to_one_line_regardless_of_its_content() {
         let mut text = StyledText::from("UNCLEAN\n".to_owned());
         text.in_colour(Colour::Red).push_str("a\nb\n");
         let expected = [("UNCLEAN\n", None), ("a\n", Some(Colour::Red)), ("b\n", None)];

@@ -37,7 +37,7 @@ const SECRET_BYTES_MIN: usize = 4;
 /// `rota cluster report DEST`
 ///
 /// # Errors
-/// When there is such a file already, and those of [`write_archive`].
+/// When the archive already exists without `--overwrite`, or [`write_archive`] fails.
 pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     let [target] = args.positionals() else {
         return Err(Error::Usage("rota cluster report DEST [--overwrite] [--config DIR]".into()));
@@ -58,7 +58,7 @@ pub fn archive_name(target: &str) -> String {
 /// Writes the archive. `from` and `to` limit the journal.
 ///
 /// # Errors
-/// When it cannot be written. An unresponsive daemon is not an error, since that is when reports are needed.
+/// When the archive cannot be written. An unresponsive daemon is not an error, since that is when reports are needed.
 pub fn write_archive(
     archive: &str,
     config_dir: &ConfigDir,
@@ -134,14 +134,14 @@ fn write_report_files(
     if log.exists() {
         put("rotad.log", &read_log_tail(&log)?)?;
     }
-    // The file may be from before systemd ran the daemon.
+    // Include the journal even if a log file exists, because the file may predate the use of systemd.
     if let Some(text) = read_journal(time_range) {
         put("journal.log", &text)?;
     }
     Ok(())
 }
 
-/// The end of the daemon's log where systemd runs it, or of a span of time in it; none without a journal.
+/// The daemon's last systemd journal lines within `time_range`; `None` if no journal is available.
 fn read_journal(time_range: &[String]) -> Option<Vec<u8>> {
     let lines = format!("--lines={JOURNAL_LINES_MAX}");
     let args = ["--unit=rotad", "--no-pager", "--output=short-iso-precise", &lines];
@@ -174,7 +174,7 @@ fn write_settings(folder: &Path, config_dir: &ConfigDir) -> std::io::Result<()> 
         given.for_each(|(_, value)| REDACTED.clone_into(value));
         ConfigDir::new(folder).write_settings(&settings)
     });
-    // Invalid settings may be the fault. Keep only the error's first line: later ones may quote the file.
+    // Record a settings error, which may be the problem. Keep only its first line: later lines may quote the file.
     written.or_else(|error| {
         let error = error.to_string();
         let reason = error.lines().next().unwrap_or_default();

@@ -16,29 +16,29 @@ use rota_status::{Conditions, NodeCondition, StatusReport};
 use crate::emulated_versions::{FEATURE_SET, PACEMAKER_BUILD, PACEMAKER_VERSION};
 use crate::host::clock::now;
 
-/// Everything that is shown.
+/// The cluster state that the status tools display.
 pub struct StatusView {
     /// The source CIB.
     pub cib: Cib,
     /// The time of evaluation.
     pub now: WallTime,
-    /// The time zone for dates without one.
+    /// The time zone used for dates that do not specify one.
     zone: Zone,
     /// Whether there is quorum.
     pub has_quorum: bool,
-    /// Whether the daemon was asked, and not a file.
+    /// Whether the state comes from the running cluster rather than from a file.
     pub is_live: bool,
-    /// Nodes and resources.
+    /// The status of all nodes and resources.
     pub snapshot: StatusTree,
     /// The number of nodes before filtering.
     pub node_count: usize,
     /// The daemon's report; `None` for a file.
     pub report: Option<StatusReport>,
-    /// The facts behind the report's messages.
+    /// The machine-readable conditions that the status report's messages describe.
     pub conditions: Conditions,
     /// The DC, even if it is filtered out.
     pub dc: Option<Node>,
-    /// The index of each id's top-level resource. Linear searches dominated the run time in large clusters.
+    /// Maps each resource id to the index of its top-level resource, to avoid linear searches in large clusters.
     top_level_index: HashMap<Text, usize>,
 }
 
@@ -100,7 +100,7 @@ impl StatusView {
         known.value_in(&resolved).map_or_else(|| known.default.to_owned(), ToString::to_string)
     }
 
-    /// A configured property, or on a live cluster the fallback `fallback`.
+    /// A cluster property's configured value. If it is unset, a live cluster returns `fallback` and a file `None`.
     fn configured_property(&self, name: &str, fallback: &str) -> Option<String> {
         let found = self.cib.config.properties.iter().find_map(|set| set.get(name));
         let found = found.map(ToString::to_string);
@@ -118,7 +118,7 @@ impl StatusView {
         self.configured_property("dc-version", &format!("{PACEMAKER_VERSION}-{PACEMAKER_BUILD}"))
     }
 
-    /// The node of a name.
+    /// Looks up a node by name.
     pub fn node(&self, name: &str) -> Option<&Node> {
         self.snapshot.nodes.iter().find(|node| node.name == name)
     }
@@ -156,7 +156,7 @@ fn apply_live_state(node: &mut Node, condition: NodeCondition) {
     node.unclean = condition == NodeCondition::Unclean;
 }
 
-/// The instances that an id means: a service, all in a group or clone, or one instance.
+/// The instances that `id` selects: those of a primitive, group, clone or bundle, or one numbered instance.
 pub fn matching_instances<'v>(view: &'v StatusView, id: &str) -> Vec<&'v Instance> {
     let collective = view.snapshot.resources.iter().find(|resource| match resource {
         ResourceStatus::Primitive(_) => false,
@@ -171,7 +171,7 @@ pub fn matching_instances<'v>(view: &'v StatusView, id: &str) -> Vec<&'v Instanc
 
 /// The id of a node, given its name or id.
 pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
-    // States may lack their names.
+    // An empty name must not match node states that have no name.
     if name.is_empty() {
         return None;
     }

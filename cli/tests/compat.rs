@@ -81,7 +81,7 @@ fn split_args(line: &str) -> Vec<String> {
 }
 
 #[test]
-fn links_are_made_once_and_never_over_foreign_files() {
+fn tool_symlink_installation_is_idempotent_and_keeps_foreign_files() {
     let directory = tempfile::tempdir().unwrap();
     let install = || {
         let output =

@@ -486,7 +486,7 @@ fn slow_previews_account_for_resources_left_running_by_a_node() {
 
 /// Heartbeats still work, so only the warning reveals the problem.
 #[test]
-fn slow_a_host_whose_port_is_taken_says_so_and_joins_when_it_is_free() {
+fn slow_host_reports_a_port_in_use_and_joins_once_it_is_free() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     hosts.set_up_three_nodes();
     hosts.run_ok_on("n1", "cluster stop n2");

@@ -223,7 +223,7 @@ fn closed_output_pipe_is_not_an_error() {
 
 /// Agents need the tools to set promotion scores.
 #[test]
-fn agent_tools_exist_without_a_setting() {
+fn tools_that_agents_call_are_installed_by_default() {
     let Some(cluster) = Cluster::start() else { return };
     // If the build directory has a tools directory, the settings name it.
     let settings = std::fs::read_to_string(cluster.path("etc/rotad.toml")).unwrap();

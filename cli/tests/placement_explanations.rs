@@ -36,7 +36,7 @@ fn replay_transcript(recorded: &str, cib: &Path) -> String {
 }
 
 #[test]
-fn answers_match_their_recorded_output() {
+fn placement_explanations_match_their_recorded_output() {
     let bless = std::env::var_os("ROTA_BLESS").is_some();
     let cases = case_files();
     assert!(cases.len() >= 10, "{} cases", cases.len());

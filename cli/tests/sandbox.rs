@@ -330,7 +330,7 @@ fn slow_lost_witness_blocks_nothing_and_its_vote_counts() {
 }
 
 #[test]
-fn a_directory_that_is_no_sandbox_is_not_deleted() {
+fn sandbox_down_keeps_a_directory_that_is_not_a_sandbox() {
     let sandbox = Sandbox::new();
     std::fs::create_dir(&sandbox.dir).unwrap();
     std::fs::write(sandbox.dir.join("letter"), "dear").unwrap();
@@ -340,7 +340,7 @@ fn a_directory_that_is_no_sandbox_is_not_deleted() {
 }
 
 #[test]
-fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
+fn slow_concurrent_changes_are_all_kept() {
     const WRITES_PER_WRITER: usize = 15;
     let sandbox = Sandbox::new();
     sandbox.run_ok(&["up"]);

@@ -60,7 +60,7 @@ fn write_empty_cib(directory: &Path, members: &str) -> String {
 }
 
 #[test]
-fn the_pages_show_what_example_prints() {
+fn documented_specs_match_the_output_of_topology_example() {
     for name in TOPOLOGIES {
         assert_eq!(run_rota(&["topology", "example", name]), documented_spec(name));
     }

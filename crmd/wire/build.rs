@@ -12,7 +12,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("cargo:rerun-if-changed={file}");
     }
     let descriptors = protox::compile(files, ["proto"])?;
-    // Avoids copying a field that can be megabytes.
+    // Use `Bytes` for the status field, which can be megabytes, to avoid copying it.
     tonic_prost_build::configure()
         .bytes(".rota.admin.v1.CibReply.status")
         .compile_fds(descriptors)?;

@@ -14,7 +14,8 @@ use crate::error::Error;
 
 pub use crate::compat::app_completion_aliases::*;
 
-/// bash splits words at '=' and ':', and expects only the part after the last separator.
+/// The bash completion script. bash splits words at '=' and ':', and expects completions for only the part after the
+/// last separator.
 const BASH_SCRIPT: &str = r#"_rota() {
     local IFS=$'\n'
     COMPREPLY=($(ROTA_COMPLETE=bash "${COMP_WORDS[0]}" "${COMP_LINE:0:COMP_POINT}" 2>/dev/null))
@@ -35,7 +36,7 @@ compdef _rota rota"#;
 const FISH_SCRIPT: &str =
     r#"complete -c rota -f -a '(ROTA_COMPLETE=fish rota (commandline -cp) 2>/dev/null)'"#;
 
-/// Set by the scripts to request completion. Its value is the shell's name.
+/// The variable that the shell scripts set to request completion. Its value is the shell's name.
 const COMPLETION_ENV_VAR: &str = "ROTA_COMPLETE";
 
 pub(super) const COMMANDS: &[Command] = &[Command::new(
@@ -65,7 +66,7 @@ pub fn complete_if_requested(args: &[String]) -> Option<ExitCode> {
     if line.ends_with(char::is_whitespace) {
         words.push("");
     }
-    // Without a cluster, completion uses only the grammar.
+    // If the CIB cannot be fetched, completion falls back to the command syntax alone.
     let cib = Client::connect().and_then(|mut client| client.cib_and_local_node(OpHistory::Omit));
     let cib = cib.map_or_else(|_| Cib::default(), |(cib, _)| cib);
     let last = words.last().copied().unwrap_or_default();

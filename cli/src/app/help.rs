@@ -76,7 +76,7 @@ pub(super) fn render(topic: &[&str]) -> Result<String, UserError> {
     if depth < topic.len()
         && let Err(unknown) = args::find_command(&visible_commands(), topic)
     {
-        // A command of pcs or crmsh has better advice.
+        // Prefer the parser's error, which has specific advice for pcs and crmsh commands.
         let line: Vec<String> = topic.iter().map(|word| (*word).to_owned()).collect();
         return Err(args::parse(&syntaxes(), &line).err().unwrap_or(unknown));
     }

@@ -19,11 +19,11 @@ const PASSWORD_COMMANDS: [&str; 4] =
 
 /// What a command line asks for.
 pub enum Invocation {
-    /// This help text.
+    /// A request for help, with the rendered text to print.
     Help(String),
     /// A query or edit of the CIB.
     Edit(EditRequest),
-    /// Any other command.
+    /// A command that does its own input and output, with its parsed arguments.
     Command(&'static Command, Arguments),
 }
 
@@ -63,7 +63,7 @@ pub fn parse(args: &[String]) -> Result<Invocation, UserError> {
     })
 }
 
-/// Runs the program under the name that it was called by.
+/// Runs as `rota`, `pcs` or a Pacemaker tool, depending on the program name in `argv[0]`.
 pub fn main() -> ExitCode {
     let check_output = |code| match output::first_write_error() {
         Some(error) => Err(Error::File(format!("could not write to standard output: {error}"))),

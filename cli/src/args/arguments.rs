@@ -14,9 +14,9 @@ pub struct Arguments {
     pub tail: Vec<String>,
     /// The command's options with their dashes, and their values.
     pub options: Vec<(&'static str, Option<String>)>,
-    /// `-f`.
+    /// The CIB file given with `-f`.
     pub file: Option<String>,
-    /// `--config-dir`.
+    /// The settings directory given with `--config-dir`.
     pub directory: Option<String>,
     /// `--request-timeout`, unless the command declares that option itself.
     pub request_timeout: Option<Duration>,
@@ -25,7 +25,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// The view that handlers get.
+    /// Borrows the arguments in the form that command handlers receive.
     pub fn view(&self) -> CommandArgs<'_> {
         CommandArgs {
             positionals: self.tail.iter().map(String::as_str).collect(),
@@ -51,7 +51,7 @@ impl<'a> CommandArgs<'a> {
         &self.positionals
     }
 
-    /// The positional arguments as they are stored.
+    /// The positional arguments as a slice of `String`s.
     pub fn positional_strings(&self) -> &'a [String] {
         &self.arguments.tail
     }

@@ -7,9 +7,9 @@ use crate::error::{Error, UserError};
 
 /// A command's syntax and handler.
 pub struct Command {
-    /// Its name and arguments.
+    /// The command's name and accepted arguments.
     pub syntax: Syntax,
-    /// What it works on.
+    /// Whether the command works on the running cluster, on a CIB file, or on neither.
     pub target: CommandTarget,
     handler: Handler,
 }
@@ -17,11 +17,12 @@ pub struct Command {
 /// What a command works on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandTarget {
-    /// The running cluster. It is refused with `-f` or `CIB_file`, whose user expects the cluster to stay untouched.
+    /// The command needs the running cluster. It is refused with `-f` or `CIB_file`, because the user then expects the
+    /// cluster to stay untouched.
     Cluster,
-    /// The cluster or a file.
+    /// The command works on either the running cluster or a CIB file.
     Any,
-    /// Neither. It is refused with `-f`.
+    /// The command uses neither the cluster nor a CIB file, and is refused with `-f`.
     Local,
 }
 
@@ -29,12 +30,12 @@ pub enum CommandTarget {
 enum Handler {
     Plain(fn(&CommandArgs<'_>) -> Result<(), Error>),
     WithExitCode(fn(&CommandArgs<'_>) -> Result<ExitCode, Error>),
-    /// Prints the description.
+    /// The command only prints its own description.
     PrintDescription,
 }
 
 impl Command {
-    /// A command on the running cluster.
+    /// Declares a command that works on the running cluster.
     pub const fn new(
         name: &'static str,
         usage: &'static str,
@@ -89,7 +90,7 @@ impl Command {
         }
     }
 
-    /// Sets the target.
+    /// Sets whether the command works on the running cluster, on a CIB file, or on neither.
     pub const fn with_target(self, target: CommandTarget) -> Self {
         Self { target, ..self }
     }
@@ -106,13 +107,13 @@ impl Command {
         self
     }
 
-    /// Sets [`Syntax::implied`].
+    /// Sets [`Syntax::implied`]: the pcs flags that are accepted but have no effect.
     pub const fn with_implied_flags(mut self, flags: &'static [&'static str]) -> Self {
         self.syntax.implied = flags;
         self
     }
 
-    /// Runs the handler, unless a CIB file was named that it would ignore.
+    /// Runs the command's handler. Fails if the user named a CIB file that the command would ignore.
     pub fn run(&self, args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
         let name = || self.syntax.path().collect::<Vec<_>>().join(" ");
         match (self.target, args.file_option()) {

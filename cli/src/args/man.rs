@@ -23,7 +23,7 @@ const EXIT_STATUS: [(&str, &str); 8] = [
     ("124", "The command timed out."),
 ];
 
-/// One page for the whole tree, in roff.
+/// Renders one manual page for the whole command tree, in roff format.
 pub fn render_man_page(mut tree: Command) -> std::io::Result<String> {
     tree.build();
     let (man, mut page) = (Man::new(tree.clone()).section("8"), Vec::new());

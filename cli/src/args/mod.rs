@@ -1,7 +1,8 @@
-//! Command-line parsing with clap. This module knows no command.
+//! Command-line parsing with clap. The commands themselves are declared in other modules.
 //!
 //! Each command declares a [`Syntax`] beside its handler. From these, `build_tree` builds the clap commands that parse
-//! options and provide help, the manual page and completion. Handlers parse pcs's positional tails themselves.
+//! options and provide help, the manual page and completion. Handlers parse their pcs-style positional arguments
+//! themselves.
 
 mod arguments;
 mod command;

@@ -1,4 +1,4 @@
-//! From a command line to [`Arguments`].
+//! Parses a command line into [`Arguments`].
 //!
 //! pcs allows options before and inside a command's name, and positional arguments such as `-INFINITY`. clap allows
 //! neither, so the line is first sorted into `GENERAL-OPTIONS COMMAND OPTIONS -- TAIL`. Only the branch of the tree
@@ -44,7 +44,7 @@ pub fn parse(commands: &[&Syntax], args: &[String]) -> Result<(usize, Arguments)
         .map_err(|error| convert_clap_error(&error, syntax))?;
     let arguments = extract_arguments(&matches, &options)?;
     if syntax.style == ParseStyle::Raw {
-        // The handler reads only the tail, so options before the name would be lost.
+        // Refuse options before the command name: the handler reads only what follows the name.
         arguments
             .options
             .first()
@@ -64,7 +64,7 @@ pub fn help_topic<'a>(commands: &[&Syntax], args: &'a [String]) -> Option<Vec<&'
     let Some(at) = keyword.map(|at| positions[at]).or(flag) else {
         return args.is_empty().then(Vec::new);
     };
-    // A later help flag is meant for the tool that a raw command runs.
+    // A help flag further on belongs to the tool that this pass-through command runs.
     if let Ok((index, length)) = find_command(commands, &words)
         && commands[index].style == ParseStyle::Raw
         && at > positions[length - 1] + 1
@@ -84,7 +84,7 @@ pub fn find_command(commands: &[&Syntax], args: &[&str]) -> Result<(usize, usize
         .iter()
         .enumerate()
         .filter_map(|(at, syntax)| Some((at, syntax.matched_name_len(args)?)));
-    // Reversed, so that the first of equally long names wins.
+    // Search in reverse, so that the first of several equally long command names wins.
     named.rev().max_by_key(|(_, length)| *length).ok_or_else(|| {
         let visible: Vec<&Syntax> =
             commands.iter().copied().filter(|syntax| syntax.is_visible()).collect();
@@ -128,7 +128,7 @@ fn has_value(options: &[OptionSpec], name: &str) -> bool {
             .any(|spec| spec.name == name && matches!(spec.value, OptionValue::Required(_)))
 }
 
-/// The line in the order that clap expects. `args` lacks the command's name.
+/// Reorders the command line as clap expects it. `args` excludes the command's name.
 fn reorder_for_clap(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> Vec<String> {
     let mut general = vec!["rota".to_owned()];
     let mut own: Vec<String> = syntax.path().map(str::to_owned).collect();
@@ -164,7 +164,7 @@ fn reorder_for_clap(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> V
         let list = if is_general { &mut general } else { &mut own };
         list.push(value.map_or_else(|| name.to_owned(), |value| format!("{name}={value}")));
         if is_general && value.is_none() && name != DEBUG_OPTION {
-            // clap is to report the missing value, and not take the command's name for it.
+            // Stop here, so that clap reports the missing value instead of consuming the command name.
             return general;
         }
     }
@@ -210,7 +210,7 @@ fn duplicate_option_error(name: &str) -> UserError {
     UserError::refused(format!("'{name}' is given twice"), "give it once")
 }
 
-/// Gives clap's error its stable error code.
+/// Converts a clap error to a `UserError`, which has a stable error code.
 fn convert_clap_error(error: &clap::Error, syntax: &Syntax) -> UserError {
     let arg = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
     let name = arg.split([' ', '=']).next().unwrap_or_default();
@@ -228,7 +228,7 @@ fn convert_clap_error(error: &clap::Error, syntax: &Syntax) -> UserError {
     }
 }
 
-/// Options of `crm_resource` and of older pcs releases get specific advice.
+/// The error for an unknown option, with specific advice for `crm_resource` and older pcs options.
 fn unknown_option(name: &str, syntax: &Syntax) -> UserError {
     let keyword = format!("{}=", name.trim_start_matches('-'));
     let advice = match name {

@@ -9,47 +9,47 @@ pub struct Syntax {
     pub name: &'static str,
     /// The usage, one form per line. It declares the options: `--flag`, `--name VALUE` or `--name[=VALUE]`.
     pub takes: &'static str,
-    /// A summary, optionally followed by a blank line and details.
+    /// The command's help text: a summary, optionally followed by a blank line and details.
     pub does: &'static str,
     /// How the arguments are parsed.
     pub style: ParseStyle,
-    /// pcs flags that ask for what Rota does anyway. Help omits them.
+    /// pcs flags that are accepted and ignored, because they request Rota's default. Help omits them.
     pub implied: &'static [&'static str],
 }
 
 /// How a command's arguments are parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParseStyle {
-    /// By its usage.
+    /// Arguments are parsed according to the command's usage string.
     Plain,
-    /// By its usage, plus `--force`, `--wait` and `--dry-run`.
+    /// The command accepts its declared arguments, plus `--force`, `--wait` and `--dry-run`.
     Edit,
-    /// Not at all: the handler gets them verbatim.
+    /// Arguments are not parsed; the handler receives them verbatim.
     Raw,
-    /// By its usage, but help omits the command.
+    /// Arguments are parsed according to the usage string, but help omits the command.
     Hidden,
     /// The command belongs to another tool, and is refused with this advice.
     Unsupported(&'static str),
-    /// The command is refused, and has this name in Rota.
+    /// The command is refused with a pointer to its Rota name, which this variant holds.
     Renamed(&'static str),
 }
 
 /// A long option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OptionSpec {
-    /// The name, with its dashes.
+    /// The option's name, including the leading dashes.
     pub name: &'static str,
     pub value: OptionValue,
     pub may_repeat: bool,
 }
 
-/// An option's value, with its placeholder.
+/// Whether an option takes a value, and the value's placeholder in help.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OptionValue {
     None,
-    /// `--name VALUE` or `--name=VALUE`.
+    /// The option needs a value: `--name VALUE` or `--name=VALUE`.
     Required(&'static str),
-    /// `--name` or `--name=VALUE`.
+    /// The value may be omitted: `--name` or `--name=VALUE`.
     Optional(&'static str),
 }
 
@@ -92,7 +92,7 @@ impl Syntax {
         self.takes.lines().flat_map(|usage_line| next_tokens(usage_line, args)).collect()
     }
 
-    /// How many leading words name this command, if they do.
+    /// The number of leading words in `args` that form this command's name; `None` if they do not match.
     pub fn matched_name_len(&self, args: &[&str]) -> Option<usize> {
         // Rules out most commands without splitting their names. First words have no aliases.
         if !self.name.starts_with(args.first()?) {
@@ -183,7 +183,7 @@ impl NameSegment {
         self.names().next().unwrap_or_default()
     }
 
-    /// The name, then its aliases.
+    /// The word's primary spelling, followed by its aliases.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
         self.text.split('|')
     }

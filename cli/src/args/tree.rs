@@ -7,7 +7,7 @@ use super::syntax::{OptionSpec, OptionValue, Syntax};
 /// Descriptions of commands that have subcommands, by path.
 pub type GroupDescriptions = [(&'static str, &'static str)];
 
-/// The ids of arguments that are not a command's own options.
+/// The clap id of the positional arguments. The constants below identify the global options.
 pub(super) const POSITIONALS_ID: &str = "ARGUMENT";
 pub(super) const FILE_OPTION: &str = "-f";
 pub(super) const CONFIG_DIR_OPTION: &str = "--config-dir";
@@ -18,7 +18,7 @@ const HELP_FOOTER: &str = "\
 Options may appear anywhere before '--'. Every 'cluster' command also takes --config DIR.
 'rota help COMMAND' describes a command, and 'rota help errors' the error codes.";
 
-/// The tree of these commands.
+/// Builds clap's command tree for `commands`.
 pub fn build_tree(commands: &[&Syntax], groups: &GroupDescriptions) -> Command {
     let root = Command::new("rota")
         .about("Configure and operate a Rota high-availability cluster")

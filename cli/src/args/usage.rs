@@ -4,9 +4,9 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct UsageToken {
     text: &'static str,
-    /// Whether it may be left out.
+    /// Whether the token may be omitted.
     optional: bool,
-    /// Whether it may be repeated.
+    /// Whether the token may be repeated.
     repeated: bool,
 }
 

@@ -17,16 +17,16 @@ use crate::error::Error;
 /// How long the daemon may take to answer from its own state.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Bounds the repeats, in case the call itself crashes the daemon.
+/// The maximum number of retries after a lost connection, in case the call itself crashes the daemon.
 pub(super) const RETRIES_MAX: usize = 4;
 
-/// Lets the channel notice that its connection is closed.
+/// The delay before a retry, which lets the gRPC channel notice that its connection is closed.
 pub(super) const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 pub(super) type Admin = AdminClient<InterceptedService<Channel, ActingUser>>;
 type Reply<T> = Result<Response<T>, Status>;
 
-/// Tells the daemon whose ACLs to apply, and that this client reads the kind of a refusal.
+/// A gRPC interceptor that tells the daemon whose ACLs to apply, and that this client understands `RefusalKind`.
 #[derive(Clone)]
 pub(super) struct ActingUser(pub Option<String>);
 
@@ -46,11 +46,11 @@ impl Interceptor for ActingUser {
 impl Client {
     /// Limits how long a change may take to be committed. The daemon's own limit is 30 s.
     pub fn set_write_timeout(&mut self, timeout: Option<Duration>) {
-        // `--wait=0` must still make the change.
+        // Treat zero as no timeout, because `--wait=0` must still commit the change.
         self.write_timeout = timeout.filter(|timeout| !timeout.is_zero());
     }
 
-    /// Lets changes outlast the daemon's limit while a two-node cluster has yet to fence its lost node.
+    /// Lets changes wait past the daemon's commit timeout while a two-node cluster fences its lost node.
     pub const fn await_fencing(&mut self) {
         self.awaits_fencing = true;
     }
@@ -60,7 +60,8 @@ impl Client {
         self.runtime.block_on(self.call_read_async(call))
     }
 
-    /// As [`Client::call_read`]. It times out, because status is needed most when the disk of the Raft log hangs.
+    /// The async form of [`Client::call_read`]. It times out, so that status commands do not hang when the Raft log's
+    /// disk stalls.
     pub(super) async fn call_read_async<T>(
         &self,
         call: impl AsyncFn(Admin) -> Reply<T>,
@@ -102,11 +103,11 @@ impl Client {
         &self,
         call: impl AsyncFnOnce(Admin) -> Reply<T>,
     ) -> Result<T, Error> {
-        // Early releases have no lock file.
+        // Block daemon reloads during the write. Errors are ignored: early releases have no lock file.
         let _no_reload = Locks::for_socket(&self.socket).begin_write().ok();
         self.runtime.block_on(async {
-            // The connection may be to a daemon that has been replaced since. Any answer, even a refusal, shows
-            // that it is not.
+            // Test the connection with a read first, because the daemon may have been replaced. Any reply, even a
+            // refusal, shows that the connection works.
             if let Err(status) =
                 self.call_with_retry(async |mut admin| admin.agreed(AgreedRequest {}).await).await
                 && std::error::Error::source(&status).is_some()

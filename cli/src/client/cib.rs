@@ -1,4 +1,4 @@
-//! The CIB, whole or in part.
+//! Client calls that fetch all or part of the CIB.
 
 use rota_cib::change::{Change, Configure};
 use rota_cib::status::Status;
@@ -18,7 +18,7 @@ impl Client {
     /// When the cluster has no quorum.
     pub fn catch_up(&mut self) -> Result<(), Error> {
         match self.commit_change(&Change::Configure(Configure::default())) {
-            // Under ACLs each change is tied to this node's version. A refusal is held as long as a success.
+            // With ACLs, the change can be refused as stale. That reply also waits for this node to catch up.
             Ok(_) | Err(Error::Stale(_)) => Ok(()),
             Err(error) => Err(error),
         }
@@ -59,7 +59,7 @@ impl Client {
         let status = self.call_read_async(async |mut admin| {
             admin.status(StatusRequest::default()).await.map(keep_metadata)
         });
-        // The first reply is parsed while the daemon prepares the other.
+        // Parse each reply on arrival, while the daemon prepares the other one.
         let cib = async { parse_cib_reply(&cib.await?) };
         let status = async { parse_status(&status.await?) };
         self.runtime.block_on(async { tokio::try_join!(cib, status) })
@@ -77,7 +77,7 @@ impl Client {
     /// The scheduler input of a transition that this node computed.
     ///
     /// # Errors
-    /// When the node does not have it.
+    /// When this node has no stored input for the transition.
     pub fn scheduler_input(
         &mut self,
         TransitionId { term, number }: TransitionId,
@@ -114,7 +114,7 @@ fn parse_cib_reply(reply: &CibReply) -> Result<Cib, Error> {
         return document();
     }
     std::thread::scope(|scope| {
-        // Agents call this too, so it must work when no thread can be spawned.
+        // Parse the XML in a second thread, or inline if spawning fails, because agents depend on this call.
         let parser_thread = std::thread::Builder::new().spawn_scoped(scope, document);
         let status = Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
         let cib = parser_thread

@@ -6,7 +6,7 @@ use super::Client;
 use crate::error::Error;
 
 impl Client {
-    /// The failure detection time, and the feature levels of all nodes.
+    /// Fetches the cluster-wide daemon settings, such as the failure detection time and each node's feature level.
     ///
     /// # Errors
     /// When the daemon cannot answer.

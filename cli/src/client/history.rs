@@ -12,7 +12,7 @@ use crate::error::Error;
 /// The range of history records to read.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct HistoryRange {
-    /// The first record.
+    /// The position of the first record to read.
     pub from: RecordPosition,
     /// Limits the result to this many of the newest records.
     pub newest_count: Option<u32>,
@@ -21,8 +21,8 @@ pub struct HistoryRange {
 }
 
 impl Client {
-    /// Passes records to `on_record`, oldest first, until it breaks. After a reload of the daemon the stream resumes
-    /// behind the last record received.
+    /// Passes records to `on_record`, oldest first, until it returns `Break`. After a daemon reload, the stream resumes
+    /// after the last record received.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -32,7 +32,7 @@ impl Client {
         mut on_record: impl FnMut(RecordPosition, Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         if range.follow && range.newest_count == Some(0) {
-            // "From now on" needs a fixed position to resume from.
+            // To follow only new records, first find the end of the history, so that a reconnect can resume there.
             let mut last = HistoryRange { newest_count: Some(1), follow: false, ..range };
             self.stream_history(&mut last, &mut |_, _| ControlFlow::Continue(()))?;
             range = HistoryRange { from: last.from, newest_count: None, follow: true };
@@ -40,7 +40,7 @@ impl Client {
         self.stream_history(&mut range, &mut on_record)
     }
 
-    /// Leaves `remaining` describing the records that were not received.
+    /// Streams records to `on_record`, and advances `remaining` past each record received.
     fn stream_history(
         &self,
         remaining: &mut HistoryRange,
@@ -60,14 +60,14 @@ impl Client {
                 retries = 0;
                 while let Some(found) = records.message().await? {
                     let position = RecordPosition { entry: found.entry, part: found.part };
-                    // A new daemon announces again the records that it rebuilds from the Raft log.
+                    // Skip duplicates: a restarted daemon resends the records that it rebuilds from the Raft log.
                     if position < from {
                         continue;
                     }
                     remaining.from =
                         RecordPosition { part: position.part.saturating_add(1), ..position };
                     remaining.newest_count = None;
-                    // Records of a newer daemon may be unknown here.
+                    // Skip records that cannot be decoded; they may come from a newer daemon.
                     let Some(record) = Record::decode(&found.record) else { continue };
                     if on_record(position, record).is_break() {
                         break;

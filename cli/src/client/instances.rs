@@ -1,4 +1,4 @@
-//! Queries of the daemon's instance table.
+//! Queries of the daemon's instance table, which records where resources may be active.
 
 use rota_ids::Text;
 use rota_wire::admin::StoppedRequest;
@@ -10,8 +10,8 @@ use super::calls::ActingUser;
 use crate::error::Error;
 
 impl Client {
-    /// Whether no instance of these configured resources may be active, or is about to be probed or started.
-    /// None if the daemon is too old to tell.
+    /// Whether these configured resources are stopped everywhere, with no probe or start pending. `None` if the daemon
+    /// is too old to tell.
     pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<Option<bool>, Error> {
         self.call_read(async |_| {
             let user = ActingUser(crate::host::acting_user());

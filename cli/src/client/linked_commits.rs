@@ -1,7 +1,7 @@
 //! Links the commits of a command that needs several, such as a deletion or a move.
 //!
-//! Each later step names the version that the first one produced in its author's `client` field, which every release
-//! stores unchanged. `rota history` shows and reverts the steps as one entry.
+//! Each later commit stores the first commit's CIB version in its author's `client` field, which every release
+//! preserves. `rota history` shows and reverts the linked commits as one entry.
 
 use rota_cib::change::{Author, Change};
 
@@ -11,7 +11,7 @@ use crate::error::Error;
 const CONTINUATION_PREFIX: &str = "rota, continuing ";
 
 impl Client {
-    /// Commits one step of the current command.
+    /// Commits a change, linked to this command's earlier commits so that they form one history entry.
     pub fn commit_step(&mut self, mut change: Change) -> Result<(), Error> {
         let mut is_edit = false;
         if let Change::Configure(configure) = &mut change {
@@ -29,7 +29,7 @@ impl Client {
     }
 }
 
-/// The `admin_epoch` and `epoch` that the first step produced, if this is the author of a later step.
+/// The `admin_epoch` and `epoch` of a command's first commit, if `author` is from one of its later commits.
 pub fn first_step_epochs(author: &Author) -> Option<(u64, u64)> {
     let (admin_epoch, epoch) = author.client.strip_prefix(CONTINUATION_PREFIX)?.split_once('.')?;
     Some((admin_epoch.parse().ok()?, epoch.parse().ok()?))

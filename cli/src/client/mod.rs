@@ -60,9 +60,9 @@ pub fn socket_path() -> PathBuf {
 /// Whether a CIB includes operation history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpHistory {
-    /// Include it.
+    /// Include the operation history.
     Include,
-    /// Omit it, which makes the CIB much smaller.
+    /// Omit the operation history, which makes the CIB much smaller.
     Omit,
 }
 
@@ -70,14 +70,14 @@ pub enum OpHistory {
 pub struct Client {
     runtime: LocalRuntime,
     admin: calls::Admin,
-    /// The connection of `admin`, for the other services on the socket.
+    /// The gRPC channel behind the `admin` client, shared with the socket's other services.
     channel: Channel,
     socket: PathBuf,
-    /// See [`Client::set_write_timeout`].
+    /// How long a change may take to commit; see [`Client::set_write_timeout`].
     write_timeout: Option<Duration>,
-    /// See [`Client::await_fencing`].
+    /// Whether changes wait for pending two-node fencing; see [`Client::await_fencing`].
     awaits_fencing: bool,
-    /// The version that this command's first step produced; see [`linked_commits`].
+    /// The CIB version that this command's first commit produced; see [`linked_commits`].
     first_commit_version: Option<Version>,
 }
 
@@ -114,10 +114,10 @@ impl Client {
         });
         let channel = runtime
             .block_on(async {
-                // The name is not looked up: the connector knows its socket.
+                // The host name is a placeholder and is never resolved: the connector opens the Unix socket.
                 let daemon = Endpoint::from_static("http://rotad").max_frame_size(FRAME_BYTES);
                 match daemon.connect_with_connector(connector.clone()).await {
-                    // A reload closed the connection before the handshake. No request was sent yet.
+                    // A daemon reload interrupted the handshake. Retrying is safe: no request was sent.
                     Err(error) if is_connection_closed(&error) => {
                         daemon.connect_with_connector(connector).await
                     }
@@ -150,7 +150,7 @@ impl Client {
         Ok(self.status_and_conditions()?.0)
     }
 
-    /// The cluster status, with the facts behind its messages.
+    /// The cluster status, and the machine-readable conditions that its messages describe.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -185,7 +185,7 @@ impl Client {
     /// Asks for a change and waits until it is committed.
     ///
     /// # Errors
-    /// When it is refused, or the cluster has no quorum.
+    /// When the change is refused, or the cluster has no quorum.
     pub fn commit_change(&mut self, change: &Change) -> Result<Version, Error> {
         let change = change.encode().map_err(encode_error)?;
         let mut request = tonic::Request::new(ChangeRequest { change });
@@ -217,7 +217,7 @@ impl Client {
     /// Writes a dampened attribute, or changes only its delay.
     ///
     /// # Errors
-    /// When it is refused. Nothing was changed then.
+    /// When the daemon refuses the update, in which case nothing is changed.
     pub fn set_dampened_attribute(
         &mut self,
         name: &str,
@@ -238,7 +238,7 @@ impl Client {
         committed_version(reply)
     }
 
-    /// The private attributes of all nodes, and values that wait for their delay.
+    /// Fetches the private attributes of all nodes, and the values whose dampening delay has not expired.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -249,7 +249,7 @@ impl Client {
     /// Fences a node or confirms its fencing manually. Returns the daemon's message.
     ///
     /// # Errors
-    /// When it is refused, or was not done in time.
+    /// When the fencing request is refused or times out.
     pub fn fence(&mut self, node: &str, action: &str, timeout: Duration) -> Result<String, Error> {
         let request = FenceRequest {
             node: node.to_owned(),
@@ -280,7 +280,7 @@ impl Client {
     /// Requests a graceful shutdown of this node.
     ///
     /// # Errors
-    /// When that is refused.
+    /// When the daemon refuses to shut down.
     pub fn shut_down_node(&mut self) -> Result<(), Error> {
         let request = StopRequest { now: false };
         let reply = self.call_write(async |mut admin| admin.stop(request).await)?;
@@ -290,7 +290,7 @@ impl Client {
     /// Removes a node from the cluster permanently.
     ///
     /// # Errors
-    /// When it is up, unclean or unknown.
+    /// When the node is online, unclean or unknown.
     pub fn remove_node(&mut self, node: &str) -> Result<(), Error> {
         let request = RemoveNodeRequest { node: node.to_owned() };
         let reply = self.call_write(async |mut admin| admin.remove_node(request).await)?;
@@ -306,7 +306,7 @@ impl Client {
     /// Changes a cluster-wide daemon setting.
     ///
     /// # Errors
-    /// When it is refused, or the cluster has no quorum.
+    /// When the setting is refused, or the cluster has no quorum.
     pub fn update_cluster_setting(&mut self, setting: What) -> Result<(), Error> {
         let request = AlterRequest { what: Some(setting) };
         let reply = self.call_write(async |mut admin| admin.alter(request).await)?;
@@ -314,7 +314,7 @@ impl Client {
     }
 }
 
-/// Wraps a response, because [`Client::call_read`] and [`Client::call_write`] return only its body.
+/// Nests a response to preserve its metadata: [`Client::call_read`] and [`Client::call_write`] return only the body.
 fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
     Response::new(response)
 }
@@ -387,7 +387,7 @@ fn is_connection_lost(status: &tonic::Status) -> bool {
 
 fn convert_rpc_error(status: tonic::Status) -> Error {
     match status.code() {
-        // Not a refusal: that promises that nothing was changed.
+        // Do not report a lost connection as a refusal, which would imply that nothing was changed.
         _ if is_connection_lost(&status) => Error::NoDaemon(format!(
             "the daemon closed the connection before it answered ({}). The request may have been applied: see 'rota \
              status'",

@@ -11,7 +11,7 @@ use crate::error::Error;
 pub const DEFAULT_TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
 impl Client {
-    /// A join token for a remote or guest node. It replaces an unused one.
+    /// Creates a join token for a remote or guest node, replacing any unused token for that node.
     ///
     /// # Errors
     /// When there is no such node, or the cluster has no quorum.
@@ -21,7 +21,7 @@ impl Client {
         Ok(self.call_write(async |mut admin| admin.remote_token(request).await)?.join_line)
     }
 
-    /// A new join token for a member.
+    /// Creates a token with which a host joins as a cluster member.
     ///
     /// # Errors
     /// When the cluster has no quorum.

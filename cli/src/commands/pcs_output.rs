@@ -107,7 +107,7 @@ fn print_resources(
     Ok(Some(ExitCode::SUCCESS))
 }
 
-/// The lines of fence devices, or those of all other resources.
+/// Selects the status lines of fence devices if `fence_devices` is set, otherwise those of all other resources.
 fn filter_resource_lines(list: &str, fence_devices: bool) -> String {
     let is_selected = |line: &&str| line.contains("\t(stonith:") == fence_devices;
     list.lines().filter(is_selected).map(|line| format!("{line}\n")).collect()
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn one_resource_or_one_node_may_be_named() {
+    fn status_filter_accepts_one_resource_or_one_node() {
         let vip = StatusFilter { resource: Some("vip"), node: None };
         assert_eq!(parse_filter(&["vip"]), Some(vip));
         assert_eq!(

@@ -1,7 +1,6 @@
 //! `rota simulate --explain`, `--plan` and `--output-format`: a transition with its reasons.
 //!
-//! All other options are those of `crm_simulate`; without one that names a CIB the live cluster's
-//! is taken.
+//! All other options are those of `crm_simulate`. The live CIB is used unless an option names a file.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -49,7 +48,7 @@ fn simulate(command_args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
     }
 }
 
-/// Runs `rota simulate ARGS` if they ask for something that `crm_simulate` does not have.
+/// Runs the simulation if `args` use an option that `crm_simulate` lacks. Otherwise returns `None`.
 fn try_run_native(args: &[String]) -> Option<Result<(), Error>> {
     let (mut rest, mut format, mut explain) = (Vec::new(), None, false);
     let (mut remaining, mut transition_id) = (args.iter(), None);

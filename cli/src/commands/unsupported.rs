@@ -29,7 +29,7 @@ const RELOCATE_ADVICE: &str =
 const START_STOP_ADVICE: &str = "a resource: rota resource enable | disable | restart ID; the daemon: rota cluster \
                      start | stop";
 
-/// Commands of `pcs` 0.9 and 0.10.
+/// Commands of `pcs` 0.9 and 0.10 that Rota lacks, each with advice or its Rota name.
 pub(super) const OLD_PCS_COMMANDS: &[Command] = &[
     Command::renamed("cluster standby", "node standby"),
     Command::renamed("cluster unstandby", "node unstandby"),
@@ -69,7 +69,7 @@ pub(super) const OLD_PCS_COMMANDS: &[Command] = &[
     Command::renamed("status pcsd", "host auth"),
 ];
 
-/// Commands of `crmsh`, and common guesses.
+/// `crmsh` commands and commonly guessed command names, each with advice or its Rota name.
 pub(super) const CRMSH_COMMANDS: &[Command] = &[
     Command::renamed("resource start", "resource enable"),
     Command::renamed("resource stop", "resource disable"),

@@ -5,23 +5,23 @@ use std::time::Duration;
 
 use super::failure::{EXIT_USAGE, Failure};
 
-/// What follows an option.
+/// Whether a command-line option takes a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OptionValue {
-    /// Nothing.
+    /// The option takes no value.
     Flag,
-    /// A value, whatever it begins with.
+    /// The option requires a value, which may begin with a dash.
     Value,
-    /// A value, unless the next word is an option.
+    /// The option takes the next argument as its value, unless that argument is an option.
     OptionalValue,
-    /// The real tool has the option, and Rota refuses it for this reason.
+    /// Pacemaker's tool has this option, but Rota refuses it for the given reason.
     Unsupported(&'static str),
 }
 
 /// An option: its key, short names, long names and argument.
 pub type FlagSpec = (&'static str, &'static str, &'static [&'static str], OptionValue);
 
-/// Options that every tool takes. A tool's own letters come first: some have another `-h`.
+/// Options that every tool accepts. A tool's own short options take precedence, since some redefine `-h`.
 const COMMON_OPTIONS: &[FlagSpec] = &[
     ("version", "$", &["version"], OptionValue::Flag),
     ("verbose", "V", &["verbose"], OptionValue::Flag),
@@ -124,11 +124,11 @@ impl Args {
         empty.map_or(Ok(()), |key| Err(usage_error(tool, format!("--{key} must not be empty"))))
     }
 
-    /// The same command line with another value of an option.
+    /// A copy of the parsed command line in which option `key` has `value`.
     pub fn with_option(&self, key: &'static str, value: &str) -> Self {
         debug_assert!(self.is_declared(key), "no option has the key '{key}'");
         let mut args = self.clone();
-        // The last one counts.
+        // Appending is enough, because the last value of an option wins.
         args.options.push((key, Some(value.to_owned())));
         args
     }
@@ -138,7 +138,7 @@ impl Args {
         self.options.iter().map(|(key, value)| (*key, value.as_deref()))
     }
 
-    /// Whether XML is asked for, of a tool that has such an option.
+    /// Whether the command line requests XML output with `--output-as=xml`.
     pub fn wants_xml(&self) -> bool {
         matches!(self.last_of(&["output-as"]), Some((_, Some("xml"))))
     }
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn own_short_option_overrides_help() {
+    fn tool_specific_short_option_overrides_the_help_flag() {
         const OWN: &[FlagSpec] = &[("last", "h", &["last"], OptionValue::Value)];
         assert!(parse("-X -h").unwrap().has("help"));
         let args = Args::parse("tool", &["-h".to_owned(), "n1".to_owned()], OWN).unwrap();

@@ -85,11 +85,11 @@ pub fn run(argv: &[String]) -> ToolResult {
     };
     let node = canonical_node_name(&cib, &source.node_or_local(given)?);
     let result = write_attribute(&mut source, &cib, (node, name), &args, &value);
-    // Other agents may be waiting for a private attribute, so its failure is not ignored.
+    // Always report a failed private update, because other agents may be waiting for the attribute.
     if args.has("private") { result } else { ignore_no_quorum_for_agents(TOOL_NAME, result) }
 }
 
-/// Only warns about dampened values: all others are already in the CIB.
+/// Implements `--refresh`, which only warns about pending dampened values: all others are already in the CIB.
 fn warn_about_dampened() -> ToolResult {
     let daemon_attributes = CibSource::connect()?
         .client()
@@ -130,7 +130,7 @@ fn write_attribute(
     {
         attribute::require_node_id(TOOL_NAME, cib, &node)?;
         if sets_delay && delay.is_zero() {
-            // Clearing the delay flushes pending values, which must not overwrite the new one.
+            // Clear the delay first: that flushes pending values, which must not overwrite the new value.
             client.set_dampened_attribute(&name, delay, true, None)?;
         }
         client.set_dampened_attribute(&name, delay, sets_delay, Some((&node, value)))?;
@@ -156,7 +156,7 @@ fn dampening_delay(args: &Args, command: &str) -> Result<Option<Duration>, Failu
     delay.map(Some).ok_or_else(invalid)
 }
 
-/// The transient attributes of a node.
+/// The scope that selects a node's transient attributes.
 pub fn transient_scope(node: Text) -> AttributeScope {
     AttributeScope::Node { node, lifetime: Lifetime::UntilReboot, kind: AttributeKind::Plain }
 }

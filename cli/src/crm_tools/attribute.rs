@@ -22,17 +22,17 @@ pub enum AttributeScope {
     OperationDefaults,
     /// Attributes of a node.
     Node {
-        /// Its name.
+        /// The node's name.
         node: Text,
-        /// How long they last.
+        /// Whether the attributes are permanent or last until the node reboots.
         lifetime: Lifetime,
-        /// Which kind.
+        /// Whether these are ordinary node attributes or utilization attributes.
         kind: AttributeKind,
     },
 }
 
 impl AttributeScope {
-    /// The name of the document's section.
+    /// The name of the CIB section that holds attributes of this scope.
     pub const fn section(&self) -> &'static str {
         match self {
             Self::Properties => "crm_config",
@@ -66,16 +66,16 @@ impl AttributeScope {
 /// Selects attributes within a scope.
 #[derive(Clone, Debug, Default)]
 pub struct AttributeFilter {
-    /// The attribute's name; all, if none.
+    /// The attribute's name; `None` matches all attributes.
     pub name: Option<Text>,
-    /// The set's id.
+    /// The id of the attribute set to search; `None` matches all sets.
     pub set_id: Option<Text>,
-    /// The pair's id.
+    /// The id of the nvpair; `None` matches any id.
     pub pair_id: Option<Text>,
 }
 
 impl AttributeFilter {
-    /// One attribute, in whichever set it is.
+    /// A filter that matches the named attribute in any set.
     pub fn named(name: impl Into<Text>) -> Self {
         Self { name: Some(name.into()), ..Self::default() }
     }
@@ -97,7 +97,7 @@ pub fn require_node_id(tool: &str, cib: &Cib, name: &str) -> Result<Text, Failur
     })
 }
 
-/// Refuses a change on a daemon that has lost its Raft log, and so knows not even its own node.
+/// Refuses a change if the daemon has lost its Raft log and therefore has no nodes in its CIB.
 pub(super) fn require_configuration(tool: &str, source: &mut CibSource, cib: &Cib) -> ToolResult {
     if cib.config.nodes.is_empty() && source.client().is_some() {
         let message = format!("{tool}: this node has neither quorum nor a configuration");
@@ -106,8 +106,9 @@ pub(super) fn require_configuration(tool: &str, source: &mut CibSource, cib: &Ci
     Ok(())
 }
 
-/// Ignores a missing quorum when an agent is the caller. The agent is then stopping its service, and some retry a score
-/// update first, which would keep an isolated primary writable. A failed stop would also get the node fenced.
+/// Turns a no-quorum failure into success when the caller is a resource agent. Without quorum the agent is stopping its
+/// service, and some agents retry a score update first, which would keep an isolated primary writable. A failed stop
+/// would also get the node fenced.
 pub fn ignore_no_quorum_for_agents(tool: &str, result: ToolResult) -> ToolResult {
     match result {
         Err(failure)
@@ -130,7 +131,7 @@ pub fn find_pairs<'c>(
     find_pairs_with_sets(cib, scope, filter).into_iter().map(|(_, pair)| pair).collect()
 }
 
-/// The matching pairs with their sets.
+/// The nvpairs that match `filter`, each with the set that contains it.
 fn find_pairs_with_sets<'c>(
     cib: &'c Cib,
     scope: &AttributeScope,
@@ -203,7 +204,7 @@ pub fn set_attribute(
             format!("{tool}: there is no such attribute: id={id}"),
         ));
     };
-    // A transient attribute has one value, and agents set it constantly.
+    // Skip the ambiguity check for transient attributes, which have one value and are set constantly by agents.
     if found.len() > 1 && !scope.is_transient() {
         return Err(ambiguous_attribute_error(tool, &name, &found));
     }
@@ -237,8 +238,8 @@ pub fn set_attribute(
     source.commit_change(&change)
 }
 
-/// The set for a new node attribute, if the default does not fit: utilization sets are named differently, and the
-/// default id may belong to another node.
+/// The set id for a new node attribute, if the default id cannot be used: utilization sets are named differently, and
+/// the default id may belong to another node.
 fn new_set_id(cib: &Cib, scope: &AttributeScope, change: &AttributeChange) -> Option<Text> {
     if !find_pairs(cib, scope, &AttributeFilter::named(change.name.clone())).is_empty() {
         return None;

@@ -15,17 +15,17 @@ use crate::host::clock::now;
 use crate::host::input;
 use crate::status_view::StatusView;
 
-/// The cluster, or a file that stands for it.
+/// Where a tool reads and writes the CIB: the running cluster, or a file.
 #[expect(clippy::large_enum_variant, reason = "there is one in a process")]
 pub enum CibSource {
     /// A document that `CIB_file` names.
     File {
-        /// Where it is.
+        /// The path of the CIB file.
         path: PathBuf,
     },
     /// The daemon of this host.
     Cluster {
-        /// The connection.
+        /// The connection to the local daemon.
         client: Client,
         /// The version last read, which is the base of the next change.
         last_read_version: Option<Version>,
@@ -34,7 +34,7 @@ pub enum CibSource {
     },
 }
 
-/// Where shadow copies are kept: `CIB_shadow_dir`, or the usual place.
+/// The directory of shadow CIBs: `CIB_shadow_dir`, or else Pacemaker's default.
 fn shadow_directory() -> PathBuf {
     let named = std::env::var_os("CIB_shadow_dir").filter(|path| !path.is_empty());
     named.map_or_else(|| "/var/lib/pacemaker/cib".into(), PathBuf::from)
@@ -45,13 +45,13 @@ pub fn shadow_file(name: &str) -> PathBuf {
     shadow_directory().join(format!("shadow.{name}"))
 }
 
-/// The name of the shadow copy that is worked on (`CIB_shadow`).
+/// The name of the active shadow CIB, from `CIB_shadow`.
 pub fn active_shadow_name() -> Option<String> {
     std::env::var("CIB_shadow").ok().filter(|name| !name.is_empty())
 }
 
 impl CibSource {
-    /// The shadow copy that is worked on, if there is one, or else [`CibSource::open_ignoring_shadow`].
+    /// Opens the active shadow CIB if there is one, and otherwise calls [`CibSource::open_ignoring_shadow`].
     ///
     /// # Errors
     /// When the daemon does not answer.
@@ -81,21 +81,21 @@ impl CibSource {
         }
     }
 
-    /// The daemon, whatever `CIB_file` and `CIB_shadow` say.
+    /// Connects to the local daemon, ignoring `CIB_file` and `CIB_shadow`.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// When the daemon does not answer.
     pub fn connect() -> Result<Self, Failure> {
         let mut client = Client::connect_to(&socket_path())?;
-        // DRBD runs its fence handler only once, and suspends I/O for good if the handler's change fails. An agent
-        // is better served by an error than by exceeding its operation's timeout.
+        // Let changes wait for pending fencing: DRBD runs its fence handler only once, and suspends I/O permanently if
+        // it fails. Agents get an error instead, so that their operation does not time out.
         if std::env::var_os("OCF_RESOURCE_INSTANCE").is_none() {
             client.await_fencing();
         }
         Ok(Self::Cluster { client, last_read_version: None, cached_cib: None })
     }
 
-    /// The document, as far as the acting user may read it.
+    /// The CIB as XML, limited to the parts that the acting user may read.
     pub fn cib_xml(&mut self) -> Result<String, Failure> {
         match self {
             Self::File { path } => Ok(acl::filter_readable(read_cib_file(path)?)?),
@@ -107,7 +107,7 @@ impl CibSource {
     /// The parsed CIB.
     ///
     /// # Errors
-    /// When it cannot be read or parsed.
+    /// When the CIB cannot be read or parsed.
     pub fn cib(&mut self) -> Result<Cib, Failure> {
         match self {
             Self::File { .. } => parse_cib(&self.cib_xml()?),
@@ -158,7 +158,7 @@ impl CibSource {
         Ok(Some(cached_cib.insert(known)))
     }
 
-    /// What the daemon reports; none for a file.
+    /// The daemon's status report; `None` if the source is a file.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -169,7 +169,7 @@ impl CibSource {
         }
     }
 
-    /// The connection; none for a file.
+    /// The connection to the daemon; `None` if the source is a file.
     pub fn client(&mut self) -> Option<&mut Client> {
         match self {
             Self::File { .. } => None,
@@ -180,7 +180,7 @@ impl CibSource {
     /// Commits a change. A configuration change is refused if the configuration has changed since it was read.
     ///
     /// # Errors
-    /// When it is refused.
+    /// When the change is refused.
     pub fn commit_change(&mut self, change: &Change) -> Result<(), Failure> {
         match self {
             Self::Cluster { client, last_read_version, cached_cib } => {
@@ -229,7 +229,7 @@ impl CibSource {
     /// Rewrites the file in place, because clients keep it open and read the result from their handle.
     ///
     /// # Errors
-    /// When it cannot be written. On a cluster nothing is written.
+    /// When the file cannot be written. If the source is a cluster, this function does nothing.
     pub fn save(&mut self, text: &str) -> Result<(), Failure> {
         let Self::File { path } = self else { return Ok(()) };
         if path == Path::new("-") {
@@ -279,15 +279,15 @@ fn read_cib_file(path: &Path) -> Result<String, Failure> {
     })
 }
 
-/// Reads a document.
+/// Parses a CIB from XML text.
 ///
 /// # Errors
-/// When it is not a valid CIB.
+/// When `text` is not a valid CIB.
 pub fn parse_cib(text: &str) -> Result<Cib, Failure> {
     xml::read(text.as_bytes()).map_err(parse_failure)
 }
 
-/// Parses a document that came from a cluster.
+/// Parses a CIB that came from a running cluster, tolerating duplicate ids.
 ///
 /// # Errors
 /// As [`parse_cib`].
@@ -295,7 +295,7 @@ pub fn parse_cluster_cib(text: &str) -> Result<Cib, Failure> {
     xml::read_allowing_duplicate_ids(text.as_bytes()).map_err(parse_failure)
 }
 
-/// The failure for a parse error.
+/// Converts a CIB parse error to a tool failure.
 fn parse_failure(error: xml::Error) -> Failure {
     Failure::new(EXIT_BAD_CONFIG, format!("{error}: {}", error.problem))
 }

@@ -1,4 +1,4 @@
-//! `crm_attribute`, and what is built on it: `crm_master`, `crm_standby`.
+//! `crm_attribute`, and the tools built on it: `crm_master` and `crm_standby`.
 
 use rota_cib::change::{AttributeKind, Lifetime, NewValue};
 use rota_cib::nvset::NvPair;
@@ -152,7 +152,7 @@ pub fn run_crm_standby(argv: &[String]) -> ToolResult {
     execute(&mut source, &AttributeRequest { scope, filter, default, quiet }, &args)
 }
 
-/// `--type` and `--lifetime` are two names for one option.
+/// Parses the attribute scope from `--type` or `--lifetime`, which are two names for one option.
 fn parse_scope(
     args: &Args,
     is_promotion: bool,
@@ -265,7 +265,7 @@ fn execute(source: &mut CibSource, request: &AttributeRequest<'_>, args: &Args) 
             ignore_no_quorum_for_agents(TOOL_NAME, result)?;
             Ok(())
         }
-        // Never delete all attributes.
+        // Require a name or an id, so that a deletion never matches all attributes.
         Some(("delete", _))
             if request.filter.name.is_none() && request.filter.pair_id.is_none() =>
         {

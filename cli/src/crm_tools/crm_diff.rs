@@ -12,7 +12,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("new", "n", &["new"], Value),
     ("new-text", "N", &["new-string"], Value),
     ("patch", "p", &["patch"], Value),
-    // Everything is compared as a CIB.
+    // `--cib` does not change the comparison, because all documents are compared as CIBs.
     ("cib", "c", &["cib"], Flag),
     ("stdin", "s", &["stdin"], Flag),
     ("no-version", "u", &["no-version"], Flag),
@@ -21,7 +21,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
 /// The exit code for an outdated patch.
 const EXIT_OLD: u8 = 103;
 
-/// Runs the tool: 0 for equal documents and applied patches, 1 for a difference.
+/// Runs `crm_diff`. Exits with 0 if the documents are equal or the patch was applied, and 1 if they differ.
 pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse("crm_diff", argv, OPTION_SPECS)?;
     if args.has("cib") && args.has("no-version") {

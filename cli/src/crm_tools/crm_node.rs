@@ -21,14 +21,14 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
 
 const COMMANDS: &[&str] = &["id", "list", "name", "partition", "quorum", "name-for-id", "remove"];
 
-/// Runs the tool; of several commands the last one counts.
+/// Runs `crm_node`. If several commands are given, the last one wins.
 pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse("crm_node", argv, OPTION_SPECS)?;
     let Some((command, value)) = args.last_of(COMMANDS) else {
         return Err(Failure::new(EXIT_USAGE, "crm_node: give one of -n -i -l -p -q -N ID -R NAME"));
     };
-    // An agent's environment has the name, also on a remote node and during a daemon reload. The MySQL agent loses its
-    // replication settings if it gets no answer.
+    // Take the node name from the agent's environment, which also works on a remote node and during a daemon reload.
+    // The MySQL agent loses its replication settings if it gets no answer.
     if command == "name"
         && let Ok(name) = std::env::var("OCF_RESKEY_CRM_meta_on_node")
     {
@@ -68,7 +68,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     Ok(())
 }
 
-/// Whether a node is a member now, whatever it is allowed to run.
+/// Whether a node is currently a cluster member, including in standby or maintenance.
 pub fn is_member(node: &NodeReport) -> bool {
     match node.state {
         NodeCondition::Online | NodeCondition::Standby | NodeCondition::Maintenance => true,

@@ -13,7 +13,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("to", "t", &["to"], Value),
     ("dest", "", &["dest"], Value),
     ("nodes", "n", &["nodes"], Value),
-    // A report always covers only this host.
+    // `--single-node` has no effect, because a report always covers only this host.
     ("single", "S", &["single-node"], Flag),
 ];
 

@@ -79,7 +79,7 @@ fn read_input_cib(args: &Args) -> Result<Cib, Failure> {
     parse_cib(&text).map_err(|failure| Failure::new(EXIT_BAD_DATA, failure.message))
 }
 
-/// Whether a rule has a condition about the time, also in rules inside.
+/// Whether a rule, or any rule nested in it, has a date expression.
 fn has_date_expression(rule: &Rule) -> bool {
     rule.conditions.iter().any(|condition| match condition {
         Condition::Date(_) => true,

@@ -1,4 +1,4 @@
-//! `crm_shadow`: copies of the configuration to try changes on, before they become the cluster's.
+//! `crm_shadow`: manages shadow CIBs, on which changes can be tested before they are committed to the cluster.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -72,7 +72,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     }
 }
 
-/// The commands that use the active shadow copy.
+/// Runs a command that applies to the active shadow CIB.
 fn run_on_active_shadow(command: &str, active: &str) -> ToolResult {
     let path = shadow_file(active);
     match command {
@@ -154,12 +154,12 @@ fn run_on_named_shadow(command: &str, name: &str, args: &Args) -> ToolResult {
     }
 }
 
-/// The cluster's document, as it is now.
+/// The cluster's current CIB as XML, ignoring any active shadow CIB.
 fn live_cib_xml() -> Result<String, Failure> {
     Ok(load_document(&mut CibSource::open_ignoring_shadow()?)?.text())
 }
 
-/// The file with the CIB that a copy was made from, so that a commit keeps concurrent changes.
+/// The path of the CIB that a shadow was copied from. A commit diffs against it to keep concurrent changes.
 fn base_cib_path(name: &str) -> PathBuf {
     shadow_file(name).with_file_name(format!(".origin.{name}"))
 }
@@ -186,7 +186,7 @@ fn write_shadow(path: &Path, text: &str) -> ToolResult {
         .map_err(|error| Failure::new(EXIT_CANNOT_CREATE, format!("{}: {error}", path.display())))
 }
 
-/// Starts a shell that uses the copy. In batch mode or without a terminal, prints instructions instead.
+/// Starts a shell with `CIB_shadow` set. In batch mode or without a terminal, prints instructions instead.
 fn enter_shadow_shell(name: &str, args: &Args, title: &str) -> ToolResult {
     out!("Setting up shadow instance");
     if args.has("batch") || !std::io::stdin().is_terminal() {
@@ -209,7 +209,7 @@ fn print_unset_reminder(name: &str) {
     }
 }
 
-/// Applies the copy's changes to the cluster's current configuration.
+/// Applies the shadow CIB's changes to the cluster's current configuration.
 fn commit_shadow(name: &str) -> ToolResult {
     let copy = read_shadow(&shadow_file(name), name)?;
     let mut cluster = CibSource::open_ignoring_shadow()?;
@@ -235,6 +235,6 @@ fn commit_shadow(name: &str) -> ToolResult {
     if new != old {
         commit(&mut cluster, "replace", &old, new)?;
     }
-    // The next commit must not apply these changes again.
+    // Update the base CIB, so that the next commit does not apply the same changes again.
     write_shadow(&base_cib_path(name), &copy.text())
 }

@@ -34,7 +34,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("force", "f", &["force"], Flag),
     ("ticket", "t", &["ticket"], Value),
     ("quiet", "Q", &["quiet"], Flag),
-    // A ticket's attributes are in no set, so the real tool ignores these, too.
+    // `--set-name` and `--nvpair` are ignored, as in Pacemaker: ticket attributes are not stored in sets.
     ("set-name", "n", &["set-name"], Value),
     ("nvpair", "i", &["nvpair"], Value),
 ];

@@ -26,7 +26,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("text-fancy", "", &["text-fancy"], Flag),
 ];
 
-/// Whether an invalid value is ignored entirely. One with a numeric prefix is still used.
+/// Whether the problem is an invalid value that the cluster ignores. A value with a numeric prefix is still used.
 fn is_ignored_value(problem: &Problem) -> bool {
     matches!(problem, Problem::BadValue { value, .. } if lenient_score(value).is_none())
 }

@@ -7,7 +7,7 @@ use super::failure::{EXIT_USAGE, Failure, ToolResult};
 use super::{PACEMAKER_BUILD, PACEMAKER_VERSION};
 use rota_xml::{Element, element};
 
-/// These daemons have commands, and no options.
+/// An empty option list: the emulated Pacemaker daemons accept only commands.
 pub const OPTION_SPECS: &[FlagSpec] = &[];
 
 /// The options that `pacemaker-based` lists.
@@ -32,19 +32,19 @@ const CONTROLD_PROPERTIES: &[&str] = &[
     "stonith-max-attempts",
 ];
 
-/// `pacemaker-based`.
+/// Emulates `pacemaker-based metadata`, which lists the CIB manager's options.
 pub fn run_pacemaker_based(argv: &[String]) -> ToolResult {
     let options = CLUSTER.iter().filter(|option| BASED_PROPERTIES.contains(&option.name));
     print_metadata("pacemaker-based", "Options of the CIB manager", options, argv)
 }
 
-/// `pacemaker-controld`.
+/// Emulates `pacemaker-controld metadata`, which lists the controller's options.
 pub fn run_pacemaker_controld(argv: &[String]) -> ToolResult {
     let options = CLUSTER.iter().filter(|option| CONTROLD_PROPERTIES.contains(&option.name));
     print_metadata("pacemaker-controld", "Options of the controller", options, argv)
 }
 
-/// `pacemaker-schedulerd`.
+/// Emulates `pacemaker-schedulerd metadata`, which lists the scheduler's options.
 pub fn run_pacemaker_schedulerd(argv: &[String]) -> ToolResult {
     let belongs_to_other_daemon =
         |name| BASED_PROPERTIES.contains(&name) || CONTROLD_PROPERTIES.contains(&name);
@@ -52,7 +52,7 @@ pub fn run_pacemaker_schedulerd(argv: &[String]) -> ToolResult {
     print_metadata("pacemaker-schedulerd", "Options of the scheduler", options, argv)
 }
 
-/// `pacemaker-fenced`.
+/// Emulates `pacemaker-fenced metadata`, which lists the parameters common to all fence devices.
 pub fn run_pacemaker_fenced(argv: &[String]) -> ToolResult {
     print_metadata("pacemaker-fenced", "Parameters of all fence devices", FENCE_DEVICE.iter(), argv)
 }

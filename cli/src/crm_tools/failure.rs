@@ -4,11 +4,11 @@ use crate::error::Error;
 
 /// A generic error.
 pub const EXIT_ERROR: u8 = 1;
-/// ACLs forbid it.
+/// ACLs deny the operation.
 pub const EXIT_DENIED: u8 = 4;
 /// The command line is invalid.
 pub const EXIT_USAGE: u8 = 64;
-/// The data given cannot be read.
+/// The input data is invalid.
 pub const EXIT_BAD_DATA: u8 = 65;
 /// A file cannot be written.
 pub const EXIT_UNWRITABLE: u8 = 73;
@@ -29,7 +29,7 @@ pub const EXIT_MULTIPLE: u8 = 109;
 /// The operation timed out.
 pub const EXIT_TIMEOUT: u8 = 124;
 
-/// All codes that have a name: number, name, meaning.
+/// Pacemaker's named exit codes, each as number, name and description.
 pub const EXIT_CODES: &[(u8, &str, &str)] = &[
     (0, "CRM_EX_OK", "OK"),
     (1, "CRM_EX_ERROR", "Error occurred"),
@@ -91,7 +91,7 @@ pub struct Failure {
     pub exit_code: u8,
     /// The message for standard error; may be empty.
     pub message: String,
-    /// Whether a concurrent change caused it, so that the tool should be retried.
+    /// Whether a concurrent configuration change caused the failure, so that the tool should be retried.
     pub is_retryable: bool,
 }
 

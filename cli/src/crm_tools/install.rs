@@ -5,8 +5,8 @@ use std::path::Path;
 
 use super::failure::{EXIT_ERROR, EXIT_EXISTS, EXIT_USAGE, Failure, ToolResult};
 
-/// Links every tool to this program. `pcs` is optional, because the real one works with these tools. Foreign files are
-/// never replaced, and all names are checked before the first link is created.
+/// Symlinks every tool name to this program. The `pcs` link is optional, because the real pcs works with these tools.
+/// Other programs' files are never replaced, and all names are checked before the first link is created.
 pub fn run(argv: &[String]) -> ToolResult {
     let (directory, extra_name) = match argv {
         // Do not take an option for a directory.
@@ -60,7 +60,7 @@ pub fn create_symlinks(
     Ok(missing.len())
 }
 
-/// Whether a link is to this program under an older path.
+/// Whether a symlink target is a `rota` executable, possibly from an earlier installation path.
 fn is_rota_binary(target: &Path) -> bool {
     target.file_name().is_some_and(|name| name == "rota")
 }

@@ -1,4 +1,4 @@
-//! `iso8601`: dates, durations and periods, read and written.
+//! `iso8601`: parses and formats dates, durations and periods.
 
 use rota_cib::date;
 
@@ -34,7 +34,7 @@ const DURATION_UNITS: &[(bool, char, &str)] = &[
     (true, 'S', "seconds"),
 ];
 
-/// Names of units and their numbers.
+/// The components of a duration, each as a unit name and a count.
 type DurationParts = Vec<(rota_cib::Text, rota_cib::Text)>;
 
 /// Runs the tool.
@@ -91,7 +91,7 @@ struct OffsetDateTime {
 }
 
 impl OffsetDateTime {
-    /// Months are added on the local calendar.
+    /// Adds a duration, counting months on the calendar of this value's UTC offset.
     fn add_duration(self, parts: &DurationParts) -> Option<Self> {
         Some(Self {
             epoch_s: date::add_duration(self.epoch_s + self.utc_offset_s, parts)?
@@ -177,7 +177,7 @@ fn format_date_time(
 /// The maximum length of a number in a duration.
 const DIGITS_MAX: usize = 9;
 
-/// The parts of `P1DT2H`, as [`date::add_duration`] takes them; none if it is no duration.
+/// Parses an ISO 8601 duration such as `P1DT2H` for [`date::add_duration`]. Returns `None` if it is invalid.
 pub fn parse_duration_parts(text: &str) -> Option<DurationParts> {
     let mut rest = text.strip_prefix('P')?;
     let mut parts = DurationParts::new();

@@ -1,7 +1,7 @@
 //! Replacements for Pacemaker's and Corosync's tools.
 //!
-//! One file a tool; each parses its own arguments as the real tool does and answers in its
-//! format. Start-up time matters here: agents call these several times per operation.
+//! Each tool has its own module, and follows the original tool's arguments and output format. Start-up time matters,
+//! because agents call these tools several times per operation.
 
 mod args;
 mod attrd_updater;
@@ -45,7 +45,7 @@ use failure::ToolResult;
 /// A tool's entry point.
 type ToolMain = fn(&[String]) -> ToolResult;
 
-/// A tool: its name, its options, how it is run.
+/// A tool's name, options and entry point.
 type ToolEntry = (&'static str, &'static [args::FlagSpec], ToolMain);
 
 /// All tools.
@@ -108,8 +108,7 @@ impl Tool {
         };
         if has_flag("version", &["-$", "--version"]) {
             out!("Pacemaker {PACEMAKER_VERSION}");
-            // The agents' shell library takes the second word of every line with "Pacemaker ", so
-            // that there must be only one.
+            // Avoid "Pacemaker " in this line: the OCF shell library reads a version from every line that contains it.
             out!("(provided by Rota for compatibility)");
             return ExitCode::SUCCESS;
         }

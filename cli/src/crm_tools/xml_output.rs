@@ -7,15 +7,15 @@ use super::failure::{EXIT_ERROR, EXIT_UNWRITABLE, Failure, ToolResult, exit_code
 use crate::output;
 use rota_xml::{Element, element};
 
-/// The version of the schema that the answers follow.
+/// The version of Pacemaker's API schema that the XML output follows.
 pub const API_VERSION: &str = "2.25";
 
 thread_local! {
-    /// The elements of an XML answer that is not printed yet.
+    /// The elements collected for the XML output; `None` if no XML output is pending.
     static PENDING_ELEMENTS: RefCell<Option<Vec<Element>>> = const { RefCell::new(None) };
 }
 
-/// The root element, without its status.
+/// Creates the `pacemaker-result` root element, without its `status` child.
 pub fn new_envelope(tool: &str, argv: &[String]) -> Element {
     let request = format!("{tool} {}", argv.join(" "));
     element("pacemaker-result", &[("api-version", API_VERSION), ("request", request.trim_end())])
@@ -33,10 +33,10 @@ pub fn append_status(envelope: &mut Element, code: u8, message: &str) {
     envelope.children.push(status);
 }
 
-/// Sends what is printed into the file that `--output-to` names.
+/// Redirects standard output to the file that `--output-to` names.
 ///
 /// # Errors
-/// When it cannot be written.
+/// When the output file cannot be opened for writing.
 fn redirect_stdout(tool: &str, args: &Args) -> ToolResult {
     let path = args.last_of(&["output-to"]).and_then(|(_, path)| path);
     let Some(path) = path.filter(|path| *path != "-") else { return Ok(()) };
@@ -60,7 +60,7 @@ pub fn prepare_output(tool: &str, args: &Args) -> ToolResult {
     Ok(())
 }
 
-/// Adds an element to the answer, if that is in XML.
+/// Adds an element to the pending XML output. Does nothing for other output formats.
 pub fn push_element(part: Element) {
     PENDING_ELEMENTS.with_borrow_mut(|pending| {
         if let Some(parts) = pending {
@@ -69,7 +69,7 @@ pub fn push_element(part: Element) {
     });
 }
 
-/// Answers with a list: one line per name, or `list` with one `item` per name.
+/// Outputs names: one per line as text, or as `item` elements inside `list` as XML.
 pub fn print_names<S: AsRef<str>>(mut list: Element, item: &Element, names: &[S]) {
     if list.name == "list" {
         list.set("count", &names.len().to_string());
@@ -81,13 +81,13 @@ pub fn print_names<S: AsRef<str>>(mut list: Element, item: &Element, names: &[S]
     push_element(list);
 }
 
-/// Answers with an agent's metadata.
+/// Outputs an agent's metadata, as text or inside the XML envelope.
 pub fn print_metadata(text: &str) {
     out!("{}", text.trim_end());
     push_element(Element { text: text.to_owned(), ..element("metadata", &[]) });
 }
 
-/// Prints the XML answer if one is pending. A failure's message becomes part of it.
+/// Prints the pending XML output, if any, including the message of a failed `outcome`.
 pub fn finish_output(tool: &str, args: &[String], outcome: ToolResult) -> ToolResult {
     let Some(children) = PENDING_ELEMENTS.take() else { return outcome };
     let (code, message) =

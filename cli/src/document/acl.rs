@@ -1,4 +1,4 @@
-//! Applies the ACLs of `CIB_user` to a CIB file. For the cluster, the daemon does that.
+//! Applies the ACLs of `CIB_user` to a CIB file. On a live cluster, the daemon enforces ACLs instead.
 
 use std::ffi::CString;
 
@@ -17,7 +17,8 @@ pub fn filter_readable(text: String) -> Result<String, Error> {
     Ok(visible_tree(&rights, &root)?.text())
 }
 
-/// The document to store when the acting user has changed the readable part of `stored` into `edited`.
+/// Checks an edit against the acting user's ACLs, and returns the full CIB to store. `edited` is the user's modified
+/// copy of the readable part of `stored`.
 pub fn authorize_write(stored: &str, edited: String) -> Result<String, Error> {
     let Some((rights, before)) = acting_user_rights(stored)? else { return Ok(edited) };
     let (readable, mut after) = (
@@ -39,7 +40,7 @@ pub fn authorize_write(stored: &str, edited: String) -> Result<String, Error> {
     }
     rights.check(&before, &after).map_err(|reason| Error::Forbidden(reason.to_string()))?;
     let text = after.text();
-    // A new id may be that of a hidden element.
+    // Validate the result, because a new id may collide with an element that the ACLs hide.
     xml::read(text.as_bytes()).map_err(|error| Error::invalid_document("the result", &error))?;
     Ok(text)
 }

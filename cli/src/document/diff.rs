@@ -1,4 +1,4 @@
-//! Changes of the configuration, line by line. Passwords are not shown.
+//! Renders configuration changes as line diffs, with passwords redacted.
 
 use std::fmt::Write;
 
@@ -15,7 +15,7 @@ pub fn render_config_diff(a: &Config, b: &Config) -> String {
     render_edits(&diff(a, b), &diff(b, a))
 }
 
-/// Describes edits. `inverse` holds their inverses.
+/// Renders `edits` as a line diff. `inverse` holds the edits that undo them, which supply the old values.
 pub fn render_edits(edits: &[Edit], inverse: &[Edit]) -> String {
     let mut text = String::new();
     for edit in edits {
@@ -120,7 +120,7 @@ const SECTIONS: [&str; 12] = [
     "cib",
 ];
 
-/// A line without the value of a password.
+/// Redacts the value in a line of XML if it is a password.
 fn redact_line(line: &str) -> String {
     let part = |name: &str| -> Option<(usize, usize)> {
         let from = line.find(&format!(" {name}=\""))? + name.len() + 3;
@@ -136,7 +136,7 @@ fn redact_line(line: &str) -> String {
     }
 }
 
-/// The lines that only one side has.
+/// Renders the removed and added lines between `old` and `new`, without context lines.
 fn diff_lines(old: &[String], new: &[String]) -> String {
     let operations = capture_diff_slices(Algorithm::Myers, old, new);
     let line =

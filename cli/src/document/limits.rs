@@ -6,14 +6,14 @@ use rota_cib::{Config, Text};
 
 use crate::error::UserError;
 
-/// Linux passes 128 KiB per variable (execve(2)). The rest is for the variable's prefix.
+/// The size limit of one parameter: Linux's 128 KiB per environment variable (execve(2)), less room for a prefix.
 const PAIR_BYTES_MAX: usize = 128 * 1024 - 256;
-/// Half of the 2 MiB that Linux allows for all variables by default.
+/// The size limit of all parameters together: half of Linux's default 2 MiB for the environment.
 const TOTAL_BYTES_MAX: usize = 1 << 20;
-/// Ids are repeated in every operation key and notification variable.
+/// The size limit of a resource id, which is repeated in every operation key and notification variable.
 const ID_BYTES_MAX: usize = 1024;
 
-/// Refuses a change that makes a resource exceed a limit. One that already does can still be edited.
+/// Refuses a change that makes a resource exceed a size limit. Resources that are already oversized can be edited.
 pub fn check_size_limits(before: &Config, after: &Config) -> Result<(), UserError> {
     for (id, reason) in oversized_resources(after) {
         if !oversized_resources(before).any(|(known, _)| known == id) {

@@ -10,8 +10,8 @@ use patchset::VersionInfo;
 use rota_cib::{Cib, xml};
 use rota_xml::Element;
 
-/// Serializes `cib`, keeping the rest of `original` as written. Only the differences from `before`, Rota's serialization of
-/// the old CIB, are applied to it.
+/// Serializes `cib` while preserving the layout of `original`. `before` is Rota's serialization of the old CIB; only
+/// the differences between `before` and `cib` are applied to `original`.
 pub fn serialize_preserving_layout(original: &str, before: &str, cib: &Cib) -> String {
     let after = xml::write(cib);
     let patched = || {

@@ -9,7 +9,7 @@ use crate::error::Error;
 const ACTIONS: &str = "start stop promote demote";
 const ROLES: &str = "Started Stopped Promoted Unpromoted Master Slave";
 
-/// Elements, attributes, and their values.
+/// Attributes with a fixed set of values: element names, attribute names and allowed values, each space-separated.
 const ALLOWED_VALUES: [(&str, &str, &str); 12] = [
     ("rsc_order resource_set", "first-action then-action action", ACTIONS),
     ("rsc_order resource_set", "kind", "Mandatory Optional Serialize"),
@@ -29,7 +29,7 @@ const ALLOWED_VALUES: [(&str, &str, &str); 12] = [
     ("acl_permission", "kind", "read write deny"),
 ];
 
-/// All attributes of the elements in which a misspelt one would silently change the meaning.
+/// The allowed attributes of each element in which a misspelt attribute would silently change the meaning.
 const ALLOWED_ATTRIBUTES: [(&str, &str); 6] = [
     (
         "rsc_order",
@@ -66,7 +66,7 @@ pub fn new_violations(before: &Element, after: &Element) -> Vec<String> {
     found
 }
 
-/// A configuration as a document.
+/// Converts a configuration to an XML element tree.
 pub fn config_to_element(config: &Config) -> Element {
     Element::from_xml(&xml::write_config(config)).unwrap_or_default()
 }

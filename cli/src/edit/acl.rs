@@ -111,7 +111,7 @@ fn role_mut<'c>(config: &'c mut Config, id: &str) -> Result<&'c mut AclRole, Use
     }
 }
 
-/// Adds `read xpath QUERY`, `write id ID` … to a role.
+/// Parses permissions such as `read xpath QUERY` or `write id ID`, and adds them to a role.
 fn append_permissions(
     session: &mut EditSession<'_>,
     id: &str,

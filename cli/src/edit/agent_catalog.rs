@@ -1,4 +1,4 @@
-//! Agents on this host: `rota resource list`, `describe`, and the same of fence agents.
+//! `rota resource list | describe` and `rota stonith list | describe`: show the agents on this host.
 
 use rota_cib::secret::is_secret;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use super::resource::default_operations;
 use super::session::{EditSession, OutputFormat};
 use crate::error::UserError;
 
-/// Classes of agents for services.
+/// The classes of resource agents, excluding fence agents.
 const CLASSES: [&str; 3] = ["ocf", "systemd", "lsb"];
 
 /// `rota resource list [FILTER] [--nodesc]`

@@ -12,13 +12,13 @@ pub trait AgentMetadata {
     /// All agents of this bare name, such as `ocf:heartbeat:IPaddr2` for `IPaddr2`.
     fn find(&self, agent: &str) -> Vec<AgentSpec>;
 
-    /// Has an agent validate parameters, and returns its error, if any.
+    /// Asks an agent to validate `parameters`. Returns the agent's error message, or `None` if they are valid.
     fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String>;
 
     /// An agent's metadata; `None` if it is not installed here.
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
 
-    /// Whether a file may be executable, as an alert agent must be.
+    /// Whether the path is an executable file, as an alert agent must be. The default assumes that it is.
     fn is_program(&self, _path: &str) -> bool {
         true
     }
@@ -29,7 +29,7 @@ pub trait AgentMetadata {
 pub struct AgentSpec {
     /// Class: ocf, systemd, lsb, service, stonith.
     pub class: String,
-    /// Provider, of an OCF agent.
+    /// The agent's provider; only OCF agents have one.
     pub provider: Option<String>,
     /// The agent's name.
     pub agent: String,
@@ -51,9 +51,9 @@ pub struct AgentInfo {
     pub summary: String,
     /// The long description.
     pub description: String,
-    /// Its parameters.
+    /// The parameters that the agent accepts.
     pub parameters: Vec<Parameter>,
-    /// Its operations.
+    /// The operations that the agent advertises.
     pub actions: Vec<Action>,
     /// Whether a fence agent must unfence joining nodes, as storage agents do.
     pub unfences: bool,
@@ -64,14 +64,14 @@ pub struct AgentInfo {
 }
 
 impl AgentInfo {
-    /// A warning if the service also starts at boot, outside the cluster. `clone_options` holds its clone's options.
+    /// A warning if the service also starts at boot, outside cluster control. `clone_options` is set if it is cloned.
     pub fn boot_conflict_warning(
         &self,
         agent: &AgentSpec,
         clone_options: Option<&[&str]>,
     ) -> Option<String> {
         let command = self.at_boot.as_ref()?;
-        // Such a clone runs on every host anyway.
+        // A clone without `clone-max` runs on every host anyway, so it needs no warning.
         if clone_options
             .is_some_and(|words| !words.iter().any(|word| word.starts_with("clone-max=")))
         {
@@ -87,37 +87,37 @@ impl AgentInfo {
 /// A parameter of an agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name.
+    /// The parameter's name.
     pub name: String,
-    /// Whether it must be given.
+    /// Whether the parameter must be set.
     pub required: bool,
     /// An older or newer name of the same parameter.
     pub same_as: Option<String>,
     /// The default value.
     pub default: Option<String>,
-    /// The description.
+    /// The parameter's description from the agent's metadata.
     pub meaning: String,
     /// The value type, which is checked only for fence agents.
     pub kind: Option<ParameterType>,
     /// The values to offer in a form; empty for free text.
     pub choices: Vec<String>,
-    /// Whether the agent advises against it.
+    /// Whether the agent's metadata marks the parameter as deprecated.
     pub is_deprecated: bool,
 }
 
 /// An operation of an agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Action {
-    /// Its name.
+    /// The operation's name, such as `start` or `monitor`.
     pub name: String,
-    /// Its attributes as written: interval, timeout, role, depth, start-delay …
+    /// The operation's attributes from the metadata, such as interval, timeout, role, depth and start-delay.
     pub attributes: Vec<(String, String)>,
 }
 
 /// Classes that agents may have.
 const CLASSES: [&str; 7] = ["ocf", "systemd", "lsb", "service", "stonith", "nagios", "upstart"];
 
-/// The agent that `[class:[provider:]]agent` means.
+/// Parses `[class:[provider:]]agent`. A bare agent name is resolved among the installed agents.
 pub(super) fn parse_agent_spec(
     text: &str,
     agents: &dyn AgentMetadata,

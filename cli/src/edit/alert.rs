@@ -63,7 +63,7 @@ const META_ATTRIBUTES: [(&str, OptionType); 3] = [
     ("enabled", OptionType::Truth),
 ];
 
-/// `name=value… [options …] [meta …]`
+/// The parsed arguments of an alert or recipient: `name=value… [options …] [meta …]`.
 struct AlertArgs<'a> {
     attributes: name_value::NameValuePairs<'a>,
     parameters: name_value::NameValuePairs<'a>,

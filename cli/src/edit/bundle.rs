@@ -121,7 +121,7 @@ fn split_sections<'a>(argv: &'a [&'a str]) -> Result<Vec<Section<'a>>, UserError
     argv.chunk_by(|_, next| !SECTIONS.contains(next)).map(section).collect()
 }
 
-/// In an update, the words of a mapping begin with `add` or `remove`.
+/// Applies command-line sections to a bundle. In an update, port and storage mappings start with `add` or `remove`.
 fn apply_sections(
     session: &mut EditSession<'_>,
     bundle: &mut Bundle,

@@ -16,7 +16,8 @@ pub struct UnfencedNodes<'c> {
 }
 
 impl<'c> UnfencedNodes<'c> {
-    /// Finds the lost nodes. A member awaiting fencing is excluded, because a cleanup may spare it.
+    /// Finds the lost, unfenced nodes. Members awaiting fencing are excluded, because a cleanup may avert their
+    /// fencing.
     pub fn from_cib(cib: &'c Cib, now: WallTime) -> Self {
         let has_left =
             |node: &&NodeState| node.in_ccm.as_deref().and_then(parse_bool) == Some(false);
@@ -28,8 +29,8 @@ impl<'c> UnfencedNodes<'c> {
         Self { cib, nodes }
     }
 
-    /// The lost nodes whose history of `resource` this filter would change. Fence devices are exempt: they hold no
-    /// data, and need cleanup in just this situation.
+    /// The lost nodes whose history of `resource` a cleanup with `filter` would change. Fence devices are exempt: they
+    /// hold no data, and may need a cleanup before a lost node can be fenced.
     pub fn protected_nodes(&self, resource: &Text, filter: &OperationFilter) -> Vec<&'c NodeState> {
         let would_lose_history = |node: &&NodeState| {
             let mut known = node
@@ -44,12 +45,12 @@ impl<'c> UnfencedNodes<'c> {
         self.nodes.iter().copied().filter(would_lose_history).collect()
     }
 
-    /// Why a node is left out.
+    /// The message that explains why a cleanup skips a lost node.
     pub fn skip_reason(node: &str) -> String {
         format!("{node} is lost and not fenced yet: its resource history is kept")
     }
 
-    /// The advice for a lost node.
+    /// The advice to fence a lost node or confirm its fencing manually.
     pub fn fencing_advice(node: &str) -> String {
         format!(
             "fence it (rota stonith fence {node}), or confirm that it is off (rota stonith confirm {node})"

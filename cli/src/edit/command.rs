@@ -6,11 +6,11 @@ use crate::error::UserError;
 
 /// A command that queries or edits a CIB.
 pub struct CibCommand {
-    /// Its name and arguments.
+    /// The command's name and accepted arguments.
     pub syntax: Syntax,
     pub(super) cib_scope: CibScope,
     pub(super) handler: Handler,
-    /// Whether these arguments ask for a change, even if there turns out to be nothing to change.
+    /// Tests whether the command's arguments request a change, even one that turns out to be a no-op.
     pub(super) is_change: fn(&[&str]) -> bool,
 }
 
@@ -19,15 +19,15 @@ type Handler = fn(&mut EditSession<'_>, &[&str]) -> Result<(), UserError>;
 /// How much of the CIB a command reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CibScope {
-    /// Nothing, and it needs no daemon either.
+    /// The command needs neither the CIB nor a running daemon.
     NoCluster,
-    /// Nothing: its edits are the same for every configuration.
+    /// The command does not read the CIB, because its edits do not depend on the current configuration.
     Nothing,
-    /// The resources that it names; see [`super::EditRequest::excerpt_resource_ids`].
+    /// The command reads only the resources that it names; see [`super::EditRequest::excerpt_resource_ids`].
     Named,
-    /// Everything but the operation history.
+    /// The command reads the whole CIB except the operation history.
     Configuration,
-    /// Everything.
+    /// The command reads the whole CIB, including the operation history.
     Histories,
 }
 
@@ -42,7 +42,7 @@ impl CibCommand {
         Self::query(name, usage, description, handler).with_change_predicate(|_| true)
     }
 
-    /// A command that only reads it.
+    /// Declares a command that only reads the CIB.
     pub(super) const fn query(
         name: &'static str,
         usage: &'static str,
@@ -65,7 +65,7 @@ impl CibCommand {
         Self { cib_scope, ..self }
     }
 
-    /// Sets [`Syntax::implied`].
+    /// Sets [`Syntax::implied`]: the pcs flags that are accepted but have no effect.
     pub(super) const fn with_implied_flags(mut self, flags: &'static [&'static str]) -> Self {
         self.syntax.implied = flags;
         self

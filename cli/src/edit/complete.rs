@@ -6,7 +6,8 @@ use rota_cib::resource::AgentClass;
 
 use super::agents::{AgentMetadata, AgentSpec, parse_agent_spec};
 
-/// The values for a usage token. The first `command_len` of `args` name the command; `partial` is the partial argument.
+/// The completion candidates for a usage token. The first `command_len` words of `args` name the command, and `partial`
+/// is the argument being typed.
 pub fn completion_candidates(
     token: &str,
     partial: &str,
@@ -104,7 +105,7 @@ impl Completer<'_> {
         names.into_iter().map(|name| name + "=").collect()
     }
 
-    /// Parameters of the agent that is named, or that the named resource has.
+    /// The parameter names of the agent on the command line, or of the named resource's agent.
     fn parameter_names(&self) -> Vec<String> {
         let given = self.args.get(self.command_len..).unwrap_or_default();
         let configured = given.first().and_then(|id| {

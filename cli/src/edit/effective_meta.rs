@@ -11,20 +11,20 @@ use super::nvsets::{set_in_first, set_values};
 use super::session::EditSession;
 use crate::error::UserError;
 
-/// Where a value is defined.
+/// Where a resource's effective meta attribute is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MetaOrigin {
-    /// With the resource itself.
+    /// The value is set on the resource itself.
     Resource,
-    /// With its template.
+    /// The value is set on the resource's template.
     Template,
-    /// With the group, clone or bundle around it.
+    /// The value is inherited from the enclosing group, clone or bundle.
     Parent,
-    /// In the defaults of all resources.
+    /// The value comes from the resource defaults (`rsc_defaults`).
     Defaults,
 }
 
-/// The effective value and its origin.
+/// Resolves a resource's effective meta attribute. Returns the value and where it is defined.
 pub(super) fn resolve_meta(
     session: &EditSession<'_>,
     id: &str,
@@ -95,7 +95,7 @@ pub(super) fn force_meta(
     if resolve_meta(session, id, name).is_some_and(|(effective, _)| effective == value) {
         return Ok(());
     }
-    // Of several sets of the highest score the last one wins.
+    // Append a set with score INFINITY, because the last of the highest-scoring sets wins.
     let strongest =
         NvSet { id: Some(ids.generate(&base)), score: Some(Score::INFINITY), ..NvSet::default() };
     let mut sets = vec![strongest];

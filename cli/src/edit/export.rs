@@ -69,10 +69,10 @@ fn shell_join(args: &[String]) -> String {
     args.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// `password="${ID_password:?}"`: a shell without that variable refuses the line.
+/// Renders a password as `password="${ID_password:?}"`, so the command fails if that shell variable is unset.
 fn secret_placeholder(id: &str, name: &str) -> String {
     let is_invalid = |c: char| !c.is_ascii_alphanumeric();
-    // Names of variables do not begin with digits.
+    // A shell variable name cannot begin with a digit.
     let prefix = if id.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
     format!(
         " {}=\"${{{prefix}{}_{}:?}}\"",
@@ -97,7 +97,7 @@ fn is_unconditional(set: &&NvSet) -> bool {
     set.rule.is_none() && set.id_ref.is_none()
 }
 
-/// Comments for sets with a rule or reference, whose values alone would mean something else.
+/// "Not exported" comments for sets with a rule or reference; exporting only their values would change the meaning.
 fn conditional_set_comments(id: &str, set_lists: &[&[NvSet]]) -> Vec<String> {
     let sets = set_lists.iter().flat_map(|sets| sets.iter()).filter(|set| !is_unconditional(set));
     let one = |set: &NvSet| {
@@ -134,7 +134,7 @@ impl ExportedParameters {
     }
 }
 
-/// The unconditional values.
+/// The `name=value` arguments for all sets that have neither a rule nor a reference.
 fn name_value_args(sets: &[NvSet]) -> Vec<String> {
     let pairs = sets.iter().filter(is_unconditional).flat_map(|set| &set.pairs);
     pairs
@@ -299,7 +299,7 @@ fn export_location(c: &Location) -> Vec<String> {
     rules.collect()
 }
 
-/// A rule's expression, if it parses back to the same text. A value with spaces may not.
+/// A rule in command syntax; `None` if that text does not parse back identically, as with some values with spaces.
 fn rule_expression(rule: &Rule) -> Option<String> {
     let args = format_rule(rule);
     let mut ids = IdGenerator::new(&Config::default());
@@ -307,7 +307,7 @@ fn rule_expression(rule: &Rule) -> Option<String> {
     (format_rule(&reparsed) == args).then_some(args)
 }
 
-/// `[ROLE] RESOURCE`
+/// Builds the `[ROLE] RESOURCE` arguments, omitting the default role `Started`.
 fn role_and_resource_args(role: Option<Role>, resource: Option<&Text>) -> Vec<String> {
     let role = role.filter(|role| *role != Role::Started).map(|role| role.as_str().to_owned());
     role.into_iter().chain(resource.map(ToString::to_string)).collect()
@@ -381,7 +381,7 @@ fn export_ticket(c: &Ticket) -> String {
     })
 }
 
-/// Sets of resources, without the first `set`.
+/// Builds the arguments for resource sets, separated by `set`. The caller adds the first `set` keyword.
 fn resource_set_args(sets: &[ResourceSet]) -> Vec<String> {
     let one = |set: &ResourceSet| -> Vec<String> {
         let options = [

@@ -25,7 +25,7 @@ pub struct FailureFilter<'a> {
 }
 
 impl<'a> FailureFilter<'a> {
-    /// `[RESOURCE] [node=NODE] [operation=OPERATION [interval=TIME]]`
+    /// Parses `[RESOURCE] [node=NODE] [operation=OPERATION [interval=TIME]]`.
     ///
     /// # Errors
     /// On a syntax error. Names are not checked for existence.
@@ -76,8 +76,8 @@ impl<'a> FailureFilter<'a> {
             .collect()
     }
 
-    /// The warning for a clean-up of these primitives that takes none of their failures. Agents may have actions of
-    /// any name, so a misspelt one cannot be refused.
+    /// A warning if the operation filter matches none of these primitives' failures. A misspelt operation cannot be
+    /// refused, because agents may define actions with any name.
     pub fn no_match_warning(&self, cib: &Cib, resources: &BTreeSet<Text>) -> Option<String> {
         let (name, interval_ms) = self.operation?;
         let is_target = |id: &str| resources.iter().any(|one| strip_instance_suffix(one) == id);

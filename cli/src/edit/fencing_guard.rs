@@ -17,7 +17,7 @@ pub(super) fn disables_fencing(properties: &[(&str, &str)]) -> bool {
     properties.iter().any(|(name, value)| FENCING_PROPERTIES.contains(name) && is_off(value))
 }
 
-/// The objection to `new_config`, if it disables fencing while nodes are unclean.
+/// The reason to refuse `new_config`, if it disables fencing while nodes are unclean.
 pub fn disable_fencing_refusal(cib: &Cib, new_config: &Config, now: WallTime) -> Option<String> {
     let is_off = |config: &Config, name: &str| {
         first_value(&config.properties, name).is_some_and(|value| parse_bool(value) == Some(false))
@@ -26,7 +26,7 @@ pub fn disable_fencing_refusal(cib: &Cib, new_config: &Config, now: WallTime) ->
         .iter()
         .filter(|name| is_off(new_config, name) && !is_off(&cib.config, name));
     let property = disabled.next()?;
-    // A document without a status says nothing of nodes.
+    // A CIB without node states cannot show which nodes are unclean.
     if cib.status.nodes.is_empty() {
         return None;
     }

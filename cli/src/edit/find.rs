@@ -1,4 +1,4 @@
-//! Resources by id, wherever they are in the tree.
+//! Looks up resources by id, at any depth in the resource tree.
 
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Bundle, Clone_, CloneChild, Group, Primitive, Resource};
@@ -6,7 +6,7 @@ use rota_cib::{Config, Text};
 
 use crate::error::UserError;
 
-/// A resource to be changed.
+/// A mutable reference to a resource of any kind.
 pub(super) enum ResourceMut<'c> {
     /// A primitive, at any depth.
     Primitive(&'c mut Primitive),
@@ -19,7 +19,7 @@ pub(super) enum ResourceMut<'c> {
 }
 
 impl<'c> ResourceMut<'c> {
-    /// Its meta attributes.
+    /// The resource's meta attribute sets.
     pub(super) fn meta_mut(self) -> &'c mut Vec<NvSet> {
         match self {
             Self::Primitive(p) => &mut p.meta,
@@ -100,7 +100,7 @@ pub(super) fn check_exists(config: &Config, id: &str) -> Result<(), UserError> {
     if resource_exists(config, id) { Ok(()) } else { Err(unknown_resource_error(config, id)) }
 }
 
-/// Resources and tags as commands name them: a tag stands for its resources.
+/// Resolves resource and tag names to resource ids. A tag expands to its resources.
 pub(super) fn expand_tags(config: &Config, names: &[&str]) -> Result<Vec<Text>, UserError> {
     let mut ids = Vec::new();
     for name in names {
@@ -137,7 +137,7 @@ pub(super) fn parent_ids(config: &Config, id: &str) -> Vec<Text> {
     parents
 }
 
-/// The ids of the primitives in a resource; a primitive's own.
+/// The ids of the primitives in resource `id`, or just `id` if it is a primitive.
 pub(super) fn primitive_ids(config: &Config, id: &str) -> Vec<Text> {
     let Some(top) = config.top_level_resource(id) else { return Vec::new() };
     let is_whole = top.id() == id || top.group().is_some_and(|group| group.id == id);

@@ -58,7 +58,7 @@ const CONFIG_SECTIONS: [ConfigSection; 11] = [
     ("ACLs:", show_acl_section),
 ];
 
-/// Node attributes and utilization, if any. Standby and maintenance appear here.
+/// Shows node attributes, which include standby and maintenance, and node utilization, if any are set.
 fn show_node_section(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     let has = |sets: &[NvSet]| sets.iter().any(|set| !set.pairs.is_empty());
     if session.config.nodes.iter().any(|node| has(&node.attributes)) {
@@ -111,7 +111,7 @@ fn show_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserErro
     Ok(())
 }
 
-/// Each part has the format of its own `config` command.
+/// The whole configuration as JSON. Each section has the same format as in its own `config` command.
 fn config_json(config: &Config, show_secrets: bool) -> Value {
     let role = |role: &AclRole| {
         let permissions =

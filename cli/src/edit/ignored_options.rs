@@ -30,7 +30,7 @@ pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
     ("transition-delay", "Rota schedules again as soon as an event arrives"),
 ];
 
-/// Says which of the given options have no effect.
+/// Warns about each given option that Rota ignores.
 pub(super) fn warn_about_ignored(session: &mut EditSession<'_>, pairs: &[(&str, &str)]) {
     for (name, value) in pairs {
         if let Some(reason) = ignored_reason(name, value) {

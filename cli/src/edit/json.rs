@@ -1,4 +1,4 @@
-//! Configuration as JSON, with the names that `pcs … --output-format json` has: programs read it.
+//! Renders the configuration as JSON, with the field names that programs expect from `pcs … --output-format json`.
 
 use rota_cib::fencing::LevelTarget;
 use rota_cib::nvset::NvSet;
@@ -8,7 +8,7 @@ use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Text};
 use serde_json::{Map, Value, json};
 
-/// Resources with all that is inside, by kind.
+/// Renders resources and their members as JSON lists of primitives, clones, groups and bundles.
 pub(super) fn resources_json<'c>(resources: impl Iterator<Item = &'c Resource>) -> Value {
     let (mut primitives, mut clones) = (Vec::new(), Vec::new());
     let (mut groups, mut bundles) = (Vec::new(), Vec::new());
@@ -83,7 +83,7 @@ fn operation_json(op: &Operation) -> Value {
     })
 }
 
-/// Sets of names and values.
+/// Renders attribute sets and their nvpairs as JSON.
 pub(super) fn nvsets_json(sets: &[NvSet]) -> Vec<Value> {
     let to_json = |set: &NvSet| {
         let pairs = set
@@ -101,7 +101,7 @@ pub(super) fn nvsets_json(sets: &[NvSet]) -> Vec<Value> {
     sets.iter().map(to_json).collect()
 }
 
-/// A rule with its expression. Whether it is in effect is reported as unknown.
+/// Renders a rule and its expressions as JSON. The `in_effect` field is always `UNKNOWN`.
 pub(super) fn rule_json(rule: &Rule) -> Value {
     let mut options = Map::new();
     for (name, value) in [
@@ -193,13 +193,13 @@ pub(super) fn nodes_json(config: &Config) -> Value {
     json!({ "nodes": config.nodes.iter().map(to_json).collect::<Vec<_>>() })
 }
 
-/// Tags and what they stand for.
+/// Renders the tags and their members as JSON.
 pub(super) fn tags_json(config: &Config) -> Value {
     let to_json = |tag: &rota_cib::tag::Tag| json!({ "id": tag.id, "idref_list": tag.references });
     json!({ "tags": config.tags.iter().map(to_json).collect::<Vec<_>>() })
 }
 
-/// Fencing levels by the kind of their targets.
+/// Renders the fencing levels as JSON, grouped by target type: node, pattern or attribute.
 pub(super) fn fencing_levels_json(config: &Config) -> Value {
     let (mut nodes, mut patterns, mut attributes) = (Vec::new(), Vec::new(), Vec::new());
     for level in &config.fencing_topology {

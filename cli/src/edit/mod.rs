@@ -1,7 +1,7 @@
 //! Commands on the CIB, as functions without input or output.
 //!
 //! [`EditRequest::run`] takes a CIB and agent metadata, and returns an [`Outcome`], which `transaction` commits to the
-//! cluster or a file. Each family declares its `CIB_COMMANDS` beside its handlers. Ids are generated as pcs generates them.
+//! cluster or a file. Each submodule declares its `CIB_COMMANDS` beside its handlers. Generated ids match those of pcs.
 
 mod acl;
 mod agent_catalog;
@@ -66,10 +66,10 @@ use crate::error::UserError;
 /// The id prefix of the bans that keep a resource stopped during a restart.
 pub const RESTART_BAN_PREFIX: &str = "cli-restart-";
 
-/// The lifetime of temporary constraints, in case their command is killed. A command that waits longer extends it.
+/// How long temporary constraints last if their command is killed. A command that waits longer extends the lifetime.
 pub const TEMPORARY_CONSTRAINT_LIFETIME: Duration = Duration::from_secs(20 * 60);
 
-/// All commands.
+/// All commands that query or edit the CIB.
 pub fn cib_commands() -> impl Iterator<Item = &'static CibCommand> + Clone {
     let rows = [
         status_query::CIB_COMMANDS,
@@ -88,10 +88,10 @@ pub fn cib_commands() -> impl Iterator<Item = &'static CibCommand> + Clone {
     rows.into_iter().flatten()
 }
 
-/// The primitives that a resource or a tag stands for.
+/// The ids of the primitives in the named resource or tag.
 ///
 /// # Errors
-/// When there is no such thing.
+/// When no resource or tag has this name.
 pub fn expand_to_primitives(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
     let ids = find::expand_tags(config, &[name])?;
     Ok(ids.iter().flat_map(|id| find::primitive_ids(config, id)).collect())

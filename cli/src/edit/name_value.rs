@@ -33,7 +33,7 @@ pub(super) fn parse_regexp(arg: &str) -> Result<Option<&str>, UserError> {
 /// Options as names and values.
 pub(super) type NameValuePairs<'a> = Vec<(&'a str, &'a str)>;
 
-/// `name=value`; an empty value means "none".
+/// Parses `name=value`. An empty value is allowed, and means that the option is unset.
 pub(super) fn parse_pair(arg: &str) -> Result<(&str, &str), UserError> {
     match arg.split_once('=') {
         Some(("", _)) | None => Err(UserError::refused(
@@ -49,7 +49,7 @@ pub(super) fn has_pair(args: &[&str]) -> bool {
     args.iter().any(|word| word.contains('='))
 }
 
-/// All words as `name=value`.
+/// Parses every argument as `name=value`, and removes duplicates.
 pub(super) fn parse_pairs<'a>(args: &[&'a str]) -> Result<NameValuePairs<'a>, UserError> {
     dedup_pairs(args.iter().map(|word| parse_pair(word)).collect::<Result<_, _>>()?)
 }
@@ -83,7 +83,7 @@ pub(super) fn take_option<'a>(pairs: &mut NameValuePairs<'a>, name: &str) -> Opt
     Some(pairs.remove(at).1)
 }
 
-/// Refuses options that are left over.
+/// Fails if `pairs` still holds an option that the caller did not consume. The error suggests names from `known`.
 pub(super) fn reject_unknown_options(
     pairs: &[(&str, &str)],
     known: &[&str],

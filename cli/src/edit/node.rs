@@ -53,7 +53,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     .with_change_predicate(name_value::has_pair),
 ];
 
-/// Names of all nodes, configured or seen.
+/// The names of all nodes in the configuration or status, including remote and guest nodes.
 pub(super) fn node_names(session: &EditSession<'_>) -> Vec<String> {
     let configured = session.config.nodes.iter().map(|node| node.uname.to_string());
     let mut names: Vec<String> = configured.collect();
@@ -78,7 +78,7 @@ pub(super) fn node_names(session: &EditSession<'_>) -> Vec<String> {
     names
 }
 
-/// Checks that a node exists, if any node is known at all (a file may have none).
+/// Checks that a node exists. The check is skipped if the CIB lists no nodes, as may happen with a file.
 pub(super) fn check_node(session: &EditSession<'_>, name: &str) -> Result<(), UserError> {
     let names = node_names(session);
     if names.is_empty() || names.iter().any(|known| known == name) || session.is_forced() {
@@ -87,7 +87,7 @@ pub(super) fn check_node(session: &EditSession<'_>, name: &str) -> Result<(), Us
     Err(UserError::not_found("node", name, names.iter().map(String::as_str)))
 }
 
-/// The entry of a node in the configuration; made if the node is known from elsewhere.
+/// A node's configuration entry, created if the node is known only from the status or from a resource.
 fn node_entry_mut<'w>(
     session: &'w mut EditSession<'_>,
     name: &str,

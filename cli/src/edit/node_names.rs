@@ -7,7 +7,7 @@ use super::node::node_names;
 use super::session::EditSession;
 use crate::args::Syntax;
 
-/// The positional arguments, with each one that the usage declares as a node spelled as the cluster does.
+/// The positional arguments, with node names converted to the cluster's spelling.
 pub(super) fn canonicalize_node_args(
     session: &EditSession<'_>,
     syntax: &Syntax,
@@ -31,7 +31,7 @@ pub(super) fn canonicalize_node_args(
             Some((name, score)) if may_be("NODE[=SCORE]") => {
                 resolve(name).map(|name| format!("{name}={score}"))
             }
-            // Where either is allowed, an exact resource id takes precedence.
+            // Where a resource or a node is allowed, an exact resource id takes precedence.
             None if may_be("RESOURCE") && find::resource_exists(&session.config, word) => None,
             None if may_be("NODE") || may_be("NODE[=SCORE]") => resolve(word).map(str::to_owned),
             _ => None,

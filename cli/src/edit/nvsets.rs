@@ -1,11 +1,11 @@
-//! Sets of names and values, changed as pcs changes them.
+//! Edits attribute sets (nvsets) in the same way as pcs.
 
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::NvSet;
 pub(super) use rota_cib::nvset::{remove_value, set_values as set_in_first};
 use rota_cib::{Score, Text};
 
-/// A new set with these pairs in alphabetical order; none if there are none.
+/// Creates one attribute set with `pairs` in alphabetical order, or no set if `pairs` is empty.
 pub(super) fn new_set(base_id: &str, pairs: &[(&str, &str)], ids: &mut IdGenerator) -> Vec<NvSet> {
     let mut sorted = pairs.to_vec();
     sorted.sort_unstable();
@@ -31,7 +31,7 @@ pub(super) fn set_values(
             Some(at) => (at, vec![sets.remove(at)]),
             None => (sets.len(), Vec::new()),
         };
-        // A reference in its place would keep its own value.
+        // Remove an `id-ref` pair of this name, which would keep resolving to the referenced value.
         for set in &mut target {
             set.pairs.retain(|pair| pair.name.as_deref() != Some(name) || pair.id_ref.is_none());
         }

@@ -28,7 +28,7 @@ pub(super) struct PreviewOptions {
 }
 
 impl PreviewOptions {
-    /// `--dry-run` and `--simulate` show, `--safe` refuses.
+    /// Reads the preview options: `--dry-run` and `--simulate` show the effect, and `--safe` refuses side effects.
     pub(super) fn from_args(verb: &CibCommand, args: &CommandArgs<'_>) -> Self {
         let dry_run_flags =
             ["--dry-run", "--simulate"].into_iter().filter(|name| args.has_option(name)).count();
@@ -87,7 +87,8 @@ pub fn preview_transition(cib: &Cib, config: &Config, now: WallTime) -> String {
     render_summary(&plan, &cib.config, config) + &withheld_fencing_warning(cib)
 }
 
-/// The DC decides from its network checks whether to fence a lost remote node, which no transition shows.
+/// Warns that a preview omits lost remote nodes whose fencing is withheld. The DC decides on their fencing from its
+/// network checks, outside the transition.
 fn withheld_fencing_warning(cib: &Cib) -> String {
     let remotes = cib.status.nodes.iter().filter(|state| state.is_enrolled_remote());
     match remotes.filter(|state| state.join.as_deref() == Some("pending")).count() {
@@ -104,7 +105,7 @@ fn scheduling_time(context: &Context<'_>) -> WallTime {
     context.cib.header.execution_date.map_or(context.now, WallTime)
 }
 
-/// The Cib after a command.
+/// A copy of the CIB with the command's changes applied.
 fn cib_after_command(
     context: &Context<'_>,
     outcome: &Outcome,
@@ -155,8 +156,7 @@ pub(super) fn side_effect_resources(
     other_affected_resources(context, &schedule(context, &cib), &[resource], true)
 }
 
-/// Resources that are stopped or demoted by a plan, and if `strict` also those that are moved or
-/// restarted.
+/// The resources that the transition stops or demotes. With `strict`, also those it starts, promotes or moves.
 fn affected_resources(plan: &Plan, strict: bool) -> BTreeSet<Text> {
     let base_id = |id: &Text| Text::from(id.split(':').next().unwrap_or_default());
     let downgraded = plan.placements.iter().filter(|one| {
@@ -189,8 +189,8 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
     format!("What would change:\n{lines}")
 }
 
-/// Users other than root get placeholders for fence device passwords, which the scheduler takes for a changed
-/// definition. The cluster schedules with the real passwords, and restarts nothing.
+/// Whether a predicted restart is caused only by redaction. Non-root users see placeholders for fence device passwords,
+/// which look like a changed definition; the cluster uses the real passwords and restarts nothing.
 fn is_due_to_redaction(id: &str, before: &Config, after: &Config) -> bool {
     let [old, new] = [before, after].map(|config| {
         config.all_primitives().find(|primitive| primitive.id == id).map(|it| &it.parameters)
@@ -228,7 +228,7 @@ pub(super) enum MovePrediction {
     MovesAndStays,
     /// The resource does not move.
     DoesNotMove(Option<String>),
-    /// No other instance would be promoted, because no agent offers one.
+    /// No other instance would be promoted, because the agent marks none as eligible.
     NoPromotionCandidate,
     /// The resource moves back when the constraints are removed.
     MovesBack,

@@ -15,7 +15,7 @@ use rota_ids::WallTime;
 
 use super::{find, preview};
 
-/// The score used by agents that score a single instance.
+/// The promotion score used by agents that give a score to only one instance.
 const SINGLE_INSTANCE_SCORE: Score = Score::new(100);
 
 /// A promoted role being moved, with the state before the move.
@@ -23,7 +23,7 @@ const SINGLE_INSTANCE_SCORE: Score = Score::new(100);
 pub struct PromotedRoleMove {
     resource: String,
     score_attributes: Vec<ScoreAttribute>,
-    /// See [`failed_promotions`].
+    /// The promotion failures recorded before the move; see [`failed_promotions`].
     earlier_failures: BTreeSet<PromotionFailure>,
 }
 
@@ -32,7 +32,7 @@ type PromotionFailure = (Text, Text, Text);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct ScoreAttribute {
-    /// The attribute, such as `master-db`.
+    /// The name of the promotion score attribute, such as `master-db`.
     name: Text,
     /// Whether exactly one instance had a score.
     is_single_instance: bool,
@@ -77,14 +77,14 @@ impl PromotedRoleMove {
         scores.flat_map(|scores| scores.score_changes(cib, &promoted)).collect()
     }
 
-    /// Simulates those changes, including the ones that agents make themselves.
+    /// Simulates the promotion score changes after a move, including those that agents make themselves.
     pub(super) fn simulate(&self, cib: &mut Cib, final_config: &Config, now: WallTime) {
         let promoted = preview::running_nodes_in(cib, now, &self.resource, Role::Promoted);
         cib.config.clone_from(final_config);
         let changes =
             self.score_attributes.iter().flat_map(|scores| scores.score_changes(cib, &promoted));
         for change in changes.collect::<Vec<_>>() {
-            // The score of an absent node does not matter.
+            // Ignore errors, because the promotion score of an absent node does not matter.
             drop(apply(cib, &change, now));
         }
     }

@@ -162,7 +162,7 @@ fn explain_watchdog_timeout(session: &mut EditSession<'_>, pairs: &[(&str, &str)
     }
 }
 
-/// What a command needs of the Cib: nothing, unless it removes a property or ends the fencing of lost nodes.
+/// How much of the CIB `property set` reads: nothing, unless it removes a property or disables fencing.
 pub(super) fn required_cib_scope(args: &[&str]) -> CibScope {
     let turns_fencing_off =
         name_value::parse_pairs(args).is_ok_and(|pairs| disables_fencing(&pairs));
@@ -263,7 +263,7 @@ pub(super) fn show_properties(
     Ok(())
 }
 
-/// The layout of pcs 0.11.5.
+/// Writes the cluster properties in the text layout of pcs 0.11.5.
 fn write_pcs_format(session: &mut EditSession<'_>, sets: &[NvSet]) -> Result<(), UserError> {
     let defaults =
         CLUSTER.iter().filter(|_| session.has_option("--all") || session.has_option("--defaults"));

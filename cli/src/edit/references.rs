@@ -31,7 +31,7 @@ pub(super) fn expand_deletion(config: &Config, ids: &[Text]) -> BTreeSet<Text> {
     removed
 }
 
-/// Removes resources, and whatever refers to them. Says what else was removed or changed.
+/// Removes resources and all references to them. Returns messages about removed constraints and fencing levels.
 pub(super) fn remove_with_references(config: &mut Config, removed: &BTreeSet<Text>) -> Vec<String> {
     remove_resources(config, removed);
     // An emptied tag is deleted, along with references to it.
@@ -184,7 +184,8 @@ pub(super) fn redirect_references(config: &mut Config, old: &str, new: &Text) {
     }
 }
 
-/// Redirects tags, fencing levels and ACLs. These may name a clone's child, so this is only for an id that is gone.
+/// Redirects references in tags, fencing levels and ACLs. Call this only if `old` no longer exists, because those
+/// elements may validly name a clone's child.
 fn redirect_other_references(config: &mut Config, old: &str, new: &Text) {
     for tag in &mut config.tags {
         let has_new = tag.references.contains(new);

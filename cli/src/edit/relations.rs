@@ -77,7 +77,7 @@ fn direct_relations(config: &Config, id: &str) -> Vec<Relation> {
     if !children.is_empty() {
         found.push(Relation { label: "contains".to_owned(), related_ids: children });
     }
-    // Only the direct parent, which comes first.
+    // Show only the direct parent, which `parent_ids` returns first.
     if let Some(parent) = find::parent_ids(config, id).into_iter().next() {
         found.push(Relation { label: "is part of".to_owned(), related_ids: vec![parent] });
     }

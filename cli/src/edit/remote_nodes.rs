@@ -83,7 +83,7 @@ pub fn remote_agent_metadata() -> AgentInfo {
 }
 
 fn check_new_node(session: &EditSession<'_>, name: &str) -> Result<(), UserError> {
-    // An entry that only holds attributes is taken over.
+    // Allow reusing a remote node entry that only holds attributes and has no status.
     let is_entry = |known: &String| {
         let mut states = session.context.cib.status.nodes.iter();
         let mut entries = session.config.nodes.iter().filter(|it| it.uname == known);

@@ -16,7 +16,7 @@ pub struct EditRequest {
 }
 
 impl EditRequest {
-    /// Parses a command line that Rota itself has composed.
+    /// Parses a command line that Rota generated internally.
     pub fn parse(args: &[String]) -> Result<Self, UserError> {
         let (verbs, syntaxes): (Vec<_>, Vec<_>) =
             cib_commands().map(|verb| (verb, &verb.syntax)).unzip();
@@ -56,7 +56,7 @@ impl EditRequest {
             .collect()
     }
 
-    /// Whether it asks for a change, even if there turns out to be nothing to change.
+    /// Whether the command requests a change, even one that turns out to be a no-op.
     pub fn is_change(&self) -> bool {
         let args = self.arguments.view();
         (self.verb.is_change)(args.positionals())
@@ -64,14 +64,15 @@ impl EditRequest {
             && !args.has_option("--simulate")
     }
 
-    /// The resources whose [`rota_cib::Config::excerpt`] is enough for this command. Any option needs the whole CIB.
+    /// The resource ids whose [`rota_cib::Config::excerpt`] suffices for this command. `None` if the whole CIB is
+    /// needed, as it is whenever an option is given.
     pub fn excerpt_resource_ids(&self) -> Option<Vec<String>> {
         let ids = self.arguments.tail.iter().filter(|word| !word.contains('='));
         (self.verb.cib_scope == CibScope::Named && self.arguments.options.is_empty())
             .then(|| ids.cloned().collect())
     }
 
-    /// How much of the CIB it reads.
+    /// How much of the CIB the command needs to read.
     pub fn required_cib_scope(&self) -> CibScope {
         let args = self.arguments.view();
         match self.verb.cib_scope {
@@ -81,7 +82,7 @@ impl EditRequest {
             _ if self.verb.syntax.name == "property set" => {
                 property::required_cib_scope(args.positionals())
             }
-            // The report after the wait names the nodes where the resource ran.
+            // `--wait` needs the operation history, to report the nodes on which the resource ran.
             CibScope::Named if args.has_option("--wait") => CibScope::Histories,
             needs => needs,
         }

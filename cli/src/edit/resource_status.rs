@@ -1,4 +1,4 @@
-//! `rota resource status` and `rota stonith status`: what runs where, and why not.
+//! `rota resource status` and `rota stonith status`: show where resources run, or why they are stopped.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use super::session::EditSession;
 use super::{find, name_value};
 use crate::error::UserError;
 
-/// Which resources are meant.
+/// Selects ordinary resources or fence devices.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ResourceKind {
     Services,
@@ -80,7 +80,7 @@ fn show_status(
     }
     let unclean = rota_policy::unclean_nodes(cib, now, &zone);
     let options = rota_policy::Options { explain: true, zone, ..rota_policy::Options::default() };
-    // Without a status there are no reasons to compute.
+    // Run the scheduler for stop reasons only if the CIB has a status and a resource is stopped or unmanaged.
     let all_running =
         instances.iter().all(|instance| instance.role != Role::Stopped && instance.managed);
     let stuck = match all_running || cib.status.nodes.is_empty() {
@@ -108,7 +108,7 @@ fn show_status(
     Ok(())
 }
 
-/// An id without the number of an instance.
+/// A resource id without its clone instance suffix.
 fn base_id(id: &str) -> &str {
     id.split(':').next().unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! Rules as people write them: `haproxy-role eq true and date gt 2030-01-01`.
+//! Parses rule expressions in pcs syntax, such as `haproxy-role eq true and date gt 2030-01-01`.
 //!
 //! ```text
 //! expression: defined|not_defined NAME
@@ -24,11 +24,11 @@ pub(super) struct AllowedConditions {
 }
 
 impl AllowedConditions {
-    /// Rules of location constraints.
+    /// The conditions allowed in the rules of location constraints.
     pub(super) const LOCATION: Self = Self { resource: false, operation: false };
-    /// Rules of resource defaults.
+    /// The conditions allowed in the rules of resource defaults.
     pub(super) const RESOURCE_DEFAULTS: Self = Self { resource: true, operation: false };
-    /// Rules of operation defaults.
+    /// The conditions allowed in the rules of operation defaults.
     pub(super) const OPERATION_DEFAULTS: Self = Self { resource: true, operation: true };
 }
 
@@ -68,7 +68,7 @@ pub(super) fn parse(
     allowed: AllowedConditions,
     ids: &mut IdGenerator,
 ) -> Result<Rule, UserError> {
-    // A rule may also be one quoted word.
+    // The whole rule may also be given as a single quoted argument.
     let args: Vec<&str> = match args {
         [whole] => whole.split_whitespace().collect(),
         args => args.to_vec(),
@@ -84,7 +84,7 @@ pub(super) fn parse(
     Ok(build_rule(expr, id, ids))
 }
 
-/// Words, with brackets as words of their own.
+/// Splits arguments into tokens, making each leading or trailing parenthesis a separate token.
 fn tokenize<'a>(args: &[&'a str]) -> Vec<&'a str> {
     let mut tokens = Vec::new();
     for word in args {
@@ -106,7 +106,7 @@ fn syntax_error(arg: &str, advice: &str) -> UserError {
 struct RuleParser<'t, 'a> {
     tokens: &'t [&'a str],
     position: usize,
-    /// Open parentheses.
+    /// The number of currently open parentheses.
     depth: usize,
     allowed: AllowedConditions,
 }
@@ -194,7 +194,7 @@ impl<'a> RuleParser<'_, 'a> {
             .ok_or_else(|| syntax_error(word, "write lt, gt, lte, gte, eq or ne"))?;
         let first = self.expect_token("a value")?;
         let kind = ValueKind::parse(first).filter(|_| {
-            // At the end of a comparison, a type name is the value itself.
+            // A type name such as `string` is the compared value itself if no value follows it.
             !matches!(self.peek(), None | Some("and" | "or" | ")"))
         });
         let value = if kind.is_some() { self.expect_token("a value")? } else { first };

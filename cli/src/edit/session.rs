@@ -21,7 +21,7 @@ use crate::error::UserError;
 /// The input of a command.
 #[derive(Clone, Copy)]
 pub struct Context<'a> {
-    /// The cluster's state, or that of a file.
+    /// The current CIB, from the cluster or from a file.
     pub cib: &'a Cib,
     /// Agent metadata.
     pub agents: &'a dyn AgentMetadata,
@@ -29,7 +29,7 @@ pub struct Context<'a> {
     pub local_node: Option<&'a str>,
     /// The current time, for constraints that expire.
     pub now: WallTime,
-    /// The DC's restrictions on fencing; `None` for a file.
+    /// Scheduler input that is not in the CIB, such as the DC's restrictions on fencing; `None` for a file.
     pub restraint: Option<&'a SchedulerContext>,
 }
 
@@ -54,27 +54,27 @@ impl Context<'_> {
 /// The result of a command.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outcome {
-    /// The configuration after the command; none if it is to stay as it is.
+    /// The configuration after the command; `None` if it is unchanged.
     pub config: Option<Config>,
-    /// Edits that need no base version.
+    /// Edits that apply to any configuration version, and so are committed without a version check.
     pub edits: Vec<Edit>,
-    /// Changes of the status, to be made after that of the configuration.
+    /// Changes to the status section, committed after the configuration change.
     pub changes: Vec<Change>,
-    /// The answer, for standard output.
+    /// The text to print on standard output.
     pub text: String,
-    /// Remarks, for standard error; each a sentence.
+    /// Warnings and notes to print on standard error, one sentence each.
     pub messages: Vec<String>,
-    /// Whether to wait for the resulting actions.
+    /// How long `--wait` waits for the resulting actions; `None` without `--wait`.
     pub wait: Option<WaitTimeout>,
     /// Whether errors in the resulting configuration were accepted by `--force`.
     pub force: bool,
-    /// Whether a question was asked and the answer is no.
+    /// Whether the command was a yes/no query (`rota status query`) whose answer is no.
     pub is_no: bool,
-    /// The ids of temporary constraints or meta attribute sets, to remove after a move or the stop of a restart.
+    /// The ids of temporary constraints or meta attribute sets, to remove once the resource has moved or stopped.
     pub remove_when_settled: Vec<String>,
-    /// A promoted role that must stay on its new node after they are removed.
+    /// A moved promoted role, which must stay on its new node after the temporary constraints are removed.
     pub moved_role: Option<PromotedRoleMove>,
-    /// The restart, if the command is one.
+    /// The restart to wait for, if the command restarts a resource.
     pub restart: Option<Restart>,
     /// An intermediate configuration that stops resources before their deletion.
     pub stopped_first: Option<Config>,
@@ -87,9 +87,9 @@ pub struct Outcome {
 /// A restart: the resource to stop, and how many instances must run again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restart {
-    /// The resource.
+    /// The id of the resource to restart.
     pub resource: Text,
-    /// The node where it is to stop; everywhere, if none was named.
+    /// The node on which to restart the resource; `None` means all nodes.
     pub node: Option<Text>,
     /// The number of active instances before the restart.
     pub places: usize,
@@ -106,7 +106,7 @@ impl Restart {
 }
 
 impl Outcome {
-    /// The changes to commit, in order. Those derived from `cib` are refused if the configuration has changed since.
+    /// The changes to commit, in order. Edits computed from `cib` are refused if the configuration has changed since.
     pub fn changes_to_commit(&self, cib: &Cib, author: Author) -> Vec<Change> {
         let configure = |base, edits| {
             let author = author.clone();
@@ -121,12 +121,12 @@ impl Outcome {
     }
 }
 
-/// How long to wait.
+/// The time limit of `--wait`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WaitTimeout {
-    /// As long as it takes.
+    /// Wait without a time limit.
     Forever,
-    /// At most this many seconds.
+    /// Wait for at most this many seconds.
     Seconds(u64),
 }
 
@@ -143,13 +143,13 @@ pub(super) enum OutputFormat {
 
 /// A running command: its working copy of the configuration, and its result so far.
 pub struct EditSession<'a> {
-    /// The input.
+    /// The command's input: the current CIB, agent metadata and time.
     pub(super) context: Context<'a>,
     /// The command line.
     pub(super) args: &'a CommandArgs<'a>,
-    /// The configuration that results.
+    /// The working copy of the configuration, which the command edits.
     pub(super) config: Config,
-    /// See [`Outcome`].
+    /// The output and changes collected so far; see [`Outcome`].
     pub(super) outcome: Outcome,
 }
 
@@ -177,7 +177,7 @@ impl<'a> EditSession<'a> {
         self.args.has_option("--force")
     }
 
-    /// Makes new ids for the configuration as it is now.
+    /// Creates an id generator that avoids all ids in the working configuration.
     pub(super) fn id_allocator(&self) -> IdGenerator {
         IdGenerator::avoiding_all_ids(&self.config)
     }
@@ -250,7 +250,7 @@ impl<'a> EditSession<'a> {
         Ok(())
     }
 
-    /// Validates and returns the result.
+    /// Ends the session: validates the edited configuration, and returns the command's outcome.
     pub(super) fn finish(mut self) -> Result<Outcome, UserError> {
         self.args.reject_unused_options()?;
         self.outcome.force = self.is_forced();

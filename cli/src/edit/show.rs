@@ -77,7 +77,7 @@ fn show_selected(
     Ok(())
 }
 
-/// Sets of defaults.
+/// Shows sets of resource or operation defaults in the requested output format.
 pub(super) fn show_defaults(
     session: &mut EditSession<'_>,
     command_prefix: &[&str],
@@ -96,7 +96,7 @@ pub(super) fn show_defaults(
     Ok(())
 }
 
-/// Utilization of all resources, or of those inside of one.
+/// Shows the utilization of all primitives, or only of those in resource `only_id`.
 pub(super) fn show_utilization(
     session: &mut EditSession<'_>,
     only_id: Option<&str>,
@@ -114,14 +114,14 @@ pub(super) fn show_utilization(
     Ok(())
 }
 
-/// ` a=1 b=2`
+/// Renders nvpairs as ` a=1 b=2`, with a space before each pair.
 fn render_pairs(sets: &[NvSet]) -> String {
     let pairs = sets.iter().flat_map(|set| &set.pairs);
     let text = |text: &Option<Text>| text.as_ref().map(ToString::to_string).unwrap_or_default();
     pairs.map(|pair| format!(" {}={}", text(&pair.name), text(&pair.value))).collect()
 }
 
-/// Attributes of nodes.
+/// Shows the attributes of one node or of all nodes.
 pub(super) fn show_node_attributes(
     session: &mut EditSession<'_>,
     node: Option<&str>,
@@ -129,7 +129,7 @@ pub(super) fn show_node_attributes(
     show_node_sets(session, node, "Node Attributes:", |node| &node.attributes)
 }
 
-/// Utilization of nodes.
+/// Shows the utilization of one node or of all nodes.
 pub(super) fn show_node_utilization(
     session: &mut EditSession<'_>,
     node: Option<&str>,
@@ -178,12 +178,12 @@ pub(super) fn display_value<'v>(name: &str, value: &'v str, show_secrets: bool) 
     if is_secret(name) && !show_secrets { REDACTED } else { value }
 }
 
-/// Indented lines.
+/// Builds the indented text output of the `config` commands.
 #[derive(Default)]
 struct IndentedWriter {
     text: String,
     depth: usize,
-    /// Whether passwords are shown as they are.
+    /// Whether passwords are printed instead of redacted.
     show_secrets: bool,
 }
 
@@ -209,7 +209,7 @@ impl IndentedWriter {
         }
     }
 
-    /// A resource inside another one.
+    /// Writes only the group or primitive `id` inside `resource`.
     fn write_member(&mut self, resource: &Resource, id: &str) {
         match resource.group() {
             Some(group) if group.id == id => self.write_group(group),

@@ -183,7 +183,7 @@ fn apply_quantifier(
     }
 }
 
-/// By default, every member must have at least one instance in the state.
+/// Evaluates an `is-state` query. By default, every member must have at least one instance in the state.
 fn is_state(
     session: &EditSession<'_>,
     id: &str,
@@ -204,7 +204,7 @@ fn is_state(
     }
     let test = state_predicate(state)?;
     let all = resource_instances(session, id);
-    // The CIB has no record of what a departed node left running.
+    // Do not report "stopped" if a departed node may have left the resource running; the CIB does not record that.
     let is_unconfirmed = |one: &Instance| {
         state.eq_ignore_ascii_case("stopped")
             && session.context.restraint.is_some_and(|it| it.left_running_reason(&one.id).is_some())
@@ -225,10 +225,10 @@ fn is_state(
     apply_quantifier(member_quantifier, results.into_iter())
 }
 
-/// A question about one instance.
+/// Tests whether a resource instance is in a particular state.
 type StatePredicate = fn(&Instance) -> bool;
 
-/// The states that can be asked for.
+/// The state names that `is-state` accepts, each with its test.
 const STATE_PREDICATES: [(&str, StatePredicate); 19] = [
     ("active", Instance::is_active),
     ("blocked", |one| one.blocked),
@@ -251,7 +251,7 @@ const STATE_PREDICATES: [(&str, StatePredicate); 19] = [
     ("unpromoted", |one| one.role == Role::Unpromoted && is_settled(one)),
 ];
 
-/// Whether no role change is pending. Otherwise a waiting script would continue too early.
+/// Whether no start, stop, promote or demote is pending. This keeps waiting scripts from continuing too early.
 fn is_settled(instance: &Instance) -> bool {
     !["start", "stop", "promote", "demote"].iter().any(|step| has_pending_action(instance, step))
 }

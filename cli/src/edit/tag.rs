@@ -68,7 +68,7 @@ fn delete_tags(session: &mut EditSession<'_>, tags: &[&str]) -> Result<(), UserE
         let at = tag_index(session, tag)?;
         session.config.tags.remove(at);
     }
-    // Otherwise validation finds the constraints that name the tag.
+    // With --force, also delete the constraints that use the tag. Without it, validation reports them.
     if session.is_forced() {
         let removed = tags.iter().map(|tag| Text::from(*tag)).collect();
         for message in references::remove_constraints(&mut session.config, &removed) {

@@ -7,15 +7,15 @@ pub use crate::compat::error_codes_aliases::*;
 pub struct ErrorCode {
     /// The name shown in brackets before the message.
     pub name: &'static str,
-    /// The exit code, after sysexits(3) and crm_error(8).
+    /// The process exit code, following sysexits(3) and crm_error(8).
     pub exit: u8,
-    /// What has happened.
+    /// A description of the error, for `rota help errors`.
     meaning: &'static str,
-    /// What to do, where the message does not say it better.
+    /// General advice for this kind of error; the error message may be more specific.
     remedy: &'static str,
 }
 
-/// Defines a constant for each row and the list of all, so that the manual cannot miss one.
+/// Defines a constant for each error code and the list `ALL`, so that the manual cannot omit a code.
 macro_rules! codes {
     ($($constant:ident = $name:literal, $exit:literal, $meaning:literal, $remedy:literal;)*) => {
         $(
@@ -87,7 +87,7 @@ codes! {
         "'rota status' shows the pending actions; 'rota wait' waits for them.";
 }
 
-/// All codes, for a terminal.
+/// Renders the text of `rota help errors`, which lists all error codes.
 pub fn render_help() -> String {
     let entry = |ErrorCode { name, exit, meaning, remedy }: &ErrorCode| {
         format!("[{name}], exit code {exit}\n    {meaning}\n    {remedy}\n")

@@ -1,4 +1,4 @@
-//! Errors in a command line or an edit. None of them leaves a change behind.
+//! Errors in a command line or a CIB edit. Nothing is changed when one occurs.
 
 use rota_cib::suggest::closest_match;
 use rota_cib::validate::Finding;
@@ -12,10 +12,10 @@ pub enum UserError {
     /// Invalid arguments, with the command's usage.
     #[error("usage:{}", format_usage(.0))]
     Usage(String),
-    /// An argument too many.
+    /// The command was given too many arguments.
     #[error("unexpected argument '{word}'; usage:{}", format_usage(.form))]
     TooMany {
-        /// The word.
+        /// The first unexpected argument.
         word: String,
         /// The command's usage.
         form: String,
@@ -23,35 +23,35 @@ pub enum UserError {
     /// There is no such command.
     #[error("{}", unknown_command_text(.area, .given, .near, .known))]
     UnknownCommand {
-        /// The words before it.
+        /// The parent command, such as `resource`; empty at the top level.
         area: String,
-        /// The unknown word; empty if there was none.
+        /// The unknown command name; empty if none was given.
         given: String,
-        /// The word that was probably meant.
+        /// The closest valid command name, offered as a suggestion.
         near: Option<String>,
-        /// All words that are possible.
+        /// The valid subcommands of the parent command.
         known: Vec<String>,
     },
-    /// An option that no command has, or this one does not have.
+    /// The command does not accept this option.
     #[error("unknown option '{given}'{}", did_you_mean(.near, .known))]
     UnknownFlag {
-        /// The option.
+        /// The unknown option, as the user typed it.
         given: String,
         /// The option that was probably meant.
         near: Option<String>,
-        /// All that the command has.
+        /// All options that the command accepts.
         known: Vec<String>,
     },
-    /// Nothing has this id or name.
+    /// No object of the expected kind has this id or name.
     #[error("{kind} '{id}' does not exist; {}", alternatives_hint(.near, .known))]
     NotFound {
         /// The kind of object.
         kind: &'static str,
-        /// Its id or name.
+        /// The id or name that was not found.
         id: String,
-        /// The one that was probably meant.
+        /// The closest existing id or name, offered as a suggestion.
         near: Option<String>,
-        /// Some that exist.
+        /// The ids or names of the existing objects of this kind.
         known: Vec<String>,
     },
     /// The id is in use.
@@ -73,15 +73,15 @@ pub enum UserError {
         "'rota {0}' needs a running cluster, not a file; run it on a cluster node, without -f and CIB_file"
     )]
     OnlyLive(String),
-    /// The command needs `--force`.
+    /// The change looks dangerous or mistaken, and needs `--force`. Holds the reason.
     #[error("{0}; use --force to do it anyway")]
     Doubted(String),
-    /// Anything else: what is wrong, and what to do.
+    /// Any other refusal, with a description of the problem and advice.
     #[error("{what}; {advice}")]
     Refused {
-        /// What is wrong.
+        /// A description of why the command was refused.
         what: String,
-        /// What to do.
+        /// What the user can do to resolve the problem.
         advice: String,
     },
     /// The result would be an invalid configuration.
@@ -91,21 +91,20 @@ pub enum UserError {
 }
 
 impl UserError {
-    /// What is wrong, and what to do.
+    /// Creates a refusal from a description of the problem and advice for the user.
     pub(crate) fn refused(problem: impl Into<String>, advice: impl Into<String>) -> Self {
         Self::Refused { what: problem.into(), advice: advice.into() }
     }
 
-    /// Something that only `--force` allows.
+    /// Creates the error for a problem that `--force` can override.
     pub(crate) fn needs_force(problem: impl Into<String>) -> Self {
         Self::Doubted(problem.into())
     }
 
-    /// There is no command `given` in `parent_command`.
-    /// Each of the known ones has one name or several.
+    /// The error for the unknown subcommand `given`. `known` lists each valid subcommand's name and aliases.
     pub(crate) fn unknown_command(parent_command: &str, given: &str, known: &[Vec<&str>]) -> Self {
         let names = || known.iter().flatten().copied();
-        // `rota property NAME=VALUE`
+        // Suggest `set` for input such as `rota property NAME=VALUE`.
         let sets = given.contains('=') && names().any(|name| name == "set");
         let suggestion = if sets { Some(format!("set {given}")) } else { None };
         Self::UnknownCommand {
@@ -129,7 +128,7 @@ impl UserError {
     }
 }
 
-/// One form on the same line, several below each other.
+/// Formats the text after "usage:": one form stays on that line, and several forms start on the next.
 fn format_usage(forms: &str) -> String {
     if forms.contains('\n') { format!("\n{forms}") } else { format!(" {forms}") }
 }
@@ -142,7 +141,7 @@ fn did_you_mean(suggestion: &Option<String>, known: &[String]) -> String {
     }
 }
 
-/// How many existing things a message lists.
+/// The maximum number of existing ids that a not-found message lists.
 const LISTED_MAX: usize = 8;
 
 fn alternatives_hint(suggestion: &Option<String>, known: &[String]) -> String {

@@ -6,13 +6,13 @@ mod command;
 use codes::ErrorCode;
 pub use command::UserError;
 
-/// An error with the code that belongs to it. The text says what to do.
+/// A command failure. Each variant has a stable error code, and its message tells the user what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The command line is invalid. No request was sent.
     #[error("{0}")]
     Usage(String),
-    /// The cluster, or a rule of ours, refused. Nothing was changed.
+    /// The cluster or a client-side check refused the request. Nothing was changed.
     #[error("{0}")]
     Refused(String),
     /// A command could not be parsed or evaluated. Nothing was changed.
@@ -36,7 +36,7 @@ pub enum Error {
     /// The change was committed, but the cluster did not reach the intended state.
     #[error("{0}")]
     Unsettled(String),
-    /// A measurement missed its target.
+    /// The measured availability is below the target given with `--target`.
     #[error("{0}")]
     Missed(String),
     /// The daemon cannot be reached.
@@ -45,7 +45,7 @@ pub enum Error {
     /// An operation timed out. It may still complete.
     #[error("{0}")]
     TimedOut(String),
-    /// A file cannot be used.
+    /// A file could not be read or written, or a program could not be run.
     #[error("{0}")]
     File(String),
 }
@@ -95,12 +95,12 @@ impl From<rota_settings::Error> for Error {
 }
 
 impl Error {
-    /// An argument that should be a duration.
+    /// The usage error for an argument that is not a valid duration.
     pub fn invalid_duration(text: &str) -> Self {
         Self::Usage(format!("'{text}' is not a valid duration; write seconds, or 5min"))
     }
 
-    /// A file that could not be read. Wrongly encoded content makes it an invalid document.
+    /// The error for an unreadable file: `Document` if its encoding is invalid, otherwise `File`.
     pub fn unreadable_file(path: &str, error: &std::io::Error) -> Self {
         let is_content = error.kind() == std::io::ErrorKind::InvalidData;
         (if is_content { Self::Document } else { Self::File })(format!("{path}: {error}"))

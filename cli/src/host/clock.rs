@@ -9,10 +9,10 @@ use rota_ids::WallTime;
 
 use crate::error::Error;
 
-/// Read once: a list may have thousands of times.
+/// The local time zone, loaded once because a listing may format thousands of timestamps.
 static ZONE: LazyLock<Zone> = LazyLock::new(rota_settings::system_zone);
 
-/// This host's zone.
+/// This host's time zone.
 pub fn zone() -> &'static Zone {
     &ZONE
 }
@@ -22,7 +22,7 @@ pub fn ctime(seconds: i64) -> String {
     date::ctime(ZONE.to_local(seconds)).unwrap_or_default()
 }
 
-/// A time in milliseconds since 1970, to the millisecond.
+/// Formats milliseconds since the Unix epoch as local time, with millisecond precision.
 pub fn format_millis(at_ms: i64) -> String {
     let text = date::format_iso8601(ZONE.to_local(at_ms.div_euclid(1_000))).unwrap_or_default();
     format!("{}.{:03}", text.trim_end_matches('Z'), at_ms.rem_euclid(1_000))
@@ -37,7 +37,7 @@ pub fn now() -> WallTime {
 /// Parses an age or a date into milliseconds since 1970.
 pub fn parse_since_ms(text: &str) -> Result<i64, Error> {
     let now = now().0;
-    // Only ISO 8601 durations have days and weeks: P30D, P2W.
+    // Retry with a `P` prefix, because only ISO 8601 durations support days and weeks (P30D, P2W).
     let parse = rota_cib::value::parse_duration;
     let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);

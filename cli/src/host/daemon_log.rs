@@ -15,14 +15,14 @@ pub fn log_path(config_dir: &ConfigDir) -> PathBuf {
 /// Opens the log for appending, because the supervisor truncates it when it grows too long.
 ///
 /// # Errors
-/// When it cannot be opened.
+/// When the log file cannot be opened.
 pub fn open_log(config_dir: &ConfigDir) -> Result<std::fs::File, Error> {
     let path = log_path(config_dir);
     let file_error = |error: std::io::Error| Error::File(format!("{}: {error}", path.display()));
     if let Some(parent) = path.parent() {
         std::fs::create_dir_all(parent).map_err(file_error)?;
     }
-    // Private, because it contains arbitrary agent output.
+    // Use mode 0600, because the log contains arbitrary agent output.
     let mut options = std::fs::OpenOptions::new();
     options.create(true).append(true).mode(0o600).open(&path).map_err(file_error)
 }

@@ -12,7 +12,7 @@ use rota_atomic_file::AtomicFile;
 /// A device, a pipe or a file in a read-only directory cannot be replaced. It is written in place, which is not atomic.
 ///
 /// # Errors
-/// When it cannot be written.
+/// When the file cannot be written.
 pub fn replace_atomically(path: &Path, text: &str) -> std::io::Result<()> {
     // Keep a symlink by replacing its target.
     let path = std::fs::canonicalize(path)?;
@@ -36,7 +36,7 @@ pub fn replace_atomically(path: &Path, text: &str) -> std::io::Result<()> {
 /// Writes a file that only its owner can read, restricting an existing one if needed.
 ///
 /// # Errors
-/// When it cannot be written.
+/// When the file cannot be written.
 pub fn write_private(path: impl AsRef<Path>, text: &[u8]) -> std::io::Result<()> {
     let mut options = std::fs::OpenOptions::new();
     let mut file = options.write(true).create(true).truncate(false).mode(0o600).open(path)?;

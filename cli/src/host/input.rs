@@ -7,9 +7,9 @@ use std::sync::OnceLock;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-/// The limit for a CIB or a backup. The largest CIB measured, with 340,000 operation records, has 169 MB.
+/// The size limit for a CIB or a backup. A CIB with 340,000 operation records takes 169 MB.
 const DOCUMENT_MIB_MAX: u64 = 240;
-/// The limit for other files.
+/// The size limit for input files other than CIBs and backups.
 const TEXT_MIB_MAX: u64 = 4;
 
 /// The content of a file. `-` is standard input.
@@ -32,19 +32,19 @@ pub fn decode_text(bytes: &[u8]) -> io::Result<String> {
     Ok(decode(bytes, UTF_8)?.replace("\r\n", "\n").replace('\r', "\n"))
 }
 
-/// An XML document in UTF-8, without its XML declaration.
+/// Reads an XML file, converts it to UTF-8, and strips its XML declaration.
 pub fn read_xml(path: impl AsRef<Path>) -> io::Result<String> {
     let bytes = read_bytes(path)?;
     let head = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]).to_lowercase();
     let label = xml_declaration(&head)
         .and_then(|text| text.split_once("encoding")?.1.split(['"', '\'']).nth(1));
     let mut text = match label {
-        // encoding_rs follows browsers, which read this label as Windows-1252.
+        // Decode Latin-1 directly: like browsers, encoding_rs would treat this label as Windows-1252.
         Some("iso-8859-1" | "latin1") => encoding_rs::mem::decode_latin1(&bytes).into_owned(),
         Some(label) => {
             let known = Encoding::for_label(label.as_bytes())
                 .ok_or_else(|| invalid_data(format!("unknown encoding '{label}'")))?;
-            // A declaration that was readable as ASCII is not in UTF-16, whatever it says.
+            // Treat a declared UTF-16 as UTF-8, because the declaration itself was readable as ASCII.
             decode(&bytes, known.output_encoding())?
         }
         None if bytes.starts_with(b"<\0") => decode(&bytes, UTF_16LE)?,
@@ -60,7 +60,7 @@ fn xml_declaration(text: &str) -> Option<&str> {
     text.split_inclusive("?>").next()
 }
 
-/// A byte order mark overrides `encoding`.
+/// Decodes `bytes` with `encoding`, unless a byte order mark selects another encoding.
 fn decode(bytes: &[u8], encoding: &'static Encoding) -> io::Result<String> {
     let (text, used, is_malformed) = encoding.decode(bytes);
     if is_malformed {
@@ -80,7 +80,7 @@ fn invalid_data(reason: String) -> io::Error {
 }
 
 fn read_file_or_stdin(path: &Path, mib_max: u64) -> io::Result<Vec<u8>> {
-    // A command that lost a race runs again, and needs its input again.
+    // Cache standard input, because a command that is retried after a concurrent change reads it again.
     static STDIN: OnceLock<Vec<u8>> = OnceLock::new();
     if path != Path::new("-") {
         return read_bounded(File::open(path)?, mib_max);

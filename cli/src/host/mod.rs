@@ -16,7 +16,7 @@ use rota_settings::ConfigDir;
 /// The default settings directory. `--config` or [`CONFIG_DIR_ENV_VAR`] overrides it.
 const DEFAULT_CONFIG_DIR: &str = "/etc/rota";
 
-/// See [`DEFAULT_CONFIG_DIR`].
+/// The environment variable that overrides [`DEFAULT_CONFIG_DIR`].
 pub const CONFIG_DIR_ENV_VAR: &str = "ROTA_CONFIG";
 
 static CONFIG_DIR_OVERRIDE: OnceLock<String> = OnceLock::new();
@@ -35,7 +35,7 @@ pub fn config_dir_override() -> Option<String> {
         .filter(|path| !path.is_empty())
 }
 
-/// The directory that a command is about: `--config DIR`, if it was given.
+/// The settings directory to use: `--config DIR`, else the process-wide override, else the default.
 pub fn config_directory(config: Option<&str>) -> ConfigDir {
     ConfigDir::new(
         config

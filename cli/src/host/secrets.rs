@@ -26,7 +26,7 @@ pub fn resolve_passwords(args: &mut [String]) -> Result<(), Error> {
 pub struct Secret {
     /// The secret.
     pub text: String,
-    /// How earlier releases read the same input, if differently: with a byte order mark, and up to the first `\n`.
+    /// The secret as earlier releases read it (keeping a byte order mark, up to the first `\n`), if that differs.
     pub legacy_text: Option<String>,
     has_more_lines: bool,
 }
@@ -34,7 +34,7 @@ pub struct Secret {
 impl Secret {
     fn parse(bytes: &[u8]) -> std::io::Result<Self> {
         let first = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
-        // Later lines may be in any encoding.
+        // Fall back to decoding only the first line, because later lines may be in any encoding.
         let all = input::decode_text(bytes).or_else(|_| input::decode_text(first))?;
         let (text, rest) = all.split_once('\n').unwrap_or((&all, ""));
         let legacy = String::from_utf8_lossy(first).trim_end_matches('\r').to_owned();
@@ -88,7 +88,7 @@ fn missing_passphrase_error() -> Error {
     )
 }
 
-/// The passphrase for a new backup. A terminal prompts twice.
+/// Reads the passphrase for a new backup. On a terminal, the user must enter it twice.
 pub fn read_new_passphrase(file: Option<&str>) -> Result<String, Error> {
     let Secret { text, has_more_lines, .. } = read_passphrase(file)?;
     if text.is_empty() {

@@ -3,23 +3,23 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The device node that belongs to the first driver.
+/// The device node that the kernel assigns to the first watchdog driver loaded.
 const DEFAULT_DEVICE: &str = "/dev/watchdog";
 
 /// A watchdog device.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Watchdog {
-    /// Its device nodes.
+    /// The watchdog's device nodes under `/dev`.
     pub paths: Vec<PathBuf>,
-    /// The driver's name for it.
+    /// The identity string that the watchdog's driver reports.
     pub identity: String,
-    /// What an operator should know before using it.
+    /// Notes for the operator, such as whether the watchdog is armed or unusable.
     pub notes: Vec<String>,
 }
 
 /// The devices that the sysfs mounted at `sysfs` shows.
 pub fn list_devices(sysfs: &Path) -> Vec<Watchdog> {
-    // ipmi_watchdog is not in the watchdog class. It can only be loaded if it gets the first device node.
+    // Check ipmi_watchdog separately: it is not in the sysfs watchdog class, and always owns /dev/watchdog.
     let mut found = Vec::from_iter(ipmi_watchdog(&sysfs.join("module/ipmi_watchdog/parameters")));
     let class = sysfs.join("class/watchdog");
     let entries = fs::read_dir(&class).into_iter().flatten().flatten();

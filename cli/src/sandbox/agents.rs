@@ -13,7 +13,7 @@ use crate::error::Error;
 
 const AGENT_SCRIPT: &str = include_str!("agents/service.sh");
 
-/// The user of the BMCs. Their password is made anew for each sandbox.
+/// The user name for the simulated BMCs. The password is generated for each sandbox.
 pub const BMC_USER: &str = "rota";
 
 /// Where this machine has its OCF agents and their library.
@@ -58,7 +58,7 @@ pub fn install_agents(sandbox: &Sandbox) -> Result<(), Error> {
     crate::crm_tools::install_symlinks(&sandbox.tools_dir())
 }
 
-/// Puts the sandbox's resources into the cluster's configuration, beside what is there.
+/// Commits the sandbox's properties, defaults, resources and constraints, and keeps the other CIB sections.
 ///
 /// # Errors
 /// When the cluster refuses.
@@ -106,7 +106,7 @@ fn cib_xml(sandbox: &Sandbox, roles: MemberRoles, password: &str) -> String {
         if host.is_remote() {
             continue;
         }
-        // A host that is to be fenced cannot be trusted to do it.
+        // Ban each fence device from its own target, which cannot be trusted to fence itself.
         constraints.push_str(&format!(
             r#"<rsc_location id="{device}-not-at-home" rsc="{device}" node="{}" score="-INFINITY"/>"#,
             host.name()

@@ -1,4 +1,4 @@
-//! `rota sandbox down`: ends everything that the sandbox started, and leaves nothing.
+//! `rota sandbox down`: kills all sandbox processes and deletes the sandbox's files.
 
 use std::fs;
 
@@ -6,7 +6,7 @@ use super::layout::{SANDBOX_ENV_VAR, Sandbox, check_owned_dir, file_error};
 use super::processes::{ProcessFilter, kill_all};
 use crate::error::Error;
 
-/// Ends the sandbox of this user, whatever state it is in.
+/// Destroys this user's sandbox, regardless of its state.
 ///
 /// # Errors
 /// When a process or a file cannot be removed.
@@ -20,7 +20,7 @@ pub fn destroy_sandbox() -> Result<(), Error> {
         out!("There is no sandbox.");
         return Ok(());
     }
-    // Only what `up` made is deleted: the variable may name a directory by mistake.
+    // Delete only a directory that `sandbox up` created: the environment may name another one by mistake.
     if !dir.join("network").exists() && fs::read_dir(&dir).is_ok_and(|mut all| all.next().is_some())
     {
         return Err(Error::Refused(format!(

@@ -55,7 +55,7 @@ fn print_rejoin_notice() {
 /// Stops all processes of a host, as when its kernel hangs.
 ///
 /// # Errors
-/// When there are none.
+/// When the host is powered off, and so has no processes.
 pub fn freeze(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     let expected = expected_after_loss(sandbox, host);
     let observer = RecoveryObserver::start(sandbox);
@@ -88,14 +88,14 @@ pub fn freeze(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
 /// Resumes a frozen host.
 ///
 /// # Errors
-/// None in practice.
+/// This function never fails.
 pub fn thaw(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     signal_all(&find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host))), Signal::SIGCONT);
     out!("{} resumes, unless it was fenced meanwhile.", host.name());
     Ok(())
 }
 
-/// Pulls cables: `n2`, `n2 0`, `n1-n2`, `n1-n2 1`.
+/// Cuts simulated links of a host (`n2`) or between two hosts (`n1-n2`). `rest` may select one link number.
 ///
 /// # Errors
 /// When there is no such host or link.
@@ -138,7 +138,7 @@ pub fn cut_links(sandbox: &Sandbox, target: &str, rest: &[&str]) -> Result<(), E
     Ok(())
 }
 
-/// Plugs the cables of one host, or all, in again.
+/// Restores the simulated links of one host, or of all hosts.
 ///
 /// # Errors
 /// When there is no such host.
@@ -163,10 +163,10 @@ pub fn restore_links(sandbox: &Sandbox, args: &[&str]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Kills a host's daemon alone; its supervisor starts it again.
+/// Kills only a host's daemon, which its supervisor then restarts.
 ///
 /// # Errors
-/// When it does not run.
+/// When the daemon is not running on the host.
 pub fn crash_daemon(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     let daemons = daemon_pids(sandbox, host);
     if daemons.is_empty() {
@@ -181,7 +181,7 @@ pub fn crash_daemon(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     observer.wait_for(&ExpectedOutcome::NoReaction)
 }
 
-/// The daemon, but neither its supervisor nor the keepers of its agents.
+/// The pids of a host's daemon, excluding its supervisor and its keepers (the helper processes that run agents).
 fn daemon_pids(sandbox: &Sandbox, host: Host) -> Vec<nix::unistd::Pid> {
     find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host)))
         .into_iter()
@@ -194,10 +194,10 @@ fn daemon_pids(sandbox: &Sandbox, host: Host) -> Vec<nix::unistd::Pid> {
         .collect()
 }
 
-/// Kills the process of a service, wherever it runs (one of them, if it is a clone).
+/// Kills a service's process on whichever host runs it. For a clone, only one instance is killed.
 ///
 /// # Errors
-/// When it does not run.
+/// When the service is not running.
 pub fn kill_service(sandbox: &Sandbox, name: &str) -> Result<(), Error> {
     let pid_file = |host| sandbox.run_dir(host).join(format!("services/{name}.pid"));
     let running = sandbox.hosts().find_map(|host| {

@@ -12,13 +12,13 @@ use crate::error::Error;
 /// The variable that names the sandbox's directory.
 pub const SANDBOX_ENV_VAR: &str = "ROTA_SANDBOX";
 
-/// Networks that each host is on.
+/// The number of cluster links (networks) that each sandbox host has.
 pub const LINK_COUNT: u8 = 2;
 
-/// The port of daemons.
+/// The port on which each sandbox daemon listens for its peers.
 const DAEMON_PORT: u16 = 7610;
 
-/// The port of BMCs: the real one (623) needs privileges.
+/// The port of the simulated BMCs. Binding the standard IPMI port (623) would need privileges.
 const BMC_PORT: u16 = 9623;
 
 /// The port of each host's web UI.
@@ -27,42 +27,42 @@ const WEB_UI_PORT: u16 = 7611;
 /// The port of `web` and of the virtual IP.
 pub const WEB_PORT: u16 = 8080;
 
-/// The port of `cache`, which runs everywhere.
+/// The port of the `cache` demo service, which is cloned across the hosts.
 pub const CACHE_PORT: u16 = 8081;
 
-/// Second octets that are tried, so that several sandboxes fit on one machine.
+/// The candidate values of N for a sandbox's 127.N.0.0/16 network, so that several sandboxes fit on one machine.
 const NETWORK_OCTETS: std::ops::Range<u8> = 7..107;
 
 /// The longest directory path that leaves room for a Unix socket's name.
 const SOCKET_PATH_MAX: usize = 107 - "/n1/run/rota.sock".len();
 
-/// One host of the sandbox, by its number from 1.
+/// A sandbox host, identified by its number. Numbers start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Host(pub u8);
 
 impl Host {
-    /// The members.
+    /// The three hosts that are cluster members.
     pub const MEMBERS: [Self; 3] = [Self(1), Self(2), Self(3)];
 
     /// The most remote nodes that a sandbox can have.
     pub const REMOTES_MAX: u8 = 6;
 
-    /// The members, then this many remote nodes.
+    /// The three member hosts, followed by `remotes` remote nodes.
     pub fn members_and_remotes(remotes: u8) -> impl Iterator<Item = Self> {
         (1..=3 + remotes).map(Self)
     }
 
-    /// Whether it runs `rota-remoted`.
+    /// Whether the host is a remote node, which runs `rota-remoted`.
     pub const fn is_remote(self) -> bool {
         self.0 > 3
     }
 
-    /// Its name.
+    /// The host's node name, such as `n1` for a member or `r1` for a remote node.
     pub fn name(self) -> String {
         if self.is_remote() { format!("r{}", self.0 - 3) } else { format!("n{}", self.0) }
     }
 
-    /// The name of its daemon.
+    /// The program name of the host's daemon: `rotad` or `rota-remoted`.
     pub const fn daemon_name(self) -> &'static str {
         if self.is_remote() { "rota-remoted" } else { "rotad" }
     }
@@ -71,17 +71,17 @@ impl Host {
 /// The roles of the three members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MemberRoles {
-    /// All run services.
+    /// All three members can run resources.
     ThreeFullNodes,
-    /// The third one only votes.
+    /// Two members run resources, and the third is a witness that only votes.
     TwoAndWitness,
 }
 
 impl MemberRoles {
-    /// The members and the number of remote nodes that `--hosts` and `--remotes` ask for.
+    /// Parses `--hosts` and `--remotes` into the member roles and the number of remote nodes.
     ///
     /// # Errors
-    /// For other options or numbers.
+    /// When an option is unknown or has an unsupported value.
     pub fn from_args(args: &[&str]) -> Result<(Self, u8), Error> {
         let args: Vec<&str> = args.iter().flat_map(|word| word.splitn(2, '=')).collect();
         let (mut roles, mut remotes) = (Self::ThreeFullNodes, 0);
@@ -123,15 +123,15 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// Its hosts, members first.
+    /// The sandbox's hosts: members first, then remote nodes.
     pub fn hosts(&self) -> impl Iterator<Item = Host> + use<> {
         Host::members_and_remotes(self.remote_count)
     }
 
-    /// The host of that name.
+    /// Looks up a sandbox host by name.
     ///
     /// # Errors
-    /// When there is none.
+    /// When no host has this name.
     pub fn host(&self, name: &str) -> Result<Host, Error> {
         self.hosts().find(|host| host.name() == name).ok_or_else(|| {
             let names: Vec<String> = self.hosts().map(Host::name).collect();
@@ -139,10 +139,10 @@ impl Sandbox {
         })
     }
 
-    /// Where the sandbox of this user is, or would be.
+    /// The directory of this user's sandbox, whether or not it exists yet.
     pub fn configured_dir() -> PathBuf {
         if let Some(dir) = std::env::var_os(SANDBOX_ENV_VAR) {
-            // Normalise slashes, because process marks are compared as strings.
+            // Normalise slashes, because sandbox processes are found by comparing this path as a string.
             return Path::new(&dir).components().collect();
         }
         if let Some(runtime) = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
@@ -156,7 +156,7 @@ impl Sandbox {
     /// The existing sandbox.
     ///
     /// # Errors
-    /// When there is none, or its directory belongs to another user.
+    /// When no sandbox exists, or its directory belongs to another user.
     pub fn open() -> Result<Self, Error> {
         let dir = Self::configured_dir();
         let not_running =
@@ -207,17 +207,17 @@ impl Sandbox {
         Ok((sandbox, reservation))
     }
 
-    /// Its directory.
+    /// The sandbox's root directory.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Where its hosts find OCF agents.
+    /// The `OCF_ROOT` directory of the sandbox's hosts.
     pub fn ocf_root(&self) -> PathBuf {
         self.dir.join("ocf")
     }
 
-    /// Where its agents find the tools that they call.
+    /// The directory of the compatibility tools that the sandbox's agents call.
     pub fn tools_dir(&self) -> PathBuf {
         self.dir.join("tools")
     }
@@ -225,13 +225,13 @@ impl Sandbox {
     /// Writes a file in the sandbox's directory.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// When the file cannot be written.
     pub fn write_file(&self, name: &str, content: &str) -> Result<(), Error> {
         let path = self.dir.join(name);
         fs::write(&path, content).map_err(|error| file_error("writing", &path, &error))
     }
 
-    /// A host's directory, whose path is also its process mark.
+    /// A host's directory. Its path also identifies the host's processes, through `ROTA_SANDBOX_HOST`.
     pub fn host_dir(&self, host: Host) -> PathBuf {
         self.dir.join(host.name())
     }
@@ -246,7 +246,7 @@ impl Sandbox {
         self.host_dir(host).join("agents")
     }
 
-    /// The other files that the daemon uses to detect a reboot.
+    /// The files outside the run directory that the daemon uses to detect a reboot.
     pub fn boot_marker_paths(&self, host: Host) -> [PathBuf; 2] {
         ["state/boot", "last-boot"].map(|mark| self.host_dir(host).join(mark))
     }
@@ -283,17 +283,17 @@ impl Sandbox {
         self.hosts().find(|h| network == self.network_octet && host == h.0 + 10)
     }
 
-    /// A host's BMC.
+    /// The address of a host's simulated BMC.
     pub fn bmc_addr(&self, host: Host) -> SocketAddr {
         self.loopback_addr(host.0, 200, BMC_PORT)
     }
 
-    /// Where clients find the service, wherever it runs.
+    /// The virtual IP and port at which clients reach the demo service.
     pub fn virtual_ip_addr(&self) -> SocketAddr {
         self.loopback_addr(0, 100, WEB_PORT)
     }
 
-    /// Where a host's own services listen, without a port.
+    /// The IP address on which a host's demo services listen.
     pub fn service_ip(&self, host: Host) -> IpAddr {
         self.loopback_addr(host.0, 100, 0).ip()
     }
@@ -306,21 +306,21 @@ impl Sandbox {
 /// The path of this program.
 ///
 /// # Errors
-/// When it cannot be determined.
+/// When the executable's path cannot be determined.
 pub fn current_executable() -> Result<PathBuf, Error> {
     std::env::current_exe()
         .map_err(|error| Error::File(format!("could not find the path of this program: {error}")))
 }
 
-/// An error about a file.
+/// The error for a failed file operation, naming the action and the path.
 pub fn file_error(action: &str, path: &Path, error: &std::io::Error) -> Error {
     Error::File(format!("{action} {}: {error}", path.display()))
 }
 
-/// Whether the directory exists.
+/// Returns whether the directory exists, and checks that this user owns it.
 ///
 /// # Errors
-/// When another user owns it, which is unsafe in `/tmp`.
+/// When another user owns the directory, which is unsafe in `/tmp`.
 pub fn check_owned_dir(dir: &Path) -> Result<bool, Error> {
     match fs::symlink_metadata(dir) {
         Ok(found) if found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw() => Ok(true),
@@ -335,7 +335,7 @@ pub fn check_owned_dir(dir: &Path) -> Result<bool, Error> {
 
 /// Reserves a network until the sandbox listens on it, so that concurrent starts cannot pick the same one.
 pub struct NetworkReservation {
-    /// An abstract socket: it has the same scope as the addresses, and is released when the process exits.
+    /// An abstract Unix socket used as a lock. It is scoped to the network namespace, and released on process exit.
     _socket: UnixDatagram,
 }
 

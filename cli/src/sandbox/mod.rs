@@ -1,10 +1,9 @@
 //! `rota sandbox`: a live cluster of three hosts on this machine, without root.
 //!
-//! Three real daemons, each below its supervisor, are three "hosts": whatever a host runs carries
-//! the host's [mark](processes::HOST_MARKER_VAR) in its environment, so that cutting its power means killing
-//! all that bears the mark and erasing its run directory. Each host has a simulated BMC that does
-//! just that, and two cables: relays between the address that the others know and the one that
-//! the host listens on ([`relay`]). Everything is on 127.0.0.0/8 and in one directory.
+//! Each "host" is a real daemon under its supervisor. All of a host's processes inherit its [marker
+//! variable](processes::HOST_MARKER_VAR), so a power cut kills every process with that marker and erases the run
+//! directory. Each host has a simulated BMC that cuts its power in this way, and two links: relays from its advertised
+//! addresses to the addresses that it binds ([`relay`]). Everything uses 127.0.0.0/8 and one directory.
 
 mod agents;
 mod down;

@@ -16,7 +16,7 @@ const BOOT_DELAY: Duration = Duration::from_secs(1);
 /// Runs `rota sandbox power HOST get power | set power 0|1 | on | off`.
 ///
 /// # Errors
-/// When the host cannot be switched.
+/// When the host cannot be powered on or off.
 pub fn run_power_command(sandbox: &Sandbox, host: Host, args: &[&str]) -> Result<(), Error> {
     match args {
         ["get", "power"] => {
@@ -42,7 +42,7 @@ fn is_switched_on(sandbox: &Sandbox, host: Host) -> bool {
 /// Cuts the power: kills the host's processes and erases its runtime state.
 ///
 /// # Errors
-/// When that fails. The host is not off then.
+/// When the processes cannot be killed or the state cannot be erased. The host must not be assumed to be off.
 pub fn power_off(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     let _lock = lock_power_switch(sandbox, host)?;
     write_power_state(sandbox, host, "0")?;
@@ -54,7 +54,7 @@ pub fn power_off(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
         Err(error) => Err(file_error("erasing", path, &error)),
     };
     check_erased(&run, fs::remove_dir_all(&run))?;
-    // The hosts share one kernel and one init process, so those cannot signal a reboot.
+    // Delete the boot marker files to signal a reboot, because all hosts share one kernel and init process.
     sandbox
         .boot_marker_paths(host)
         .iter()
@@ -101,7 +101,7 @@ pub fn set_component_env(command: &mut Command, sandbox: &Sandbox, component: &s
 /// # Errors
 /// When the supervisor cannot be started.
 pub fn boot(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
-    // In a session of its own the host survives the terminal that it was started from.
+    // Start a new session, so that the host keeps running after its terminal closes.
     nix::unistd::setsid().map_err(|error| Error::File(format!("a session: {error}")))?;
     if sandbox.host_dir(host).join("booted").exists() {
         std::thread::sleep(BOOT_DELAY);
@@ -120,7 +120,7 @@ pub fn boot(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     Err(Error::File(format!("could not start {}: {error}", program.display())))
 }
 
-/// Locks the power switch.
+/// Takes the file lock that serialises power changes for a host.
 fn lock_power_switch(sandbox: &Sandbox, host: Host) -> Result<File, Error> {
     let path = sandbox.host_dir(host).join("switch");
     let open = || -> std::io::Result<File> {

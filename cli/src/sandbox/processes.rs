@@ -1,6 +1,6 @@
-//! Finds a sandbox's processes by a mark in their environment.
+//! Finds a sandbox's processes by a marker variable in their environment.
 //!
-//! Even detached processes inherit the mark, so all processes of a host can be found without root.
+//! Even detached processes inherit the marker variable, so all of a host's processes can be found without root.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,18 +14,18 @@ use nix::unistd::Pid;
 
 use crate::error::Error;
 
-/// The variable that holds the mark: the directory of the host that the process is part of.
+/// The environment variable that marks a sandbox process. Its value is the directory of the process's host.
 pub const HOST_MARKER_VAR: &str = "ROTA_SANDBOX_HOST";
 
-/// How long killed processes may take to be gone; the kernel may be busy.
+/// How long to wait for killed processes to exit, which can be slow on a busy machine.
 const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Selects processes by mark.
+/// Selects processes by the directory in their `ROTA_SANDBOX_HOST` variable.
 #[derive(Clone, Copy)]
 pub enum ProcessFilter<'a> {
-    /// Exactly this mark.
+    /// Processes whose host directory is exactly this path.
     ExactDir(&'a Path),
-    /// Every mark below this directory.
+    /// Processes whose host directory is anywhere under this path.
     UnderDir(&'a Path),
 }
 
@@ -40,7 +40,7 @@ impl ProcessFilter<'_> {
     }
 }
 
-/// This user's live processes with a matching mark. Zombies have no environment and are not found.
+/// This user's live processes that match `filter`. Zombies have no environment and are not found.
 pub fn find_processes(filter: ProcessFilter) -> Vec<Pid> {
     let uid = nix::unistd::geteuid().as_raw();
     let own_pid = nix::unistd::getpid();
@@ -69,13 +69,13 @@ fn has_marker(process: &Path, filter: ProcessFilter) -> bool {
 /// Kills the matching processes, including new ones, and waits until they have released files and ports.
 ///
 /// # Errors
-/// When some do not exit in time.
+/// When a killed process does not exit in time.
 pub fn kill_all(filter: ProcessFilter) -> Result<(), Error> {
-    // A process in the middle of exec(2) shows no environment for a moment.
+    // Require several empty scans, because a process briefly shows no environment during exec(2).
     const REQUIRED_EMPTY_SCANS: u32 = 4;
     let deadline = Instant::now() + KILL_TIMEOUT;
     let mut empty_scans = 0;
-    // A dying process loses its mark before its locks, much earlier if a thread is waiting for the disk.
+    // Track killed pids: a process loses its environment before its locks, long before if it is waiting for the disk.
     let mut dying = BTreeSet::new();
     loop {
         let found = find_processes(filter);
@@ -93,13 +93,13 @@ pub fn kill_all(filter: ProcessFilter) -> Result<(), Error> {
     }
 }
 
-/// Whether a process is gone or a zombie. The state covers only its first thread, so threads are counted too.
+/// Whether a process is gone or a zombie. `/proc/PID/stat` covers only the main thread, so threads are counted too.
 fn has_exited(pid: Pid) -> bool {
     let threads = || fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
     matches!(process_state(pid), None | Some('Z' | 'X')) && threads() <= 1
 }
 
-/// Sends a signal to each; those that have ended meanwhile do not matter.
+/// Sends `signal` to each process, ignoring those that have already exited.
 pub fn signal_all(pids: &[Pid], signal: Signal) {
     for pid in pids {
         let _ = kill(*pid, signal);
@@ -112,7 +112,7 @@ pub fn process_state(pid: Pid) -> Option<char> {
     stat.rsplit(')').next()?.trim_start().chars().next()
 }
 
-/// The name of its program.
+/// A process's program name, from `/proc/PID/comm`.
 pub fn program_name(pid: Pid) -> Option<String> {
     fs::read_to_string(format!("/proc/{pid}/comm")).ok().map(|name| name.trim().to_owned())
 }

@@ -33,11 +33,11 @@ pub enum ExpectedOutcome {
     FencedAny,
     /// The service answers again after an outage.
     ServiceRecovers,
-    /// Nothing should happen.
+    /// The cluster is not expected to react to the fault.
     NoReaction,
 }
 
-/// What clients saw.
+/// The demo service's availability, as measured by periodic client requests.
 #[derive(Clone, Debug, Default)]
 struct ProbeStats {
     /// The time and host of the last successful request.
@@ -65,7 +65,7 @@ impl ProbeStats {
     }
 }
 
-/// An observation in progress.
+/// Follows the daemon logs and measures the service outage while a fault is injected.
 pub struct RecoveryObserver {
     sandbox: Sandbox,
     logs: LogFollower,
@@ -86,7 +86,7 @@ impl RecoveryObserver {
                 (sandbox.virtual_ip_addr(), Arc::clone(&stats), Arc::clone(&stop_requested));
             std::thread::spawn(move || run_probe_loop(address, &stats, &stop_requested))
         };
-        // Get one answer before the fault is injected.
+        // Wait for one successful request, so that the outage is measured from before the fault.
         let deadline = Instant::now() + PROBE_TIMEOUT;
         while initial_host.is_some()
             && snapshot(&stats).last_success.is_none()
@@ -217,7 +217,7 @@ pub fn watch(sandbox: &Sandbox) -> Result<(), Error> {
         recent.extend(logs.new_lines().into_iter().map(|line| line.render_with_time()));
         recent.drain(..recent.len().saturating_sub(MAX_EVENT_LINES));
         let text = show::render_status(sandbox)?;
-        // Move home, erase the rest of each line, then erase below.
+        // Move the cursor to the top left, erase the rest of each line, then erase everything below.
         let lines: Vec<&str> = text.lines().chain([""]).collect();
         let screen = (lines.join("\x1b[K\n"), recent.join("\x1b[K\n"));
         let drawn = writeln!(std::io::stdout(), "\x1b[H{}\x1b[K\n{}\x1b[J", screen.0, screen.1);
@@ -293,7 +293,7 @@ impl LogFollower {
     }
 }
 
-/// Takes a line apart: `2026-11-22T08:00:00.123456Z  INFO rotad::logging::events: text`.
+/// Parses a daemon log line such as `2026-11-22T08:00:00.123456Z  INFO rotad::logging::events: text`.
 fn parse_log_line(host: Host, line: &str, started_at: Duration) -> Option<LogLine> {
     const DAY: f64 = 86_400.0;
     let mut words = line.splitn(2, ' ');

@@ -1,9 +1,8 @@
-//! The cables between the hosts: relays that can be cut.
+//! Simulates the network links between sandbox hosts, using relays that can drop traffic.
 //!
-//! The others know a host by an address where a relay listens; the relay passes datagrams and
-//! connections on to the address that the host itself has. Daemons send from that own address, so
-//! the relay knows both ends, and drops what crosses a cut. A connection across a cut is not
-//! closed: it is silent, as it is with a real cable.
+//! A relay listens on each host's advertised address, and forwards datagrams and connections to the address that the
+//! host binds. Daemons send from their bound address, so the relay can identify both hosts and drop traffic on a cut
+//! link. Connections over a cut link stall without closing, as with a real cable.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
@@ -21,13 +20,13 @@ use tokio::sync::watch;
 use super::layout::{Host, LINK_COUNT, Sandbox};
 use crate::error::Error;
 
-/// The largest datagram there is.
+/// A buffer size that fits any UDP datagram.
 const DATAGRAM_MAX: usize = 65_536;
 
 /// How long the relay may take to answer a command.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A pair of hosts that a link does not connect; the smaller number first.
+/// Two hosts, the lower-numbered first, and the number of the link that is cut between them.
 pub type LinkCut = (Host, Host, u8);
 
 type LinkCuts = BTreeSet<LinkCut>;
@@ -44,12 +43,12 @@ pub fn isolating_cuts(host: Host, links: &[u8]) -> Vec<LinkCut> {
     others.flat_map(|other| links.iter().map(move |link| cut_between(host, other, *link))).collect()
 }
 
-/// Where the relay takes commands.
+/// The path of the Unix socket on which the relay accepts commands.
 fn control_socket(sandbox: &Sandbox) -> PathBuf {
     sandbox.dir().join("wires.sock")
 }
 
-/// Which cuts there are now.
+/// Asks the relay which links are currently cut.
 ///
 /// # Errors
 /// When the relay does not answer.
@@ -57,7 +56,7 @@ pub fn current_cuts(sandbox: &Sandbox) -> Result<LinkCuts, Error> {
     send_command(sandbox, "list")
 }
 
-/// Adds or removes cuts.
+/// Cuts or restores the `affected` links, and returns all links that are now cut.
 ///
 /// # Errors
 /// When the relay does not answer.
@@ -94,7 +93,7 @@ fn parse_cut(arg: &str) -> Option<LinkCut> {
     Some(cut_between(Host(a), Host(b), link))
 }
 
-/// Runs the relays until killed. Prints "ready" once all cables are there.
+/// Runs the relays until killed. Prints "ready" once all of them are listening.
 ///
 /// # Errors
 /// When an address is taken.
@@ -154,7 +153,7 @@ fn apply_command(line: &str, cuts: &watch::Sender<LinkCuts>) {
     }
 }
 
-/// One host's end of one cable.
+/// The relay for one link of one host.
 struct RelayEndpoint {
     sandbox: Sandbox,
     host: Host,
@@ -172,7 +171,7 @@ impl RelayEndpoint {
         let to = self.sandbox.bind_addr(self.host, self.link);
         let mut buffer = vec![0; DATAGRAM_MAX];
         loop {
-            // Errors refer to earlier datagrams sent to a powered-off host.
+            // Ignore receive errors, which stem from earlier datagrams sent to a powered-off host.
             let Ok((length, from)) = socket.recv_from(&mut buffer).await else { continue };
             let is_cut =
                 self.cut_for_sender(from).is_some_and(|cut| self.cuts.borrow().contains(&cut));
@@ -182,7 +181,8 @@ impl RelayEndpoint {
         }
     }
 
-    /// A network check does not name its sender, so it is dropped only if the cable is cut for all members.
+    /// Relays reachability checks to a remote node. A check does not identify its sender, so it is dropped only if the
+    /// link is cut for all members.
     async fn relay_network_checks(self: Arc<Self>, socket: Arc<UdpSocket>) {
         let (to, relay_ip) = (
             self.sandbox.bind_addr(self.host, 0),
@@ -213,7 +213,7 @@ impl RelayEndpoint {
                 Ok((stream, from)) => {
                     tokio::spawn(Arc::clone(&self).relay_connection(stream, from));
                 }
-                // Probably out of file descriptors, which is temporary.
+                // Retry after a failed accept, which probably means a temporary lack of file descriptors.
                 Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
             }
         }
@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cuts_are_canonical_and_round_trip() {
+    fn link_cuts_have_a_canonical_order_and_round_trip_as_text() {
         assert_eq!(cut_between(Host(3), Host(1), 0), cut_between(Host(1), Host(3), 0));
         for cut in isolating_cuts(Host(2), &[0, 1]) {
             assert_eq!(parse_cut(&format_cut(&cut)), Some(cut));

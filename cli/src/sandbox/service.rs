@@ -1,7 +1,7 @@
 //! The sandbox's demo services.
 //!
-//! `web` answers with its host's name. `address` simulates a virtual IP by forwarding connections. Only one process can
-//! listen on it, so a second instance fails at once.
+//! The `web` service answers with its host's name. The `address` service simulates a virtual IP by forwarding
+//! connections; only one process can bind that IP, so a second instance fails at once.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -12,7 +12,7 @@ use std::time::Duration;
 use super::layout::current_executable;
 use crate::error::Error;
 
-/// How long a client may take to ask, or a service to answer.
+/// The timeout for reading a client's request or a service's response.
 const IO_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs `serve [--detach] PIDFILE web ADDRESS NAME | address ADDRESS TO`.
@@ -40,7 +40,7 @@ pub fn run(args: &[&str]) -> Result<(), Error> {
     }
 }
 
-/// Runs the service as a process of its own; returns when it listens.
+/// Starts the service as a separate process, and returns once it is listening.
 fn spawn_detached(args: &[&str]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
     let failed =
@@ -98,7 +98,7 @@ fn parse_address(address: &str) -> Result<SocketAddr, Error> {
     address.parse().map_err(|_| Error::Usage(format!("'{address}' is not an address with a port")))
 }
 
-/// Enough of HTTP for curl and browsers.
+/// Reads a request and writes a minimal HTTP response, sufficient for curl and browsers.
 fn write_http_response(mut stream: TcpStream, text: &str) -> std::io::Result<()> {
     stream.set_read_timeout(Some(IO_TIMEOUT))?;
     let mut request = [0; 4096];

@@ -14,7 +14,7 @@ use super::{power, service};
 use crate::client::Client;
 use crate::error::Error;
 
-/// A daemon that takes longer than this to answer is frozen, or as good as.
+/// A daemon that does not answer within this time is treated as frozen.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What one host's daemon reports; none if it does not answer.
@@ -24,7 +24,7 @@ pub fn host_status(sandbox: &Sandbox, host: Host) -> Option<(StatusReport, Condi
         return None;
     }
     let (sender, receiver) = mpsc::channel();
-    // A frozen daemon never answers: the thread that waits for it ends with this program.
+    // Query in a detached thread, because a frozen daemon never answers.
     std::thread::spawn(move || {
         let report =
             Client::connect_to(&socket).and_then(|mut client| client.status_and_conditions());
@@ -48,7 +48,7 @@ pub fn would_be_fenced(sandbox: &Sandbox, host: Host) -> bool {
     report.fencing && found.is_some_and(|node| !node.witness && has_joined(node.state))
 }
 
-/// The host that answers for the service now.
+/// The host that currently answers requests to the virtual IP.
 pub fn serving_host(sandbox: &Sandbox) -> Option<String> {
     let response = service::http_get(sandbox.virtual_ip_addr(), QUERY_TIMEOUT)?;
     response.split_whitespace().next().map(str::to_owned)
@@ -100,7 +100,7 @@ fn describe_cut_links(host: Host, cuts: &BTreeSet<LinkCut>) -> String {
             continue;
         }
         for other in Host::MEMBERS.into_iter().filter(|other| *other != host) {
-            // A fully cut cable is reported only on its own host.
+            // If the other host's link is cut entirely, report that only on the other host.
             let is_cut = cuts.contains(&relay::cut_between(host, other, link));
             if is_cut && !is_cut_off(other, link) {
                 out.push_str(&format!(", cable {link} does not reach {}", other.name()));

@@ -19,7 +19,7 @@ use crate::client::Client;
 use crate::commands::cluster::sibling_program;
 use crate::error::Error;
 
-/// The process mark for components that belong to no host.
+/// The name used in the process marker of sandbox components that belong to no host, such as the BMCs.
 const INFRASTRUCTURE_MARKER: &str = "cabinet";
 
 /// How long each step may take on a slow and busy machine.
@@ -38,7 +38,7 @@ pub fn start_sandbox((roles, remotes): (MemberRoles, u8)) -> Result<(), Error> {
             out!("The sandbox is up already; 'rota sandbox down' ends it.\n");
             return show::print_status(&Sandbox::open()?);
         }
-        // Its processes are gone, perhaps after a reboot, so its files are stale.
+        // Delete the stale files of a sandbox whose processes are gone, perhaps after a reboot.
         down::destroy_sandbox()?;
     }
     for program in ["rotad", "rota-bmc"].into_iter().chain((remotes > 0).then_some("rota-remoted"))
@@ -122,7 +122,7 @@ fn build_cluster(sandbox: &Sandbox, roles: MemberRoles) -> Result<(), Error> {
     wait_until("the service answers", || {
         service::http_get(sandbox.virtual_ip_addr(), Duration::from_secs(1)).is_some()
     })?;
-    // What is left, such as the devices' first checks, is soon done; nothing depends on it.
+    // Wait briefly for remaining actions, such as the first fence device checks. A timeout is harmless.
     let _ = client.wait_idle(Duration::from_secs(10));
     Ok(())
 }
@@ -197,7 +197,7 @@ fn enroll_member(sandbox: &Sandbox, host: Host, roles: MemberRoles) -> Result<()
     run_rota(sandbox, host, &args).map(drop)
 }
 
-/// The members check both of a remote node's cables.
+/// Adds a remote node to the cluster, configured so that the members check both of its links.
 fn enroll_remote(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     let (name, first) = (host.name(), sandbox.advertised_addr(host, 0));
     let (address, port) = (first.ip().to_string(), format!("port={}", first.port()));
@@ -221,7 +221,7 @@ fn enroll_remote(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
     .map(drop)
 }
 
-/// The token that a command prints on n1.
+/// Runs a `rota` command on n1, and returns the join token from its output.
 fn request_token(sandbox: &Sandbox, command: &[&str]) -> Result<String, Error> {
     let stdout = run_rota(
         sandbox,
@@ -235,7 +235,7 @@ fn request_token(sandbox: &Sandbox, command: &[&str]) -> Result<String, Error> {
         .ok_or_else(|| Error::Refused(format!("'rota cluster token' printed no token: {stdout}")))
 }
 
-/// Runs `rota WORDS` and gives back what it printed.
+/// Runs `rota` with `args` against a host's daemon, and returns its standard output.
 fn run_rota(sandbox: &Sandbox, host: Host, args: &[String]) -> Result<String, Error> {
     capture_output(
         Command::new(current_executable()?)

@@ -1,8 +1,8 @@
-//! The last attempt of a command that keeps losing to concurrent changes.
+//! A fallback for node attribute commands that keep failing because of concurrent configuration changes.
 //!
-//! A node's entry is replaced as a whole, so each permanent attribute that an agent writes makes the command stale,
-//! which can starve `node standby`. Single attribute changes need no base version. They are only the fallback, because
-//! several of them are not atomic.
+//! A command normally replaces a node's whole entry, and is refused as stale whenever an agent writes a permanent
+//! attribute first; this can starve `node standby`. Individual attribute changes need no version check, but are only a
+//! fallback because several of them are not atomic.
 
 use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::nvset::NvSet;
@@ -33,7 +33,7 @@ pub fn to_attribute_changes(cib: &Cib, new_config: &Config) -> Option<Vec<Change
         .then_some(changes)
 }
 
-/// Set, name and new value of each attribute that is not the same.
+/// The set id, name and new value of each attribute that differs between `before` and `after`.
 fn attribute_differences(before: &[NvSet], after: &[NvSet]) -> Vec<(Option<Text>, Text, NewValue)> {
     let value = |sets: &[NvSet], id: &Option<Text>, name: &str| {
         sets.iter().find(|set| set.id == *id).and_then(|set| set.get(name)).cloned()
@@ -52,7 +52,7 @@ fn attribute_differences(before: &[NvSet], after: &[NvSet]) -> Vec<(Option<Text>
     found
 }
 
-/// Drops what may differ between the two methods: attribute ids and empty sets.
+/// Removes nvpair ids and empty sets, which may differ between a whole-node edit and individual attribute changes.
 fn normalize(mut config: Config) -> Config {
     for node in &mut config.nodes {
         for sets in [&mut node.attributes, &mut node.utilization] {

@@ -14,7 +14,7 @@ use crate::host::{files, input};
 pub struct CibFile<'p> {
     path: &'p str,
     original_xml: String,
-    /// What the acting user may read of it.
+    /// The part of the file's CIB that the acting user may read.
     pub cib: Cib,
 }
 
@@ -36,7 +36,7 @@ impl<'p> CibFile<'p> {
         if self.path == "-" {
             return Err(Error::File("this command changes the CIB, so it needs a CIB file or a running cluster instead of standard input".to_owned()));
         }
-        // `cib-push` needs the version that the file was exported from.
+        // Preserve the header: `cib-push` needs the version that the file was exported from.
         let (header, before) = (self.cib.header.clone(), self.cib.clone());
         for change in changes {
             apply(&mut self.cib, change, now())

@@ -13,7 +13,7 @@ pub use crate::compat::transaction_merge_aliases::*;
 /// Why a merge failed.
 #[derive(Debug)]
 pub enum MergeError {
-    /// Both sides changed the items with these ids.
+    /// The edited copy and the current configuration both changed the items with these ids.
     Both(String),
     /// The edits do not apply to the current configuration.
     Refused(String),
@@ -31,10 +31,10 @@ impl From<MergeError> for Error {
     }
 }
 
-/// `current` with the changes that lead from `original` to `ours`.
+/// Applies the differences between `original` and `ours` to the current configuration.
 ///
 /// # Errors
-/// When both changed the same item in different ways.
+/// When `ours` and `current` changed the same item in different ways.
 pub fn merge(original: &Config, ours: &Config, current: &Cib) -> Result<Config, MergeError> {
     if *original == current.config {
         return Ok(ours.clone());
@@ -57,7 +57,7 @@ pub fn merge(original: &Config, ours: &Config, current: &Cib) -> Result<Config, 
     let mut merged = current.clone();
     let edits =
         our_edits.into_iter().filter(|edit| !is_already_removed(edit, &their_items)).collect();
-    // The cluster validates the result.
+    // Skip validation here, because the cluster validates the merged configuration on commit.
     let change = Configure { base: None, edits, force: true, author: Author::default() };
     apply(&mut merged, &Change::Configure(change), crate::host::clock::now())
         .map_err(|refused| MergeError::Refused(refused.to_string()))?;
@@ -82,7 +82,7 @@ fn edited_items(edits: &[Edit]) -> EditedItems {
             Edit::Remove { list, id } => {
                 items.insert((format!("{list:?}"), id.clone()), None);
             }
-            // Neither comes out of a comparison of documents whose ids are unique.
+            // `diff` produces neither `SetProperties` nor `ReplaceAll` for documents with unique ids.
             Edit::SetProperties { set, .. } => {
                 items.insert((String::new(), set.clone()), None);
             }
@@ -94,7 +94,7 @@ fn edited_items(edits: &[Edit]) -> EditedItems {
     items
 }
 
-/// Whether others have removed already what this edit removes.
+/// Whether the current configuration has already removed the item that `edit` removes.
 fn is_already_removed(edit: &Edit, their_items: &EditedItems) -> bool {
     match edit {
         Edit::Remove { list, id } => their_items.contains_key(&(format!("{list:?}"), id.clone())),

@@ -28,10 +28,10 @@ use crate::host::clock::now;
 /// The maximum number of attempts when other clients change the configuration concurrently.
 pub const MAX_ATTEMPTS: usize = 20;
 
-/// The exit code of a question whose answer is no.
+/// The exit code when the answer to `rota status query` is no.
 const EXIT_QUERY_FALSE: u8 = 2;
 
-/// Runs a command on the configuration: of the file, if one is named, or else of the cluster.
+/// Runs a CIB command on the named file, or else on the cluster.
 ///
 /// # Errors
 /// When the command fails.
@@ -53,7 +53,7 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     // Most commands read no operation history, but `--wait` needs it to tell old failures from new ones.
     let has_wait = request.arguments.view().has_option("--wait");
     let full_cib = if has_wait { Some(client.cib()?) } else { None };
-    // An invalid duration is reported when the command is evaluated.
+    // Ignore an invalid `--wait` duration here; it is reported when the command is evaluated.
     client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
     let (outcome, before) = commit(&mut client, request)?;
 
@@ -66,13 +66,13 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
 /// Evaluates and commits a command, retrying after concurrent changes. Also returns the CIB that it used.
 ///
 /// # Errors
-/// When it is refused.
+/// When the command is invalid, or the cluster refuses the change.
 pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Cib), Error> {
-    // The base version does not cover operation history, so this node must be current.
+    // Catch up with the leader first, because the version check does not detect stale operation history.
     if request.is_change() && request.required_cib_scope() == CibScope::Histories {
         client.catch_up()?;
     }
-    // The stop phase of a deletion removes constraints, which the next attempt would not report.
+    // Keep messages across attempts: a deletion's stop phase removes constraints that the next attempt cannot report.
     let mut earlier_messages = Vec::new();
     for attempt in 1..=MAX_ATTEMPTS {
         let (mut outcome, cib) = match evaluate_on_excerpt(client, request)? {
@@ -86,11 +86,11 @@ pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Ci
             continue;
         }
         if !outcome.remove_when_settled.is_empty() {
-            // Committed after a timeout, temporary constraints would stay until they expire.
+            // Disable the timeout: temporary constraints that commit after it would stay until they expire.
             client.set_write_timeout(None);
         }
         let mut changes = outcome.changes_to_commit(&cib, Author::default());
-        // The first change is the one with a base version.
+        // On the last attempt, replace the version-checked first change with individual attribute changes.
         if let Some(new_config) = outcome.config.as_ref().filter(|_| attempt == MAX_ATTEMPTS)
             && let Some(attributes) = attribute_fallback::to_attribute_changes(&cib, new_config)
         {
@@ -132,8 +132,8 @@ fn evaluate_on_full_cib(
     Ok((evaluate(request, &cib, local_node.as_deref().zip(Some(&restraint)))?, cib))
 }
 
-/// Evaluates a command on an excerpt. Returns `None` if it needs the whole CIB or fails, since the failure may be
-/// caused by the omitted parts.
+/// Evaluates a command on a partial CIB with only the named resources. Returns `None` if the command needs the whole
+/// CIB or fails, since the omitted parts may have caused the failure.
 fn evaluate_on_excerpt(
     client: &mut Client,
     request: &EditRequest,
@@ -141,7 +141,7 @@ fn evaluate_on_excerpt(
     let Some(ids) = request.excerpt_resource_ids() else { return Ok(None) };
     let (cib, local_node) = client.cib_excerpt(ids)?;
     let outcome = evaluate(request, &cib, Some((&local_node, &SchedulerContext::default()))).ok();
-    // Any edit but an in-place replacement could delete omitted items.
+    // Accept only in-place replacements; other edits could delete items that the excerpt omits.
     let is_safe = |outcome: &Outcome| {
         let edits = outcome.config.iter().flat_map(|config| diff(&cib.config, config));
         edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: InsertPosition::Same, .. }))
@@ -149,7 +149,7 @@ fn evaluate_on_excerpt(
     Ok(outcome.filter(is_safe).map(|outcome| (outcome, cib)))
 }
 
-/// The DC's restrictions on fencing. The extra request is made only after a failure or a node's departure.
+/// Fetches the DC's restrictions on fencing, but only if an operation has failed or a node has left.
 fn fetch_fencing_restrictions(client: &mut Client, cib: &Cib) -> Result<SchedulerContext, Error> {
     let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
     let mut records = histories.flat_map(|history| &history.operations);
@@ -227,7 +227,7 @@ fn run_on_file(path: &str, request: &EditRequest) -> Result<Outcome, Error> {
     let file = CibFile::open(path)?;
     let outcome = evaluate(request, &file.cib, None)?;
     if !outcome.remove_when_settled.is_empty() {
-        // Nothing moves in a file, and the constraints would stay.
+        // Refuse a move or restart on a file, where its temporary constraints would never be removed.
         return Err(UserError::OnlyLive(request.command_line().join(" ")).into());
     }
     let changes = outcome.changes_to_commit(&file.cib, Author::default());

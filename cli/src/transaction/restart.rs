@@ -1,4 +1,4 @@
-//! Carries out a restart. The bans are lifted as soon as the resource has stopped, even if the cluster is busy.
+//! Waits for a resource restart. Its temporary bans are removed as soon as it has stopped, even if the cluster is busy.
 
 use std::time::{Duration, Instant};
 
@@ -84,11 +84,11 @@ impl Restart {
         let is_busy = |instance: &ResourceReport| {
             instance.doing.is_some() && self.includes_instance(&instance.id, &instance.parents)
         };
-        // The cluster may be busy with something else.
+        // Ignore a timeout that was caused only by actions on other resources.
         if report.resources.iter().any(is_busy) { result } else { Ok(()) }
     }
 
-    /// The active instances with their nodes. Those on a lost node are recovered, not restarted.
+    /// The resource's active instances with their nodes. Instances on lost nodes are excluded: they are recovered.
     fn active_instances<'r>(
         &self,
         report: &'r StatusReport,

@@ -16,19 +16,19 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::transaction::MAX_ATTEMPTS;
 
-/// A command's temporary items, as committed.
+/// The temporary constraints and meta attribute sets that a move or restart has committed.
 pub struct TemporaryConstraints {
     constraints: Vec<Constraint>,
-    /// Sets of meta attributes.
+    /// The temporary meta attribute sets that stop a resource during a restart.
     meta_sets: Vec<NvSet>,
     /// When the expiry was last set.
     renewed_at: Instant,
-    /// A promoted role that must stay in place after their removal.
+    /// A moved promoted role, which must stay on its new node after the temporary constraints are removed.
     pub role_move: Option<PromotedRoleMove>,
 }
 
 impl TemporaryConstraints {
-    /// Reads the items with these ids.
+    /// Reads the constraints and meta attribute sets with these ids from the cluster.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -42,7 +42,7 @@ impl TemporaryConstraints {
         Ok(Self { constraints, meta_sets, renewed_at: Instant::now(), role_move: None })
     }
 
-    /// Extends the expiry after half of the lifetime. A failure is retried on the next call.
+    /// Extends the constraints' expiry once half of their lifetime has passed. A failure is retried on the next call.
     pub fn renew_if_due(&mut self, client: &mut Client) {
         if self.renewed_at.elapsed() < TEMPORARY_CONSTRAINT_LIFETIME / 2 {
             return;
@@ -91,10 +91,11 @@ impl TemporaryConstraints {
         }
     }
 
-    /// Updates the promotion scores of a moved role, and removes the items. Any that another client changed are kept.
+    /// Updates the promotion scores of a moved role, and removes the temporary constraints and sets, except any that
+    /// another client has changed.
     ///
     /// # Errors
-    /// When the cluster refuses. The items then expire.
+    /// When the cluster refuses a change. The temporary constraints then stay until they expire.
     pub fn finish_and_remove(&self, client: &mut Client) -> Result<(), Error> {
         if let Some(role) = &self.role_move {
             let cib = client.cib()?;
@@ -106,7 +107,7 @@ impl TemporaryConstraints {
         self.roll_back(client)
     }
 
-    /// Removes the items without updating promotion scores.
+    /// Removes the temporary constraints and sets without updating promotion scores.
     ///
     /// # Errors
     /// As [`Self::finish_and_remove`].
@@ -132,7 +133,7 @@ fn score_message(cib: &Cib, change: &Change) -> Option<String> {
     ))
 }
 
-/// The sets of meta attributes of all services.
+/// The meta attribute sets of all primitives.
 fn meta_sets_mut(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
     let primitives = config.resources.iter_mut().flat_map(Resource::primitives_mut);
     primitives.flat_map(|primitive| &mut primitive.meta)
@@ -141,7 +142,7 @@ fn meta_sets_mut(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
 /// Changes the cluster's configuration, retrying after concurrent changes.
 fn edit_config(client: &mut Client, edit: &dyn Fn(&mut Config)) -> Result<(), Error> {
     for attempt in 1..=MAX_ATTEMPTS {
-        // The connection may be to a daemon that has died since it was used last.
+        // Retry the read once, because the daemon may have died since this connection was last used.
         let mut read = || client.cib_and_local_node(OpHistory::Omit);
         let (cib, _) = read().or_else(|_| read())?;
         let mut changed = cib.config.clone();

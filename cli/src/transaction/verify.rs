@@ -15,7 +15,7 @@ use crate::status_view::{Instance, StatusView, matching_instances};
 
 pub use crate::compat::transaction_verify_aliases::*;
 
-/// How the settled cluster differs from what the command requested.
+/// How the cluster's state after the wait differs from what the command requested.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 enum UnmetGoal {
     #[error(
@@ -37,7 +37,7 @@ enum UnmetGoal {
 pub struct StateBeforeCommand<'c> {
     /// The CIB that the command was evaluated on.
     pub cib: &'c Cib,
-    /// The fencing history, if known.
+    /// The fencing history before the wait, if it could be fetched.
     pub fenced: Option<Vec<FencingReport>>,
 }
 
@@ -113,8 +113,8 @@ pub fn verify_result(
     Ok(found)
 }
 
-/// Checks that the nodes of `node standby` run no resources, since users power them off next. Returns a line for each
-/// that was fenced.
+/// Checks that nodes put in standby run no resources, since users power them off next. Returns a message for each of
+/// those nodes that was fenced.
 fn check_nodes_drained(
     view: &StatusView,
     args: &[&str],
@@ -187,7 +187,7 @@ pub fn stop_reasons(cib: &Cib, report: &StatusReport) -> Vec<(Text, String)> {
     plan.stuck.iter().map(|stuck| (stuck.resource.clone(), stuck.to_line())).collect()
 }
 
-/// The command to check.
+/// A completed command whose effect is to be verified, with the cluster state before it.
 struct CommandCheck<'a> {
     subcommand: &'a str,
     args: &'a [&'a str],
@@ -195,7 +195,7 @@ struct CommandCheck<'a> {
 }
 
 impl CommandCheck<'_> {
-    /// A line for each resource, or what is wrong with one.
+    /// Describes where each target resource runs, or fails if one is not in the intended state.
     fn verify_resources(
         &self,
         view: &StatusView,
@@ -207,7 +207,7 @@ impl CommandCheck<'_> {
             for one in &instances {
                 let reason = reasons.iter().find(|(known, _)| *known == one.full_id);
                 let reason = match reason {
-                    // Being disabled does not explain why a resource is still active.
+                    // Skip the scheduler's reason here: "disabled" would not explain why the resource is still active.
                     _ if one.is_active()
                         && (one.blocked || one.failed && self.stops_resources()) =>
                     {
@@ -247,14 +247,15 @@ impl CommandCheck<'_> {
             } else if strip_instance_suffix(id) == id.as_str()
                 && instances.iter().any(|one| one.promotable && one.is_active())
             {
-                // Not an error: many agents set promotion scores only in a later monitor.
+                // Only report a missing promotion, because many agents set promotion scores in a later monitor.
                 lines.push(format!("{id} is not promoted anywhere   -> rota resource why {id}"));
             }
         }
         Ok(lines)
     }
 
-    /// A resource that should stop but was left running by a departed node, which no history shows.
+    /// An error message if a departed node left a resource running that should stop. Operation history does not show
+    /// this.
     fn left_running_error(
         &self,
         view: &StatusView,
@@ -265,7 +266,7 @@ impl CommandCheck<'_> {
         all.find_map(|one| Some(format!("{}: {}", one.id, restraint.left_running_reason(&one.id)?)))
     }
 
-    /// A line for each host that a resource was on and that was fenced meanwhile.
+    /// A message for each node that ran a target resource and was fenced during the wait.
     fn fenced_host_lines(&self, view: &StatusView, fenced: &[Text]) -> Vec<String> {
         let named = self.target_resources(view);
         let locations: BTreeSet<&Text> =
@@ -366,12 +367,12 @@ impl CommandCheck<'_> {
                 state.into()
             });
         }
-        // A pending action counts as active, but may still fail.
+        // Do not treat a pending action as success: the instance counts as active, but the action may still fail.
         if let Some((task, node)) = instance.pending.as_ref().filter(|(task, _)| task != "monitor")
         {
             return Some(format!("has not finished its {task} on {node}"));
         }
-        // A clone need not run everywhere.
+        // One active instance is enough, because a clone need not run on every node.
         let running = all.iter().any(|other| other.id == instance.id && other.is_active());
         match running {
             true if must_stop && instance.is_active() => Some(format!("still runs on {}", nodes())),
@@ -408,7 +409,7 @@ impl CommandCheck<'_> {
         }
     }
 
-    /// The nodes where a resource is active, or with `--promoted` or `--master` promoted.
+    /// The nodes where a resource is active. With `--promoted` or `--master`, only those where it is promoted.
     fn active_nodes<'v>(&self, view: &'v StatusView, id: &str) -> BTreeSet<&'v Text> {
         let promoted = self.args.iter().any(|word| matches!(*word, "--promoted" | "--master"));
         let has_role = |one: &&Instance| !promoted || one.role == Role::Promoted;

@@ -27,7 +27,7 @@ const UNRELATED_ACTIONS_TIMEOUT: Duration = Duration::from_secs(120);
 /// How often a move checks whether only unrelated actions remain.
 const MOVE_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The shorter interval for a promoted role, which no node has while its promotion fails.
+/// The polling interval for moving a promoted role. It is short because no node has the role while promotion fails.
 const PROMOTION_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The polling interval, which adds to the downtime of a restart.
@@ -36,10 +36,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The exit code after an interrupt.
 const EXIT_INTERRUPTED: i32 = 130;
 
-/// How waiting ended.
+/// The result of waiting for the cluster to become idle.
 pub type WaitResult = Result<(), Error>;
 
-/// Waits for the cluster to settle, removes a move's constraints, and waits again, since the resource may move back.
+/// Waits until the cluster is idle, removes a move's constraints, and waits again, since the resource may move back.
 /// `wait_limit` limits the total time.
 ///
 /// # Errors
@@ -80,7 +80,7 @@ pub fn complete_move(
     };
     match result {
         Ok(()) => temporary.finish_and_remove(client)?,
-        // The cluster may be busy with something else.
+        // The move has succeeded, so the wait failed only because of unrelated actions.
         Err(_) if check(client).is_ok() => return temporary.finish_and_remove(client),
         Err(error) => {
             return Err(Error::TimedOut(format!(
@@ -92,7 +92,7 @@ pub fn complete_move(
             )));
         }
     }
-    // From now on an interruption ends the command.
+    // Drop the waiter, so that an interrupt now terminates the command.
     drop(waiter);
     let left = wait_limit.map_or(UNRELATED_ACTIONS_TIMEOUT, |wait_limit| {
         wait_limit.saturating_sub(started_at.elapsed())
@@ -101,7 +101,7 @@ pub fn complete_move(
     check(client)
 }
 
-/// Cancels a move whose promotion failed. It would be retried forever, and keep the role from other nodes.
+/// Cancels a move whose promotion failed. Otherwise the promotion would be retried forever, and no other node promoted.
 fn cancel_if_promotion_failed(
     client: &mut Client,
     temporary: &TemporaryConstraints,
@@ -135,7 +135,7 @@ fn report_unclean_nodes(client: &mut Client, reported: &mut BTreeSet<NodeName>) 
 /// configuration.
 ///
 /// # Errors
-/// When a resource does not stop. It is not deleted then.
+/// When a resource does not stop, in which case it is not deleted.
 pub fn stop_before_delete(
     client: &mut Client,
     command_line: &[String],
@@ -143,7 +143,7 @@ pub fn stop_before_delete(
     cib: &Cib,
 ) -> Result<bool, Error> {
     let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
-    // This node may not have applied the latest start yet.
+    // Catch up with the leader first, because this node may not know of a recent start yet.
     client.catch_up()?;
     let report = client.status()?;
     if let Some((id, left)) =
@@ -214,7 +214,7 @@ fn are_all_stopped(
     report: &StatusReport,
     deleted: &[Text],
 ) -> Result<bool, Error> {
-    // The report also covers orphans, and feature levels without an instance table.
+    // Check the status report first. It also covers orphans, and feature levels where `are_stopped` has no data.
     if report
         .resources
         .iter()
@@ -222,11 +222,11 @@ fn are_all_stopped(
     {
         return Ok(false);
     }
-    // With an older daemon, only an idle cluster has no probe or start outstanding.
+    // An older daemon cannot answer, so require an idle cluster to rule out a pending probe or start.
     Ok(client.are_stopped(deleted)?.unwrap_or(report.pending.is_empty()))
 }
 
-/// After a refresh, an active instance is shown on no node until it has been probed.
+/// Whether a resource is active or awaits a probe. After a refresh, it is shown on no node until it is probed.
 fn may_be_running(report: &StatusReport, resource: &ResourceReport) -> bool {
     let mut unprobed = report.restraint.doubted.iter();
     !resource.nodes.is_empty()
@@ -240,7 +240,7 @@ fn is_instance_of(instance: &str, ids: &[Text]) -> bool {
 /// Waits up to `wait_limit` for deleted resources to stop, ignoring unrelated actions.
 ///
 /// # Errors
-/// When one is still running; `check` gives the reason.
+/// When a deleted resource is still running; `check` gives the reason.
 pub fn wait_until_stopped(
     client: &mut Client,
     deleted: &[Text],
@@ -306,7 +306,7 @@ pub fn poll_status_until(
         if let Some(result) = recv_wait_result(waiter, POLL_INTERVAL) {
             return result;
         }
-        // A failed request is retried in the next round.
+        // A failed status request is retried on the next poll.
         if client.status().is_ok_and(|report| is_done(client, &report)) {
             return Ok(());
         }
@@ -315,11 +315,11 @@ pub fn poll_status_until(
 
 fn notify_when_idle(sender: &Sender<WaitResult>, timeout: Duration) {
     let waited = Client::connect().and_then(|mut client| client.wait_idle(timeout));
-    // The receiver is gone after an interrupt.
+    // Ignore a send error, because the receiver is dropped after an interrupt.
     drop(sender.send(waited));
 }
 
-/// Reports the first SIGINT, SIGTERM or SIGHUP as an error. A second one exits.
+/// Reports the first SIGINT, SIGTERM or SIGHUP as an error. A second signal exits the process.
 fn notify_on_signal(sender: &Sender<WaitResult>) {
     let Ok(runtime) = crate::host::runtime::current_thread_runtime() else {
         return;

@@ -26,7 +26,7 @@ const DEBOUNCE_DELAY: Duration = Duration::from_millis(150);
 /// How many past events are shown at the start.
 const INITIAL_EVENT_COUNT: u32 = 30;
 
-/// Starts all sources.
+/// Starts the threads that report key presses, status updates, history events and termination signals.
 pub fn spawn_event_sources(events: &Sender<Event>) {
     let (refresh, wake) = channel();
     spawn_source(events, read_keys);
@@ -46,7 +46,7 @@ fn spawn_source(events: &Sender<Event>, produce: impl FnOnce(&Sender<Event>) + S
     });
 }
 
-/// Runs `rota WORDS…` in the background.
+/// Runs `rota` with `args` in the background, and sends its result as an event.
 pub fn spawn_command(args: Vec<String>, events: &Sender<Event>) {
     let events = events.clone();
     spawn(move || {
@@ -60,7 +60,7 @@ pub fn spawn_command(args: Vec<String>, events: &Sender<Event>) {
             }
             Err(error) => (format!("rota cannot be run: {error}"), false),
         };
-        // The receiver is gone once the view has closed.
+        // Ignore a send error, because the receiver is dropped when the monitor exits.
         drop(events.send(Event::CommandFinished { args, output, succeeded }));
     });
 }
@@ -120,7 +120,7 @@ fn follow_history(events: &Sender<Event>, refresh: &Sender<()>) {
             range.from = RecordPosition { part: position.part + 1, ..position };
             range.newest_count = None;
             let clock = crate::host::clock::format_millis(record.at_ms);
-            // The time of the day will do: it is live.
+            // Show only the time of day, which is enough for live events.
             let line = format!("{}  {}", clock.get(11..19).unwrap_or(&clock), record.what);
             match events.send(Event::HistoryLine(line)).is_ok() && refresh.send(()).is_ok() {
                 true => ControlFlow::Continue(()),

@@ -7,17 +7,17 @@ use super::screen::Pane;
 /// The option that previews a command.
 pub const DRY_RUN_FLAG: &str = "--dry-run";
 
-/// One key.
+/// A key that runs a `rota` command on the selected node or resource.
 pub struct KeyBinding {
-    /// The key.
+    /// The character that triggers the command.
     pub key: char,
-    /// The list that it applies to.
+    /// The pane (nodes or resources) in which the key is active.
     pane: Pane,
     /// The command, to which the selected name is appended.
     pub command: &'static str,
-    /// Whether it changes the cluster, and so is previewed first.
+    /// Whether the command changes the cluster, and so is previewed first.
     pub changes_cluster: bool,
-    /// Whether it applies to the selected resource's top-level parent.
+    /// Whether the command applies to the selected resource's top-level parent.
     targets_top_level: bool,
 }
 
@@ -35,7 +35,7 @@ impl KeyBinding {
         self.command.rsplit(' ').next().unwrap_or_default()
     }
 
-    /// What the command names when this resource is chosen.
+    /// The resource id to pass to the command when `resource` is selected.
     pub fn target_id(&self, resource: &ResourceReport) -> String {
         let target =
             resource.parents.first().filter(|_| self.targets_top_level).unwrap_or(&resource.id);
@@ -55,7 +55,7 @@ const KEY_BINDINGS: [KeyBinding; 9] = [
     KeyBinding::for_resource('c', "resource cleanup"),
 ];
 
-/// The keys of a list.
+/// The key bindings that are active in `pane`.
 pub fn bindings_for(pane: Pane) -> impl Iterator<Item = &'static KeyBinding> {
     KEY_BINDINGS.iter().filter(move |binding| binding.pane == pane)
 }

@@ -43,10 +43,10 @@ pub fn run() -> Result<(), Error> {
             "'rota monitor' needs a terminal; use 'rota status' or 'rota events --follow' instead";
         return Err(Error::Usage(text.to_owned()));
     }
-    // This also installs a panic hook that restores the terminal.
+    // `try_init` also installs a panic hook that restores the terminal.
     let terminal = ratatui::try_init();
     let result = terminal.map(|terminal| {
-        // It fails only when the terminal is gone, so the error cannot be shown.
+        // The event loop fails only when the terminal is gone, so its error cannot be shown.
         drop(run_event_loop(terminal));
     });
     drop(ratatui::try_restore());

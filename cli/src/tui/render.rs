@@ -14,12 +14,12 @@ use crate::commands::status;
 /// A status older than this is marked as stale.
 const STALE_AFTER: Duration = Duration::from_secs(3);
 
-/// How many columns and rows there are.
+/// The size of a terminal area, in character cells.
 #[derive(Clone, Copy)]
 pub struct Size {
-    /// Columns.
+    /// The width in terminal columns.
     pub width: usize,
-    /// Rows.
+    /// The height in terminal rows.
     pub height: usize,
 }
 
@@ -73,9 +73,9 @@ fn render_header(screen: &Screen, size: Size, age: Duration, theme: Theme) -> Ve
     lines.extend(
         wrap_text(&status::render_totals(report), size.width, 2).into_iter().map(Line::from),
     );
-    let problems = status::list_troubles(report, &screen.conditions);
+    let problems = status::list_status_problems(report, &screen.conditions);
     let mut shown = Vec::new();
-    // During a failure the summary above has taken most of this share.
+    // Give the problem list fewer rows when the failure summary is shown above it.
     let max_rows = (size.height / if impact.is_some() { 8 } else { 3 }).max(2);
     for (at, problem) in problems.iter().enumerate() {
         let message = wrap_text(&format!("! {}", problem.what), size.width, 2);
@@ -102,7 +102,7 @@ fn render_header(screen: &Screen, size: Size, age: Duration, theme: Theme) -> Ve
 
 /// The affected services, the cause and the next step.
 fn render_impact(impact: &FailureImpact, width: usize, theme: Theme) -> Vec<Line<'static>> {
-    // As many names as fit into two lines.
+    // Render the first `shown` affected services; the loop below reduces `shown` until they fit in two lines.
     let affected = |shown: usize| {
         let names: Vec<String> = impact.services[..shown].iter().map(ToString::to_string).collect();
         let text = match impact.services.len() - shown {
@@ -129,7 +129,8 @@ fn render_impact(impact: &FailureImpact, width: usize, theme: Theme) -> Vec<Line
     lines
 }
 
-/// Nodes, resources, pending actions and events. Events get the remaining rows, and at least a fifth if needed.
+/// Renders nodes, resources, pending actions and events. Events get the spare rows, or up to a fifth of the height if
+/// that is more.
 fn render_lists(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'static>> {
     let nodes = render_nodes(screen, Size { height: (size.height / 4).max(1), ..size }, theme);
     let pending = screen.report.iter().flat_map(|report| &report.pending);
@@ -145,7 +146,7 @@ fn render_lists(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'static>>
     [nodes, resources, pending, events].concat()
 }
 
-/// A heading with its lines, and how many more there are; nothing if there are none.
+/// Renders a heading and up to `max_rows` lines, noting how many are omitted. Renders nothing for no lines.
 fn render_section(
     name: &str,
     lines: &[String],
@@ -294,7 +295,7 @@ fn render_command(
     lines
 }
 
-/// The last line: what the keys do now.
+/// Renders the footer, which lists the keys available in the current mode.
 fn render_footer(screen: &Screen, theme: Theme) -> Line<'static> {
     theme.footer_line(match &screen.overlay {
         Overlay::Filter => format!("/{}_   Enter keeps it, Esc shows all", screen.filter),

@@ -9,7 +9,7 @@ use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusR
 use super::key_bindings::{self, KeyBinding};
 use crate::commands::status;
 
-/// How many events are kept: more than any terminal is high.
+/// How many events are kept; this is more than any terminal can show.
 const EVENTS_MAX: usize = 200;
 
 /// The rows moved by PgUp and PgDn.
@@ -19,22 +19,22 @@ const PAGE_ROWS: usize = 15;
 pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
-    /// The state of the cluster.
+    /// A new cluster status was fetched.
     StatusUpdated(Box<(StatusReport, Conditions)>),
     /// The status is unavailable, for this reason.
     StatusUnavailable(String),
     /// A new history line.
     HistoryLine(String),
-    /// `rota WORDS…` has ended.
+    /// A background `rota` command has finished.
     CommandFinished {
-        /// What was run.
+        /// The arguments that the command was run with.
         args: Vec<String>,
-        /// Its output.
+        /// The command's standard output, followed by its standard error.
         output: String,
-        /// Whether its exit code was 0.
+        /// Whether the command exited with code 0.
         succeeded: bool,
     },
-    /// The terminal has another size, or time went by.
+    /// The screen needs redrawing, because the terminal was resized or the redraw interval passed.
     Redraw,
     /// The terminal closed, or the program was told to exit.
     Terminated,
@@ -43,37 +43,37 @@ pub enum Event {
 /// An action for the caller to perform.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Run `rota WORDS…` and report its output.
+    /// Run `rota` with these arguments and report its output.
     RunCommand(Vec<String>),
-    /// Quit.
+    /// Exit the monitor.
     Quit,
 }
 
 /// A list that can have the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pane {
-    /// The nodes.
+    /// The node list.
     Nodes,
-    /// The resources.
+    /// The resource list.
     Resources,
 }
 
 /// The overlay in front of the lists.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Overlay {
-    /// Nothing.
+    /// No overlay is shown.
     None,
     /// The filter is being typed.
     Filter,
-    /// The keys are explained.
+    /// The key help is shown.
     Help,
     /// A command, which is previewed and then run after confirmation.
     Command {
-        /// What `rota` is given, without `--dry-run`.
+        /// The arguments for `rota`, without `--dry-run`.
         args: Vec<String>,
-        /// Its progress.
+        /// Whether the command is being previewed, awaiting confirmation, running or done.
         stage: CommandStage,
-        /// How many lines of its text are above the screen.
+        /// How many lines of the command's output are scrolled off the top.
         scroll_offset: usize,
     },
 }
@@ -87,15 +87,15 @@ pub enum CommandStage {
     AwaitingConfirmation(String),
     /// The command is running.
     Running,
-    /// The command's output.
+    /// The command has finished, with this output.
     Done(String),
 }
 
 /// The state of the live view.
 pub struct Screen {
-    /// The last state that was seen.
+    /// The most recently fetched cluster status.
     pub report: Option<StatusReport>,
-    /// The facts behind the report's messages.
+    /// The machine-readable conditions that the status report's messages describe.
     pub conditions: Conditions,
     /// Why the status could not be refreshed.
     pub status_error: Option<String>,
@@ -107,7 +107,7 @@ pub struct Screen {
     pub overlay: Overlay,
     /// The text that a resource's line must contain.
     pub filter: String,
-    /// Whether only what needs attention is shown.
+    /// Whether the list shows only resources that need attention.
     pub problems_only: bool,
     /// The selected node and resource.
     selected_ids: [Option<Text>; 2],
@@ -226,7 +226,7 @@ impl Screen {
                     effects.push(Effect::RunCommand(args.clone()));
                     (*stage, *scroll_offset) = (CommandStage::Running, 0);
                 }
-                // A running command continues, and its result appears among the events.
+                // Closing the dialog does not stop a running command; its result appears in the event list.
                 KeyCode::Esc | KeyCode::Char('q' | 'n') => self.overlay = Overlay::None,
                 KeyCode::Enter if matches!(stage, CommandStage::Done(_)) => {
                     self.overlay = Overlay::None
@@ -311,7 +311,7 @@ impl Screen {
             if is_preview && succeeded {
                 return *stage = CommandStage::AwaitingConfirmation(text);
             }
-            // A refused dry run ends the command.
+            // Show the final output after the real run, or after a failed dry run.
             if is_preview || (*stage == CommandStage::Running && args == finished_args) {
                 return (*stage, *scroll_offset) = (CommandStage::Done(text), 0);
             }
@@ -328,7 +328,7 @@ fn with_dry_run(args: &[String]) -> Vec<String> {
     args.iter().cloned().chain([key_bindings::DRY_RUN_FLAG.to_owned()]).collect()
 }
 
-/// A resource with what it is part of: `group/member`.
+/// A resource's id prefixed with its parents' ids, such as `group/member`.
 pub fn qualified_name(resource: &ResourceReport) -> String {
     let parents = resource.parents.iter().map(Text::as_str);
     parents.chain([resource.id.as_str()]).collect::<Vec<_>>().join("/")

@@ -4,10 +4,10 @@ use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::Line;
 use rota_status::{NodeCondition, NodeReport, ResourceReport, Severity};
 
-/// Whether there are colours.
+/// Selects coloured or plain rendering.
 #[derive(Clone, Copy)]
 pub enum Theme {
-    /// With colours.
+    /// Highlights states with colours.
     Coloured,
     /// Only bold and reversed text (`NO_COLOR`, <https://no-color.org>).
     Plain,
@@ -26,27 +26,27 @@ impl Theme {
         }
     }
 
-    /// A heading.
+    /// Styles a heading line.
     pub fn title_line(self, text: String) -> Line<'static> {
         Line::styled(text, Modifier::BOLD)
     }
 
-    /// A problem.
+    /// Styles a line that reports a problem.
     pub fn problem_line(self, text: String) -> Line<'static> {
         Line::styled(text, self.colour_style(Color::Red).add_modifier(Modifier::BOLD))
     }
 
-    /// A suggested command.
+    /// Styles a line that suggests a command.
     pub fn command_line(self, text: String) -> Line<'static> {
         Line::styled(text, self.colour_style(Color::Cyan))
     }
 
-    /// The last line.
+    /// Styles the footer line.
     pub fn footer_line(self, text: String) -> Line<'static> {
         Line::styled(text, Modifier::DIM)
     }
 
-    /// A list row. The selected one is reversed over the whole width.
+    /// Styles a list row. The selected row is shown in reverse video across the full width.
     pub fn list_row(
         self,
         text: String,
@@ -67,7 +67,7 @@ impl Theme {
         }
     }
 
-    /// How a node is shown.
+    /// The style of a node's row, based on the node's state.
     pub fn node_style(self, node: &NodeReport) -> Style {
         match node.state {
             _ if node.is_healthy() => Style::new(),
@@ -80,7 +80,7 @@ impl Theme {
         }
     }
 
-    /// How a resource is shown.
+    /// The style of a resource's row, based on the resource's health.
     pub fn resource_style(self, resource: &ResourceReport, nodes: &[NodeReport]) -> Style {
         match resource.health(nodes).severity() {
             Severity::Critical => self.colour_style(Color::Red),

@@ -52,7 +52,7 @@ fn edits_on_an_excerpt_equal_those_on_the_whole_cib() {
 }
 
 #[test]
-fn options_tags_and_other_verbs_need_the_whole() {
+fn options_tags_and_other_commands_need_the_whole_cib() {
     for line in ["disable plain --safe", "disable plain --force", "disable a-tag", "delete plain"] {
         assert_eq!(
             cib_excerpt(&split_args(&format!("resource {line}")), &sample_cib("")),

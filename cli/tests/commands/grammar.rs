@@ -174,7 +174,7 @@ fn a_line_without_a_command_is_an_error() {
 }
 
 #[test]
-fn secrets_are_known_by_their_names() {
+fn secret_parameters_are_recognised_by_name() {
     assert!(["password", "passwd", "admin_password", "token"].into_iter().all(is_secret));
     assert!(!["ip", "username", "password_script"].into_iter().any(is_secret));
 }
@@ -224,7 +224,7 @@ fn changes_are_distinguished_from_queries() {
 }
 
 #[test]
-fn the_separator_and_the_directory_leave_other_arguments_alone() {
+fn double_dash_and_config_option_do_not_consume_other_arguments() {
     for (command_line, tail, directory) in [
         ("--force -f c -- resource create a b --debug -f -h", "a b --debug -f -h", None),
         ("constraint --force colocation add a with b -INFINITY", "a with b -INFINITY", None),

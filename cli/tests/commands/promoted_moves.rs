@@ -76,7 +76,7 @@ fn new_primary_gets_the_highest_score() {
 
 /// The MariaDB agent scores one instance after an election, which may be on a third node.
 #[test]
-fn single_score_moves_to_the_new_primary() {
+fn sole_promotion_score_moves_to_the_new_primary() {
     assert_eq!(
         score_updates([Some(100), None, None], [None, None, Some(100)]),
         ["2=100", "3 has none"]
@@ -85,7 +85,7 @@ fn single_score_moves_to_the_new_primary() {
 }
 
 #[test]
-fn only_a_promotion_that_fails_after_the_move_began_counts_against_it() {
+fn move_ignores_promotion_failures_from_before_it_began() {
     let failed = |times: u32| {
         let text =
             String::from_utf8(xml::write(&database_cib([Some(9), Some(1), Some(1)], 1)).into())

@@ -125,7 +125,7 @@ fn cleaned_resources(line: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_member_is_cleaned_with_its_group() {
+fn cleanup_of_a_group_member_covers_the_whole_group() {
     assert_eq!(cleaned_resources("resource cleanup ip"), ["ip", "www"]);
     assert_eq!(cleaned_resources("resource refresh ip"), ["ip", "www"]);
     assert_eq!(cleaned_resources("resource cleanup ip --strict"), ["ip"]);

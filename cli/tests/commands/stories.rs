@@ -207,7 +207,7 @@ fn unexpected_argument_is_refused() {
 }
 
 #[test]
-fn stories_match_their_recorded_output() {
+fn command_scenarios_match_their_recorded_output() {
     let bless = std::env::var_os("ROTA_BLESS").is_some();
     let mut wrong = Vec::new();
     for path in transcript_files() {
@@ -229,7 +229,7 @@ fn stories_match_their_recorded_output() {
 }
 
 #[test]
-fn story_results_follow_the_pacemaker_schema() {
+fn command_scenarios_produce_cibs_that_follow_the_pacemaker_schema() {
     let schema = Path::new("/usr/share/pacemaker/pacemaker-3.9.rng");
     if !schema.exists() || Command::new("xmllint").arg("--version").output().is_err() {
         skip::missing("Pacemaker's schema and xmllint are not installed");

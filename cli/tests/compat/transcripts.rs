@@ -113,7 +113,7 @@ fn lost_nodes_stuck_resources_and_cloned_groups_are_shown() {
 }
 
 #[test]
-fn a_stop_that_only_blocks_makes_no_node_unclean() {
+fn failed_stop_that_blocks_a_resource_does_not_make_its_node_unclean() {
     check_transcript("blocked");
 }
 

@@ -27,7 +27,7 @@ fn create_dummy(hosts: &Cluster) {
 }
 
 #[test]
-fn slow_a_resource_left_running_is_not_stopped() {
+fn slow_resource_left_running_by_a_departed_node_is_not_reported_as_stopped() {
     let Some(hosts) = Cluster::unconfigured_hosts().filter(|_| has_agent("Dummy")) else { return };
     hosts.set_up_three_nodes();
     create_dummy(&hosts);

@@ -6,7 +6,7 @@ use super::{Cluster, ROTA};
 
 /// The Ansible role `ha_cluster` writes `pcs -f FILE -- COMMAND`.
 #[test]
-fn a_command_behind_the_separator_is_run() {
+fn command_after_a_double_dash_is_run() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.run_ok("cluster cib c.xml");
     for (args, value) in

@@ -106,7 +106,7 @@ fn slow_undoing_a_deletion_restores_group_order_and_constraints() {
 }
 
 #[test]
-fn slow_random_sequences_mean_the_same_in_every_mode() {
+fn slow_random_edit_sequences_give_the_same_result_in_every_mode() {
     const PER_CLUSTER: u64 = 4;
     for first in
         (0..count_from_env("ROTA_SEQUENCES", PER_CLUSTER)).filter(|seed| seed % PER_CLUSTER == 0)

@@ -14,7 +14,7 @@ fn with_device(hosts: &str) -> Option<Cluster> {
 }
 
 #[test]
-fn case_is_ignored() {
+fn fencing_matches_node_names_case_insensitively() {
     let Some(cluster) = with_device("N1") else { return };
     cluster.run_ok("stonith level add 1 N1 bmc");
     assert_eq!(cluster.run_ok("stonith level verify"), "");
@@ -35,7 +35,7 @@ fn case_is_ignored() {
 }
 
 #[test]
-fn a_level_or_host_list_that_matches_no_node_is_a_standing_warning() {
+fn fencing_level_or_host_list_matching_no_node_causes_a_persistent_warning() {
     let Some(cluster) = with_device("n2") else { return };
     cluster.run_ok("stonith level add 1 n1.example bmc --force");
     cluster.run_ok("stonith level add 1 regexp%^web bmc");

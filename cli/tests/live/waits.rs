@@ -85,7 +85,7 @@ fn destroy_is_refused_while_resources_of_a_crashed_daemon_may_run() {
 
 /// Waiting for an unrelated start or fencing would prolong the outage.
 #[test]
-fn a_restart_waits_for_its_own_service_alone() {
+fn restart_waits_only_for_its_own_resource() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;

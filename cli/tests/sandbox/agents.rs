@@ -146,7 +146,7 @@ fn slow_wait_reports_that_nothing_is_promoted() {
 }
 
 #[test]
-fn slow_a_node_that_leaves_says_what_it_leaves_running() {
+fn slow_stopping_a_node_reports_the_resources_left_running() {
     let sandbox = Sandbox::new();
     sandbox.run_ok(&["up"]);
     write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), RELOADABLE_AGENT);

@@ -6,20 +6,20 @@ use crate::spec::{Distribution, Service};
 /// A built-in service.
 #[derive(Debug)]
 pub struct CatalogEntry {
-    /// The part of OpenStack that it belongs to.
+    /// The OpenStack project that this service belongs to.
     pub service: Service,
-    /// Its name in a spec.
+    /// The service's name in a topology spec.
     pub name: &'static str,
-    /// Which hosts run it.
+    /// The service's tier, which determines the hosts that run it.
     pub job: ServiceTier,
-    /// Its HTTP port.
+    /// The service's HTTP port, if it has one.
     pub port: Option<u16>,
 }
 
-/// The dashboard is a site of the web server.
+/// The unit that serves the Horizon dashboard, which runs as a site in the web server.
 pub const DASHBOARD_UNIT: &str = "apache2";
 
-/// Only instances use this API, through Neutron.
+/// The unit of Nova's metadata API, which only VM instances use, through Neutron.
 pub const METADATA_API_UNIT: &str = "nova-api-metadata";
 
 const fn entry(
@@ -31,7 +31,7 @@ const fn entry(
     CatalogEntry { service, name, job: tier, port }
 }
 
-/// All built-in services. Those of [`ServiceTier::Volume`] run once, the others on each host of their job.
+/// All built-in services. Those in [`ServiceTier::Volume`] run on one host; the others run on every host of their tier.
 pub const CATALOG: [CatalogEntry; 24] = {
     use Service::{
         Cinder, CinderBackup, Glance, Heat, Horizon, Keystone, Manila, Neutron, Nova, Placement,
@@ -88,7 +88,7 @@ pub fn project_name(service: Service) -> Option<&'static str> {
 }
 
 impl CatalogEntry {
-    /// Its systemd unit; `None` if the distribution runs it inside another service.
+    /// The service's systemd unit; `None` if the distribution runs it inside another service.
     pub fn systemd_unit(&self, distribution: Distribution) -> Option<String> {
         use Distribution::{Debian, Rhel, Ubuntu};
         let name = match (distribution, self.name) {
@@ -112,7 +112,8 @@ impl CatalogEntry {
         match self.name {
             DASHBOARD_UNIT | "nova-novncproxy" => None,
             "keystone" | "glance-api" => Some("/healthcheck"),
-            // These depend on the package's api-paste.ini, and a 404 would disable every server.
+            // Use /healthcheck only on Debian: it depends on the packaged api-paste.ini, and a 404 would disable every
+            // server.
             "cinder-api" | "neutron-api" | "heat-api" | "manila-api"
                 if distribution == Some(Distribution::Debian) =>
             {

@@ -15,7 +15,7 @@ enum Argument {
 }
 
 impl Command {
-    /// A command from whitespace-separated arguments.
+    /// Creates a command from whitespace-separated arguments.
     pub(crate) fn new(args: &str) -> Self {
         Self(Vec::new()).with_args(args)
     }

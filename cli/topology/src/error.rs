@@ -2,15 +2,15 @@
 
 use std::ops::Range;
 
-/// An error in a spec.
+/// An error in a topology spec, with its line number and a remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{wrong}; {instead}")]
 pub struct SpecError {
-    /// The line that it is on, from 1.
+    /// The 1-based number of the spec line that contains the error.
     pub line: usize,
-    /// What is wrong.
+    /// A description of the error.
     pub wrong: String,
-    /// The remedy.
+    /// The remedy: how the operator can correct the spec.
     pub instead: String,
 }
 
@@ -19,14 +19,14 @@ pub struct SpecError {
 pub(crate) struct SpannedError {
     /// The byte range in the spec.
     pub span: Range<usize>,
-    /// See [`SpecError`].
+    /// A description of the error, for the resulting [`SpecError`].
     pub problem: String,
-    /// See [`SpecError`].
+    /// How to correct the spec, for the resulting [`SpecError`].
     pub remedy: String,
 }
 
 impl SpannedError {
-    /// An error at this byte range.
+    /// Creates an error for the byte range `span` of the spec.
     pub fn new(span: Range<usize>, problem: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self { span, problem: problem.into(), remedy: remedy.into() }
     }

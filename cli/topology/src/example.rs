@@ -2,7 +2,7 @@
 
 use crate::placement::Topology;
 
-/// A spec for a topology.
+/// Returns the example spec for `topology`.
 pub fn example(topology: Topology) -> &'static str {
     match topology {
         Topology::Collapsed => include_str!("../examples/collapsed.toml"),

@@ -13,7 +13,7 @@ pub(crate) enum RangeError {
     InvalidBounds { part: String, word: String },
 }
 
-/// The largest accepted range.
+/// The maximum number of host names in one range.
 const NAMES_MAX: u32 = 1000;
 
 /// Expands whitespace-separated names, each with at most one bracketed list of numbers.
@@ -44,7 +44,7 @@ fn expand_pattern(pattern: &str) -> Result<Vec<String>, RangeError> {
         if to < from || to - from >= NAMES_MAX {
             return Err(RangeError::InvalidBounds { part: part.into(), word: pattern.into() });
         }
-        // [01-12] keeps its zeros.
+        // Preserve zero padding, as in [01-12].
         let width = first.len();
         names.extend((from..=to).map(|number| format!("{before}{number:0width$}{after}")));
     }

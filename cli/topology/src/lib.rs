@@ -32,7 +32,7 @@ pub use services::{OPENSTACK_TAG, TAG};
 use placement::Placement;
 use site::Site;
 
-/// The whole configuration, of one cluster or several.
+/// Everything that is generated from a spec: cluster commands, configuration files and notes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeploymentPlan {
     /// The clusters. Only a segregated topology has more than one.
@@ -43,12 +43,12 @@ pub struct DeploymentPlan {
     pub notes: Vec<String>,
 }
 
-/// One cluster.
+/// A generated cluster: its members and the commands that configure it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// Its name.
+    /// The cluster's name.
     pub name: String,
-    /// The names of its members.
+    /// The host names of the cluster's members.
     pub members: Vec<String>,
     /// The commands that configure an empty cluster.
     pub commands: Vec<Command>,
@@ -73,10 +73,10 @@ pub fn generate(topology: Topology, spec: &str) -> Result<DeploymentPlan, SpecEr
     })
 }
 
-/// Where a spec falls short of high availability, with the remedies.
+/// Returns a warning, with a remedy, for each gap in the spec's high availability.
 ///
 /// # Errors
-/// With the first mistake in the spec.
+/// Returns the first error in the spec.
 pub fn warnings(topology: Topology, spec: &str) -> Result<Vec<String>, SpecError> {
     let site = Site::parse(spec)?;
     Ok(notices::warnings(&Placement::new(topology, &site)?))

@@ -9,7 +9,7 @@ use crate::files::GeneratedFile;
 use crate::placement::{Placement, ServiceTier, role_name};
 use crate::spec::{DatabaseKind, QueueType, SstMethod};
 
-/// Where the spec falls short of high availability.
+/// Returns a warning for each gap in the spec's high availability.
 pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
     let (site, mut warnings) = (placement.site, Vec::new());
     if site.settings.distribution.is_none() {
@@ -52,7 +52,7 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
     warnings
 }
 
-/// A change that a running cloud cannot take over without manual steps.
+/// A configuration change that requires manual steps on a running OpenStack cloud.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Migration {
     /// The files or resources come from a release that generated no OpenStack settings.

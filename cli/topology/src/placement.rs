@@ -1,4 +1,4 @@
-//! Assigns jobs to hosts and clusters, which is the only difference between the topologies.
+//! Assigns service tiers to hosts and clusters. The topologies differ only in this assignment.
 
 use crate::catalog::{CATALOG, CatalogEntry};
 use crate::error::{SpannedError, SpecError};
@@ -50,11 +50,11 @@ pub enum ServiceTier {
 }
 
 impl ServiceTier {
-    /// In the order in which their services are started.
+    /// All service tiers, in start order.
     pub const ALL: [Self; 6] =
         [Self::Balancer, Self::Database, Self::Queue, Self::Api, Self::Network, Self::Volume];
 
-    /// The role of the hosts dedicated to this job.
+    /// The role of the hosts dedicated to this service tier.
     fn role(self) -> Role {
         match self {
             Self::Balancer => Role::Balancer,
@@ -67,18 +67,18 @@ impl ServiceTier {
     }
 }
 
-/// A cluster with its jobs.
+/// A cluster's members and the service tiers that it runs.
 #[derive(Debug)]
 pub struct ClusterLayout<'a> {
-    /// Its name.
+    /// The cluster's name.
     pub name: String,
-    /// Its members.
+    /// The hosts that are members of the cluster.
     pub members: Vec<&'a Host>,
-    /// The jobs that the cluster runs.
+    /// The service tiers that the cluster runs.
     pub jobs: Vec<ServiceTier>,
 }
 
-/// The assignment of jobs to hosts and clusters.
+/// The assignment of service tiers to hosts and clusters.
 #[derive(Debug)]
 pub struct Placement<'a> {
     /// The validated spec.
@@ -88,7 +88,7 @@ pub struct Placement<'a> {
 }
 
 impl<'a> Placement<'a> {
-    /// Assigns the site's jobs.
+    /// Assigns the site's service tiers to hosts and clusters according to `topology`.
     ///
     /// # Errors
     /// If the hosts cannot form a valid cluster. The error names the line of one of them.
@@ -125,25 +125,25 @@ impl<'a> Placement<'a> {
         &self.clusters
     }
 
-    /// The remote nodes of a cluster. They belong to the one that runs the APIs.
+    /// The remote nodes of `cluster`. Only the cluster that runs the APIs has any.
     pub(crate) fn remote_nodes(&self, cluster: &ClusterLayout<'_>) -> Vec<&'a Host> {
         let has_some = self.site.settings.has_remotes && cluster.jobs.contains(&ServiceTier::Api);
         self.site.hosts_for(Role::Compute).filter(|_| has_some).collect()
     }
 
-    /// The role whose hosts do a job.
+    /// The role of the hosts that run `tier`.
     pub fn role(&self, tier: ServiceTier) -> Role {
         let own = tier.role();
         let has_own = self.site.hosts_for(own).next().is_some();
         if self.topology == Topology::Collapsed || !has_own { Role::Control } else { own }
     }
 
-    /// The hosts that do a job.
+    /// The hosts that run `tier`.
     pub fn hosts(&self, tier: ServiceTier) -> Vec<&'a Host> {
         self.site.hosts_for(self.role(tier)).collect()
     }
 
-    /// The role that a job must be bound to, if not all members of its cluster do it.
+    /// The host role to which `tier` must be restricted; `None` if all members of `cluster` run the tier.
     pub fn required_role(&self, tier: ServiceTier, cluster: &ClusterLayout<'_>) -> Option<Role> {
         let role = self.role(tier);
         cluster.members.iter().any(|host| host.role != role).then_some(role)
@@ -155,17 +155,17 @@ impl<'a> Placement<'a> {
         CATALOG.iter().filter(|entry| self.site.openstack.contains(&entry.service))
     }
 
-    /// The services of OpenStack, and the additional ones.
+    /// The selected OpenStack services and the custom services that the spec defines.
     pub fn services(&self) -> impl Iterator<Item = &'a ServiceUnit> + use<'a> {
         self.site.units.iter()
     }
 
-    /// Whether a host does a job.
+    /// Whether `host` runs the services of `tier`.
     pub(crate) fn host_runs(&self, host: &Host, tier: ServiceTier) -> bool {
         host.role == self.role(tier) && is_tier_used(tier, self.site)
     }
 
-    /// Whatever decides by majority needs three hosts, and every member needs a fence device.
+    /// Checks that the cluster and each quorum-based service have at least three hosts, and all nodes can be fenced.
     fn validate_cluster(&self, cluster: &ClusterLayout<'_>) -> Result<(), SpecError> {
         let count = cluster.members.len();
         if count < MEMBERS_MIN {
@@ -212,7 +212,7 @@ impl<'a> Placement<'a> {
         Ok(())
     }
 
-    /// Whether the job's service has a quorum of its own.
+    /// Whether the service of `tier` has a quorum of its own (RabbitMQ, Galera or DRBD).
     pub(crate) fn needs_quorum(&self, tier: ServiceTier) -> bool {
         let copies_decide =
             matches!(self.site.database.kind, DatabaseKind::Galera | DatabaseKind::Drbd);
@@ -259,10 +259,10 @@ impl<'a> Placement<'a> {
     }
 }
 
-/// The smallest group whose majority survives the loss of a host.
+/// The minimum number of hosts that keeps a majority after one host fails.
 const MEMBERS_MIN: usize = 3;
 
-/// Whether the site has any service of this job.
+/// Whether the site has any service in `tier`.
 fn is_tier_used(tier: ServiceTier, site: &Site) -> bool {
     match tier {
         ServiceTier::Balancer | ServiceTier::Database | ServiceTier::Queue | ServiceTier::Api => {
@@ -274,7 +274,7 @@ fn is_tier_used(tier: ServiceTier, site: &Site) -> bool {
     }
 }
 
-/// What a role is called in the spec, in clusters' names and as an attribute of nodes.
+/// The name of a host role, as used in the spec, in cluster names and in node attributes.
 pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::Control => "control",

@@ -24,16 +24,16 @@ pub const INTERNAL_VIP: &str = "internal";
 /// The name of the database's own VIP.
 pub const DATABASE_VIP: &str = "database";
 
-/// Everything that is to be configured.
+/// A validated topology spec: the hosts, addresses and services to configure.
 #[derive(Debug)]
 pub struct Site {
     /// The cluster's name.
     pub name: String,
-    /// Whose agents run the services.
+    /// Whether the services use upstream resource agents or Rota's.
     pub agents: AgentProvider,
     /// The parts of OpenStack, in the order in which they are started.
     pub openstack: Vec<Service>,
-    /// All hosts, members or not.
+    /// All hosts, including those that are not cluster members.
     pub hosts: Vec<Host>,
     /// All virtual IPs.
     pub vips: Vec<Vip>,
@@ -45,9 +45,9 @@ pub struct Site {
     pub database: Database,
     /// Each role's position in the spec, for errors that are found later.
     pub(crate) role_spans: BTreeMap<Role, SpannedString>,
-    /// The services of OpenStack and the additional ones, in the catalogue's order.
+    /// The OpenStack services, in catalogue order, followed by the custom services.
     pub(crate) units: Vec<ServiceUnit>,
-    /// memcached.
+    /// The memcached service.
     pub(crate) memcached: ServiceUnit,
     pub(crate) settings: Settings,
     /// The hosts' names in the order of the spec; `hosts` is sorted.
@@ -59,7 +59,7 @@ pub struct Site {
 /// A host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
-    /// Its name.
+    /// The host name.
     pub name: String,
     /// The address that other hosts use.
     pub address: Ipv4Addr,
@@ -74,21 +74,21 @@ pub struct Host {
 /// A virtual IP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vip {
-    /// The name that it has in the spec; several may share it.
+    /// The virtual IP's key in `[vips]`; several addresses may share one key.
     pub name: String,
-    /// The resource's name.
+    /// The ID of the virtual IP's cluster resource.
     pub id: String,
     /// The address.
     pub address: Ipv4Addr,
-    /// The length of its network's prefix, in bits.
+    /// The network prefix length, in bits.
     pub prefix: u8,
 }
 
 impl Site {
-    /// Reads a spec.
+    /// Parses and validates a topology spec.
     ///
     /// # Errors
-    /// With the first mistake.
+    /// Returns the first error in the spec.
     pub fn parse(text: &str) -> Result<Self, SpecError> {
         let spec: SpecDocument = toml::from_str(text).map_err(|error| {
             let problem = error.message().replace('\n', " ");
@@ -170,7 +170,7 @@ impl Site {
         let lacks = |what: &str, remedy: &str| {
             Err(SpannedError::new(end.clone(), format!("[database] has no {what}"), remedy))
         };
-        // The path is copied into DRBD's configuration.
+        // The device path is copied into DRBD's configuration, so it must not contain DRBD syntax.
         let is_syntax = |c: char| c.is_control() || c.is_whitespace() || ";{}#\"\\".contains(c);
         if let Some(device) = &self.database.device
             && matches!(self.database.kind, DatabaseKind::Drbd)
@@ -194,7 +194,7 @@ impl Site {
         }
     }
 
-    /// No two hosts share a name, an address, a BMC or an outlet: fencing would hit the wrong one.
+    /// Checks that no two hosts share a name, address, BMC or PDU outlet, which could get the wrong host fenced.
     fn check_unique(
         &self,
         hosts: &BTreeMap<Role, Hosts>,
@@ -234,7 +234,7 @@ impl Site {
         Ok(())
     }
 
-    /// What a unit is called on these hosts.
+    /// Maps a service's Debian unit name to its systemd unit on this site's hosts.
     pub fn unit_name<'a>(&'a self, debian_name: &'a str) -> &'a str {
         self.unit_names.get(debian_name).map_or(debian_name, String::as_str)
     }
@@ -244,7 +244,7 @@ impl Site {
         self.vips.iter().filter(move |vip| vip.name == name)
     }
 
-    /// The addresses by which the database is reached: its own, or those of the other services.
+    /// The virtual IPs of the database: those named `database` if there are any, otherwise the internal ones.
     pub fn database_vips(&self) -> Vec<&Vip> {
         let own: Vec<&Vip> = self.vips_named(DATABASE_VIP).collect();
         if own.is_empty() { self.vips_named(INTERNAL_VIP).collect() } else { own }
@@ -289,7 +289,7 @@ fn parse_hosts(role: Role, raw: &Hosts) -> Result<Vec<Host>, SpannedError> {
     for (((name, address), bmc), outlet) in names.into_iter().zip(addresses).zip(bmcs).zip(outlets)
     {
         check_name(&raw.names, &name)?;
-        // These are the separators of pcmk_host_map.
+        // Reject outlet names that contain a separator of `pcmk_host_map`.
         if let (Some(at), Some(outlet)) = (&raw.outlets, &outlet)
             && outlet.contains([';', ':', '='])
         {
@@ -308,13 +308,13 @@ fn parse_hosts(role: Role, raw: &Hosts) -> Result<Vec<Host>, SpannedError> {
     Ok(hosts)
 }
 
-/// Sorts `ctl9` before `ctl10`.
+/// Returns a sort key that orders numeric suffixes by value: `ctl9` before `ctl10`.
 fn natural_order(name: &str) -> (String, usize, String) {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
     (stem.to_owned(), name.len(), name.to_owned())
 }
 
-/// Paths are copied unquoted into configuration files.
+/// Checks that a path is absolute and safe to copy unquoted into configuration files.
 fn check_path(path: &SpannedString) -> Result<String, SpannedError> {
     let text = path.get_ref();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.+@?=".contains(c);
@@ -325,7 +325,7 @@ fn check_path(path: &SpannedString) -> Result<String, SpannedError> {
     Err(SpannedError::new(path.span(), format!("{text:?} is not a valid path"), remedy))
 }
 
-/// Names become ids in the CIB and words of commands.
+/// Checks that a name is usable as a CIB id and as a command argument.
 fn check_name(source: &SpannedString, name: &str) -> Result<(), SpannedError> {
     let is_good = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_'));
@@ -388,7 +388,7 @@ fn parse_vips(
                     "add the address's network to [networks], or correct the address",
                 ));
             };
-            // RFC 3021: a network of two addresses has neither.
+            // Reject network and broadcast addresses; a /31 network has neither (RFC 3021).
             if *prefix < 31 && [0, u32::MAX << prefix].contains(&(u32::from(address) << prefix)) {
                 let problem = format!("{address} is a network or broadcast address");
                 return Err(SpannedError::new(text.span(), problem, "choose a host address"));

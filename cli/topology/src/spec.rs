@@ -15,14 +15,14 @@ pub use values::Seconds;
 /// A string with its position, for error messages.
 pub type SpannedString = Spanned<String>;
 
-/// The whole file.
+/// The complete contents of a topology spec file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct SpecDocument {
     /// The cluster's name.
     pub name: SpannedString,
-    /// Whose agents run the services.
+    /// Whether the services use upstream resource agents or Rota's.
     #[serde(default)]
     pub agents: AgentProvider,
     /// The hosts' distribution. If it is not set, Debian's unit names and paths are used.
@@ -43,7 +43,7 @@ pub struct SpecDocument {
     /// The database.
     #[serde(default)]
     pub database: DatabaseTable,
-    /// The systemd unit of a service, by the service's name in Debian. Empty if it is omitted.
+    /// Maps a service's Debian name to its systemd unit. An empty unit name omits the service.
     #[serde(default, deserialize_with = "values::unit_names")]
     pub units: BTreeMap<String, SpannedString>,
     /// RabbitMQ's queues.
@@ -64,7 +64,7 @@ pub struct SpecDocument {
     pub compute: ComputeSettings,
     /// Timeouts of all OpenStack services.
     pub timeouts: Option<Spanned<Timeouts>>,
-    /// Additional services, and settings of single services.
+    /// Definitions of custom services and overrides for built-in services, by service name.
     #[serde(default)]
     pub services: BTreeMap<SpannedString, ServiceSettings>,
     /// Text to append to a generated file, by the file's path.
@@ -79,7 +79,7 @@ impl SpecDocument {
     }
 }
 
-/// Determines unit names and paths.
+/// The hosts' Linux distribution, which determines unit names and paths.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Distribution {
@@ -105,10 +105,10 @@ pub struct QueueSettings {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum QueueType {
-    /// On one broker. It is the default because a change of type needs a migration.
+    /// An unreplicated queue on one broker. This is the default, because changing the type needs a migration.
     #[default]
     Classic,
-    /// Replicated and durable.
+    /// A replicated, durable queue.
     Quorum,
 }
 
@@ -117,7 +117,7 @@ pub enum QueueType {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct ComputeSettings {
-    /// Whether they are remote nodes, which the cluster monitors and fences.
+    /// Whether the compute hosts are remote nodes, which the cluster monitors and fences.
     #[serde(default)]
     pub remote: bool,
 }
@@ -136,7 +136,7 @@ pub struct Neutron {
 pub enum NeutronBackend {
     /// Open vSwitch, with L3, DHCP and metadata agents.
     Ovs,
-    /// OVN, which needs none of them.
+    /// OVN, which needs none of Neutron's L3, DHCP and metadata agents.
     Ovn,
 }
 
@@ -155,11 +155,11 @@ pub struct Cinder {
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Timeouts {
-    /// Of a start operation.
+    /// The timeout of a start operation.
     pub start: Option<Seconds>,
-    /// Of a stop operation.
+    /// The timeout of a stop operation.
     pub stop: Option<Seconds>,
-    /// Of a monitor operation.
+    /// The timeout of a monitor operation.
     pub monitor: Option<Seconds>,
     /// How long HAProxy lets a request be idle.
     pub request: Option<Seconds>,
@@ -173,7 +173,7 @@ pub struct Timeouts {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ServiceSettings {
-    /// The hosts that run an additional service.
+    /// The role of the hosts that run a custom service.
     pub role: Option<Spanned<Role>>,
     /// The HTTP port that HAProxy balances.
     pub port: Option<Spanned<u16>>,
@@ -189,14 +189,14 @@ pub struct ServiceSettings {
     pub haproxy: Vec<SpannedString>,
 }
 
-/// Whose agents run the services.
+/// Selects upstream resource agents or Rota's own for the services.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum AgentProvider {
-    /// Those of resource-agents, and the services' own units.
+    /// The agents of the resource-agents package, and the services' own systemd units.
     #[default]
     Upstream,
-    /// `ocf:rota:*`.
+    /// Rota's resource agents (`ocf:rota:*`).
     Rota,
 }
 
@@ -221,15 +221,15 @@ pub enum Service {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// APIs and schedulers, and every job without dedicated hosts.
+    /// Hosts that run the APIs, the schedulers and every service tier that has no dedicated hosts.
     Control,
-    /// VIPs and HAProxy.
+    /// Hosts that run HAProxy and the virtual IPs.
     Balancer,
-    /// The database.
+    /// Hosts that run the database.
     Database,
-    /// RabbitMQ.
+    /// Hosts that run RabbitMQ.
     Queue,
-    /// Neutron's agents.
+    /// Hosts that run Neutron's agents.
     Network,
     /// cinder-volume and the other single-instance services.
     BlockStorage,
@@ -237,7 +237,7 @@ pub enum Role {
     ObjectProxy,
     /// Swift's storage nodes. Swift handles their replication.
     ObjectStorage,
-    /// Virtual machines.
+    /// Hosts that run virtual machines.
     Compute,
 }
 
@@ -306,7 +306,7 @@ pub struct DatabaseTable {
     /// How the database survives the loss of a host.
     #[serde(default)]
     pub kind: DatabaseKind,
-    /// `shared`: the disk that all its hosts see. `drbd`: the disk that each of them has.
+    /// The data disk: for `shared`, the disk that all database hosts see; for `drbd`, each host's local disk.
     pub device: Option<SpannedString>,
     /// `replication`: the password of the user `replication`.
     pub password: Option<String>,
@@ -321,10 +321,10 @@ pub struct DatabaseTable {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum SstMethod {
-    /// Blocks the donor. It is the default because it needs no further package.
+    /// Transfers with rsync, which blocks the donor node. This is the default, because it needs no extra package.
     #[default]
     Rsync,
-    /// The donor keeps serving.
+    /// Transfers with mariabackup, which keeps the donor node in service.
     Mariabackup,
 }
 

@@ -38,7 +38,7 @@ fn haproxy_section<'p>(plan: &'p DeploymentPlan, name: &str) -> &'p str {
 }
 
 #[test]
-fn host_order_and_notation_change_nothing() {
+fn output_is_independent_of_host_order_and_notation() {
     for agents in ["agents = \"upstream\"", "agents = \"rota\""] {
         let agents = ("agents = \"upstream\"", agents);
         let rewritten = [
@@ -213,7 +213,7 @@ fn haproxy_accepts_tls_on_a_vip() {
 }
 
 #[test]
-fn no_service_starts_after_rabbitmq() {
+fn no_service_start_is_ordered_after_rabbitmq() {
     let commands = commands(&plan(&[], ""));
     let start_order = commands.lines().find(|line| line.contains("id=start-order")).unwrap();
     assert!(start_order.contains("keystone-clone") && !start_order.contains("rabbitmq"));

@@ -11,7 +11,7 @@ use crate::permissions::{Permission, PermissionMap};
 pub struct ForbiddenChange {
     /// The name of the element.
     pub element: String,
-    /// Its id, if it has one.
+    /// The element's id, if it has one.
     pub id: Option<String>,
 }
 
@@ -47,7 +47,7 @@ impl ElementPosition {
     }
 }
 
-/// Compares the two, element by element.
+/// Compares `before` with `after`, and fails on the first changed element that the user may not write.
 pub fn check(before: MarkedDocument<'_>, after: MarkedDocument<'_>) -> Result<(), ForbiddenChange> {
     let root = ElementPosition { path: Vec::new(), inherited: Permission::Deny };
     check_element(before, &root, after, &root)
@@ -66,7 +66,7 @@ fn check_element(
     let old_permission = old_marks.permission_at(&old_position.path, old_position.inherited);
     let new_permission = new_marks.permission_at(&new_position.path, new_position.inherited);
     let may_write = old_permission == Permission::Write && new_permission == Permission::Write;
-    // The root's version attributes change with every edit.
+    // Exempt the root's attributes, because the version changes with every edit.
     let is_document = new_position.path.is_empty();
     if old.attributes != new.attributes && !is_document && !may_write {
         return Err(ForbiddenChange::for_element(new));

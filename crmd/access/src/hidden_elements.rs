@@ -1,4 +1,4 @@
-//! Keeps a filtered document valid, and keeps edits of it from deleting the hidden parts.
+//! Keeps an ACL-filtered CIB valid, and prevents edits based on it from deleting hidden elements.
 
 use std::collections::BTreeSet;
 

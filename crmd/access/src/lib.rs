@@ -88,7 +88,7 @@ impl Rights {
     /// Checks that the user may change `before` into `after`.
     ///
     /// # Errors
-    /// [`ForbiddenChange`], with the first element that they may not change.
+    /// [`ForbiddenChange`], with the first element that the user may not change.
     pub fn check(&self, before: &Element, after: &Element) -> Result<(), ForbiddenChange> {
         change::check(
             (before, &PermissionMap::new(self, before)),

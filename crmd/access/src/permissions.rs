@@ -17,7 +17,7 @@ pub enum Permission {
     Deny,
 }
 
-/// Explicit permissions by element path. Other elements inherit from their nearest marked ancestor.
+/// Explicit permissions by element path. Other elements inherit from the nearest ancestor that has an entry.
 pub struct PermissionMap(BTreeMap<Vec<usize>, Permission>);
 
 impl PermissionMap {
@@ -28,7 +28,7 @@ impl PermissionMap {
             let paths = match &rule.target {
                 Target::XPath(xpath) => match xpath.try_select(document) {
                     Ok(paths) => paths,
-                    // Fail closed: without marks, everything is denied.
+                    // Fail closed: an empty permission map denies everything.
                     Err(_) if rule.permission == Permission::Deny => return Self(BTreeMap::new()),
                     Err(_) => continue,
                 },
@@ -53,9 +53,9 @@ impl PermissionMap {
         self.0.get(path).copied().unwrap_or(inherited)
     }
 
-    /// Whether this holds for every element.
+    /// Whether the permission of every element in the document satisfies `predicate`.
     pub fn all(&self, predicate: impl Fn(Permission) -> bool) -> bool {
-        // An unmarked root is denied. Otherwise every element has the permission of some mark.
+        // A root without an entry is denied. Otherwise each element gets its permission from some entry.
         self.0.contains_key(&Vec::new()) && self.0.values().all(|permission| predicate(*permission))
     }
 

@@ -55,8 +55,8 @@ impl std::fmt::Display for ExposedSecret {
     }
 }
 
-/// The passwords that redaction would miss. They cannot be redacted at their source: other agents read them there, and
-/// restoring placeholders there would let a user obtain any value.
+/// Finds fence device passwords that redaction would miss. They cannot be redacted where they are defined: other agents
+/// read them there, and restoring placeholders there would let a user obtain any value.
 pub fn exposed_secrets(config: &Config) -> Vec<ExposedSecret> {
     if device_indirect_sets(config).iter().all(|(_, sets)| sets.is_empty()) {
         return Vec::new();

@@ -27,7 +27,8 @@ pub struct AtomicFile<'a> {
 }
 
 impl<'a> AtomicFile<'a> {
-    /// By default the file belongs to the caller, and the umask determines its mode. A symlink is replaced, not followed.
+    /// Prepares to write `path`. By default the caller owns the file, and the umask determines its mode. A symlink is
+    /// replaced, not followed.
     pub fn new(path: &'a Path) -> Self {
         Self {
             path,
@@ -54,8 +55,8 @@ impl<'a> AtomicFile<'a> {
         Self { uid: Some(uid), gid: Some(gid), is_owner_required: false, ..self }
     }
 
-    /// For a directory that Rota does not own. It may have other writers, so the temporary name is random. It may be
-    /// unreadable or on any file system, so a failure to sync the directory is ignored.
+    /// Marks the directory as not owned by Rota. The temporary name becomes random, because other writers may exist. A
+    /// failed directory sync is ignored, because the directory may be unreadable or on any file system.
     pub fn in_shared_directory(self) -> Self {
         Self { is_in_shared_directory: true, ..self }
     }
@@ -92,7 +93,7 @@ impl<'a> AtomicFile<'a> {
         let initial_mode = self.mode.map_or(0o666, |_| 0o600);
         let create = |path: &Path| {
             if !self.is_in_shared_directory {
-                // If a stale file cannot be removed, the creation reports it.
+                // Ignore a failure to remove a stale temporary file: `create_new` then reports the error.
                 let _ = fs::remove_file(path);
             }
             File::options().write(true).create_new(true).mode(initial_mode).open(path)
@@ -110,7 +111,7 @@ impl<'a> AtomicFile<'a> {
         {
             return Err(error);
         }
-        // Some file systems refuse any change of mode, so none is made without need.
+        // Change the mode only if necessary, because some file systems refuse any chmod.
         if let Some(mode) = self.mode.filter(|mode| *mode != initial_mode) {
             file.set_permissions(Permissions::from_mode(mode))?;
         }
@@ -118,7 +119,7 @@ impl<'a> AtomicFile<'a> {
     }
 }
 
-/// The name of the file that a temporary file was to replace; `None` for any other name.
+/// Maps a temporary file's name to its target's name; `None` if the name is not that of a temporary file.
 pub fn target_name(temporary_name: &str) -> Option<&str> {
     temporary_name.strip_prefix(TEMPORARY_PREFIX)?.strip_suffix(TEMPORARY_SUFFIX)
 }

@@ -45,7 +45,7 @@ pub struct AclSubject {
     pub is_group: bool,
     /// Unique id.
     pub id: Text,
-    /// The name, when the id is not the name.
+    /// The user or group name, if it differs from the id.
     pub name: Option<Text>,
     /// Ids of roles.
     pub roles: Vec<Text>,
@@ -57,13 +57,13 @@ pub struct AclSubject {
 pub struct Alert {
     /// Unique id.
     pub id: Text,
-    /// The program.
+    /// The path of the alert agent.
     pub path: Text,
     /// A free-form description.
     pub description: Option<Text>,
     /// Options such as timeout.
     pub meta: Vec<NvSet>,
-    /// Environment for the program.
+    /// The environment variables for the alert agent.
     pub parameters: Vec<NvSet>,
     /// The event filter, if any.
     pub select: Option<Select>,
@@ -77,36 +77,36 @@ pub struct Alert {
 pub struct Recipient {
     /// Unique id.
     pub id: Text,
-    /// Address, handed to the program.
+    /// The recipient's address, which is passed to the alert agent.
     pub value: Text,
     /// A free-form description.
     pub description: Option<Text>,
     /// Options such as timeout.
     pub meta: Vec<NvSet>,
-    /// Environment for the program.
+    /// The environment variables for the alert agent.
     pub parameters: Vec<NvSet>,
 }
 
-/// Which events an alert is about.
+/// The filter that selects which events trigger an alert.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Select {
-    /// Changes of node attributes: all of them, if the list is empty.
+    /// The node attributes whose changes trigger the alert; an empty list means all attributes.
     pub attributes: Option<Vec<SelectedAttribute>>,
-    /// Fencing.
+    /// Whether fencing events trigger the alert.
     pub fencing: bool,
-    /// Nodes joining and leaving.
+    /// Whether a node joining or leaving triggers the alert.
     pub nodes: bool,
-    /// Actions on resources.
+    /// Whether resource actions trigger the alert.
     pub resources: bool,
 }
 
-/// A node attribute whose changes an alert is about.
+/// A node attribute whose changes trigger an alert.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SelectedAttribute {
     /// Unique id.
     pub id: Text,
-    /// The attribute.
+    /// The name of the node attribute.
     pub name: Text,
 }

@@ -1,8 +1,7 @@
 //! The only way a [`Cib`] changes: [`apply`] with a [`Change`].
 //!
-//! On a live cluster each change is a committed entry of the log, applied by every node in the
-//! same order. Applying is therefore a function of its arguments alone. Changes are stored by
-//! name; fields and variants are only ever added.
+//! On a live cluster, each change is a committed Raft log entry that all nodes apply in the same order, so the result
+//! must depend only on the arguments. Fields and variants are serialized by name and may only be added.
 
 mod attribute;
 mod duplicate_ids;
@@ -54,12 +53,12 @@ pub enum Change {
     ClearTransient {
         /// The node id.
         node: Text,
-        /// Whether to delete its transient attributes.
+        /// Whether to delete the node's transient attributes.
         attributes: bool,
-        /// Whether to delete its operation history.
+        /// Whether to delete the node's operation history.
         history: bool,
     },
-    /// An operation began or ended.
+    /// Records the start or the result of a resource operation.
     RecordOperation(Box<RecordedOperation>),
     /// Deletes operation records.
     ForgetOperations {
@@ -67,7 +66,7 @@ pub enum Change {
         resource: Text,
         /// The node id; `None` means all nodes.
         node: Option<Text>,
-        /// Which records.
+        /// Selects the operation records to delete.
         filter: OperationFilter,
     },
     /// A node attribute changes.
@@ -76,13 +75,13 @@ pub enum Change {
     Ticket {
         /// The ticket.
         id: Text,
-        /// The change.
+        /// The action to apply to the ticket.
         action: TicketAction,
     },
 }
 
 impl Change {
-    /// Whether it edits or replaces the configuration, and therefore needs validation.
+    /// Whether the change edits or replaces the configuration, and therefore needs validation.
     pub const fn edits_configuration(&self) -> bool {
         matches!(self, Self::Configure(_) | Self::ReplaceConfig(_))
     }
@@ -107,13 +106,13 @@ pub struct Configure {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReplaceConfig {
-    /// As in [`Configure`].
+    /// The version that the replacement is based on, checked for staleness as in [`Configure`].
     pub base: Option<Version>,
     /// The new configuration.
     pub config: Box<Config>,
     /// The new schema name; `None` keeps the current one.
     pub validate_with: Option<Text>,
-    /// As in [`Configure`].
+    /// Whether to accept new validation errors, as in [`Configure`].
     pub force: bool,
     /// The requester.
     pub author: Author,
@@ -125,7 +124,7 @@ pub struct ReplaceConfig {
 pub struct Author {
     /// The node that received the request.
     pub origin: Text,
-    /// The program.
+    /// The client program that requested the change.
     pub client: Text,
     /// The user.
     pub user: Text,
@@ -134,7 +133,7 @@ pub struct Author {
 /// The prefix of the [`ChangeError::Stale`] message, which identifies the error where only its text is available.
 pub const STALE_MESSAGE_PREFIX: &str = "the configuration has changed since it was read";
 
-/// A change that was refused; the Cib is as before.
+/// Why a change was refused. The CIB is left unchanged.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ChangeError {
     /// The configuration has changed since the edits were made.
@@ -157,18 +156,18 @@ pub enum ChangeError {
     /// The change uses an unsupported feature. Forcing does not override this.
     #[error("the change cannot be applied, even with --force: {}", summary(.0))]
     NotBuilt(Vec<Finding>),
-    /// An item that was to be removed is not there.
+    /// The item to remove does not exist.
     #[error("there is no '{id}' to remove; it may have been removed already")]
     NoSuchItem {
-        /// The list.
+        /// The configuration section that was searched.
         list: ConfigSection,
-        /// The id.
+        /// The id of the missing item.
         id: Text,
     },
     /// The node is not in the configuration.
     #[error("there is no node '{0}' in the configuration; add it first")]
     NoSuchNode(Text),
-    /// The version can only be raised.
+    /// The new `admin_epoch` is not higher than the current value, which this variant holds.
     #[error("cannot set admin_epoch: the new value must be higher than the current value {0}")]
     NotRaised(u64),
 }
@@ -181,7 +180,7 @@ fn summary(findings: &[Finding]) -> String {
 enum VersionBump {
     Nothing,
     Status,
-    /// A permanent node attribute.
+    /// A permanent node attribute changed, which raises `epoch`.
     NodeAttribute,
     Config(Author),
 }
@@ -194,10 +193,10 @@ pub fn apply(cib: &mut Cib, change: &Change, now: WallTime) -> Result<Version, C
     apply_with(cib, change, now, Rules::File)
 }
 
-/// [`apply`] under the given rules.
+/// Like [`apply`], but `rules` selects the validation and compatibility behaviour.
 ///
 /// # Errors
-/// [`ChangeError`]; the Cib is unchanged then.
+/// [`ChangeError`], which leaves the CIB unchanged.
 pub fn apply_with(
     cib: &mut Cib,
     change: &Change,
@@ -264,7 +263,7 @@ pub fn apply_with(
     };
     let version = raise_version(cib, effect, now);
     if rules == Rules::Unversioned {
-        // That release refused every edit of an older epoch, even after mere attribute updates.
+        // Unversioned rules refuse all edits based on an older epoch, even if only attributes changed.
         cib.header.edited = None;
     }
     Ok(version)

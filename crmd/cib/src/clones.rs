@@ -6,7 +6,7 @@ use crate::resource::{Clone_, CloneChild};
 use crate::value::parse_bool;
 
 impl Config {
-    /// The sets that a clone takes its options from: its own, those of what it clones, and the defaults.
+    /// The meta attribute sets that apply to a clone: its own, its child's, and the resource defaults.
     pub fn clone_meta_sets<'a>(&'a self, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
         let child = match &clone.child {
             CloneChild::Primitive(primitive) => &primitive.meta,
@@ -23,7 +23,7 @@ impl Config {
         self.clone_meta_sets(clone).any(is_set)
     }
 
-    /// Whether a clone has roles: by an option, or because it is a `<master>` of an older schema.
+    /// Whether a clone is promotable, through its `promotable` option or as a legacy `<master>` element.
     pub fn is_promotable(&self, clone: &Clone_) -> bool {
         clone.written_as_master || self.is_clone_flag_set(clone, "promotable")
     }

@@ -38,7 +38,7 @@ impl Constraint {
 pub enum Role {
     /// Not running.
     Stopped,
-    /// Running; of a promotable clone: in any role.
+    /// Running. For a promotable clone, this covers both the promoted and the unpromoted role.
     Started,
     /// Running and not promoted (formerly Slave).
     Unpromoted,
@@ -86,21 +86,21 @@ pub struct Location {
     pub role: Option<Role>,
     /// The node, when there is no rule.
     pub node: Option<Text>,
-    /// The score on that node.
+    /// The resource's score on the node named by `node`.
     pub score: Option<Score>,
     /// `resource-discovery`: always, never or exclusive.
     pub discovery: Option<Text>,
-    /// Rules instead of a node.
+    /// Rules that select the nodes; an alternative to `node`.
     pub rules: Vec<Rule>,
     /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
-    /// Attributes without a field here, or with a value that the field cannot hold, as written.
+    /// XML attributes kept verbatim because they have no typed field or their value does not fit it.
     pub other: Vec<(Text, Text)>,
 }
 
 impl Location {
-    /// Whether it sets `resource-discovery=never` without a ban. A live cluster still probes a resource wherever it may
-    /// run.
+    /// Whether the constraint sets `resource-discovery=never` without banning the resource. A live cluster still probes
+    /// a resource wherever it may run.
     pub fn disables_probes_without_ban(&self) -> bool {
         let mut scores = self.rules.iter().map(|rule| rule.score).chain([self.score]);
         self.discovery.as_deref() == Some("never")
@@ -128,11 +128,11 @@ pub struct ResourceSet {
     pub role: Option<Role>,
     /// Score of this set.
     pub score: Option<Score>,
-    /// Kind of this set (order).
+    /// The ordering kind, if the set is part of an order constraint.
     pub kind: Option<OrderKind>,
     /// The resources.
     pub resources: Vec<Text>,
-    /// Attributes without a field here, or with a value that the field cannot hold, as written.
+    /// XML attributes kept verbatim because they have no typed field or their value does not fit it.
     pub other: Vec<(Text, Text)>,
 }
 
@@ -154,29 +154,29 @@ pub struct Colocation {
     pub with_rsc_role: Option<Role>,
     /// The clone instance number (obsolete).
     pub with_rsc_instance: Option<Text>,
-    /// Sets of resources instead.
+    /// Resource sets; an alternative to `rsc` and `with_rsc`.
     pub sets: Vec<ResourceSet>,
     /// The score; negative for anti-colocation.
     pub score: Option<Score>,
-    /// Equal value of this node attribute, rather than the same node.
+    /// If set, resources count as colocated when their nodes have the same value for this node attribute.
     pub node_attribute: Option<Text>,
     /// Whether the dependent's preferences may move an active primary.
     pub influence: Option<bool>,
     /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
-    /// Attributes without a field here (score-attribute of old), or with a value that the field
-    /// cannot hold (`influence="perhaps"`), as written.
+    /// XML attributes kept verbatim because they have no typed field (the legacy `score-attribute`) or their value does
+    /// not fit it (`influence="perhaps"`).
     pub other: Vec<(Text, Text)>,
 }
 
-/// How strict an order is.
+/// How strictly an order constraint is enforced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OrderKind {
     /// Applies only if both actions are in the same transition.
     Optional,
     /// Always applies.
     Mandatory,
-    /// Never at the same time.
+    /// The two actions never run concurrently.
     Serialize,
 }
 
@@ -214,23 +214,23 @@ pub struct Order {
     pub id: Text,
     /// The resource whose action is first.
     pub first: Option<Text>,
-    /// Its action: start, stop, promote, demote.
+    /// The action of the `first` resource: start, stop, promote or demote.
     pub first_action: Option<Text>,
     /// The clone instance number (obsolete).
     pub first_instance: Option<Text>,
     /// The resource whose action follows.
     pub then: Option<Text>,
-    /// Its action; that of `first`, if absent.
+    /// The action of the `then` resource; defaults to `first_action`.
     pub then_action: Option<Text>,
     /// The clone instance number (obsolete).
     pub then_instance: Option<Text>,
-    /// Sets of resources instead.
+    /// Resource sets; an alternative to `first` and `then`.
     pub sets: Vec<ResourceSet>,
     /// The kind of order.
     pub kind: Option<OrderKind>,
     /// A kind that this version does not know, as written.
     pub unknown_kind: Option<Text>,
-    /// The old way to say the kind: 0 is optional, other values mandatory.
+    /// The legacy alternative to `kind`: 0 means optional, and other scores mean mandatory.
     pub score: Option<Score>,
     /// Whether the reverse order holds for the opposite actions.
     pub symmetrical: Option<bool>,
@@ -238,7 +238,7 @@ pub struct Order {
     pub require_all: Option<bool>,
     /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
-    /// Attributes without a field here, or with a value that the field cannot hold, as written.
+    /// XML attributes kept verbatim because they have no typed field or their value does not fit it.
     pub other: Vec<(Text, Text)>,
 }
 
@@ -252,26 +252,26 @@ pub struct Ticket {
     pub ticket: Text,
     /// The resource.
     pub rsc: Option<Text>,
-    /// The role that needs it.
+    /// The resource role that requires the ticket.
     pub rsc_role: Option<Role>,
-    /// Sets of resources instead.
+    /// Resource sets; an alternative to `rsc`.
     pub sets: Vec<ResourceSet>,
     /// What happens when the ticket is lost.
     pub loss_policy: Option<LossPolicy>,
-    /// Attributes without a field here, or with a value that the field cannot hold, as written.
+    /// XML attributes kept verbatim because they have no typed field or their value does not fit it.
     pub other: Vec<(Text, Text)>,
 }
 
 /// What happens to a resource when its ticket is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum LossPolicy {
-    /// It is stopped.
+    /// The resource is stopped.
     Stop,
-    /// It is demoted.
+    /// The resource is demoted.
     Demote,
-    /// The nodes that run it are fenced.
+    /// The nodes that run the resource are fenced.
     Fence,
-    /// Nothing is done to it any more.
+    /// The resource is left in its current state.
     Freeze,
 }
 

@@ -19,7 +19,7 @@ pub fn parse(text: &str, default_zone: &Zone) -> Option<i64> {
     let text = text.trim();
     let (date, rest) = match text.find(['T', ' ']) {
         Some(at) => (&text[..at], text[at + 1..].trim()),
-        // A date alone may carry a zone.
+        // A date without a time may still have the zone suffix `Z`.
         None => match text.strip_suffix('Z') {
             Some(date) => (date, "Z"),
             None => (text, ""),
@@ -92,7 +92,7 @@ fn parse_time_of_day(text: &str) -> Option<i64> {
     (total <= SECONDS_PER_DAY).then_some(total)
 }
 
-/// Seconds east of UTC.
+/// Parses a time zone suffix such as `Z` or `+02:00` into seconds east of UTC.
 fn parse_zone(text: &str) -> Option<i64> {
     let (sign, time_of_day) = match text.split_at_checked(1)? {
         ("Z", "") => return Some(0),
@@ -117,8 +117,8 @@ fn split_date_time(timestamp: i64) -> Option<(Date, i64)> {
 
 /// `timestamp` plus the parts of a duration: years, months, weeks, days, hours, minutes, seconds.
 ///
-/// Months keep the day of the month, or take the last one of a shorter month. None if a part is
-/// no number or the result is beyond the calendar.
+/// Adding months keeps the day of the month, clamped to the month's last day. Returns `None` if a part is not a number
+/// or the result is out of range.
 pub fn add_duration(timestamp: i64, duration: &[(Text, Text)]) -> Option<i64> {
     let part = |name: &str| -> Option<i64> {
         duration.iter().find(|(n, _)| n == name).map_or(Some(0), |(_, v)| v.trim().parse().ok())
@@ -189,7 +189,7 @@ enum Field {
 const CALENDAR_STEPS_MAX: usize = 20_000;
 
 impl DateSpec {
-    /// The calendar of a `date_spec`; none if a range is not understood.
+    /// Parses the attributes of a `date_spec`; `None` if a range is invalid.
     pub fn parse(spec: &[(Text, Text)]) -> Option<Self> {
         let mut ranges = Vec::new();
         for (name, value) in spec {
@@ -259,7 +259,7 @@ impl DateSpec {
             // Stop at daylight saving changes, where hours are skipped or repeated.
             at = zone.next_change(at).map_or(next, |zone_change| zone_change.min(next));
         }
-        // Fine steps cover little time, so recheck at the point reached. Coarse steps have covered decades.
+        // Step limit reached. Sub-day steps cover little time, so recheck at `at`; day steps covered decades.
         (unit < SECONDS_PER_DAY).then_some(at)
     }
 }
@@ -273,7 +273,7 @@ fn step_seconds(field: Field) -> i64 {
     }
 }
 
-/// `5`, `5-7`, `5-` or `-7`.
+/// Parses an inclusive range: `5`, `5-7`, `5-` or `-7`.
 fn parse_range(text: &str) -> Option<(i64, i64)> {
     let text = text.trim();
     match text.split_once('-') {
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn office_hours_change_in_the_morning_and_in_the_evening() {
+    fn next_change_of_an_hour_range_is_its_start_or_end() {
         let office = DateSpec::parse(&spec(&[("hours", "9-16"), ("weekdays", "1-5")])).unwrap();
         let at = |text| parse(text, &UTC).unwrap();
         // 2024-05-03 is a Friday.

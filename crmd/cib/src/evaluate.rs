@@ -1,7 +1,6 @@
-//! Rules and sets with rules, evaluated.
+//! Evaluates rules, and resolves name-value sets that contain rules.
 //!
-//! The meaning follows "Pacemaker Explained", chapter "Rules". Time and everything else comes in
-//! as an argument.
+//! The semantics follow "Pacemaker Explained", chapter "Rules". All inputs, including the time, are arguments.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -25,7 +24,7 @@ pub type Lookup<'a> = &'a dyn Fn(&str) -> Option<&'a str>;
 /// The inputs of rule evaluation. A condition on a missing input is false.
 #[derive(Clone, Copy)]
 pub struct RuleContext<'a> {
-    /// The time.
+    /// The time at which rules are evaluated.
     pub now: WallTime,
     /// The time zone for hours, weekdays and dates without a zone.
     pub zone: &'a Zone,
@@ -41,12 +40,12 @@ pub struct RuleContext<'a> {
     pub agent: Option<AgentName<'a>>,
     /// Name and interval of the operation.
     pub operation: Option<(&'a str, Duration)>,
-    /// What the groups of a constraint's resource pattern matched, the whole match first: `%1` in
-    /// the name of an attribute stands for the first group.
+    /// The capture groups of the constraint's `rsc-pattern`, starting with the whole match. `%1` in an attribute name
+    /// expands to the first group.
     pub captures: &'a [&'a str],
 }
 
-/// An agent as rules test it.
+/// The class, provider and name of a resource agent, which resource expressions in rules match against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AgentName<'a> {
     /// Class, such as `ocf`.
@@ -58,7 +57,7 @@ pub struct AgentName<'a> {
 }
 
 impl<'a> RuleContext<'a> {
-    /// A context that knows the time only.
+    /// Creates a context for the time `now`, without a node, resource or operation.
     pub fn new(now: WallTime, index: &'a Index<'a>) -> Self {
         Self {
             now,
@@ -74,7 +73,7 @@ impl<'a> RuleContext<'a> {
     }
 }
 
-/// The limit on nested and referenced rules.
+/// The maximum depth of nested and referenced rules.
 const RULE_DEPTH_MAX: usize = 64;
 
 /// The cached results of referenced rules, by id and depth.
@@ -200,7 +199,7 @@ impl AttributeTest {
         }
     }
 
-    /// How two values compare; two missing ones are equal, one missing one cannot be compared.
+    /// Compares two values. Missing values are incomparable, except that two are equal under `eq` and `ne`.
     fn compare(&self, actual: Option<&str>, expected: Option<&str>) -> Option<Ordering> {
         let (actual, expected) = match (actual, expected) {
             (None, None) if matches!(self.operation, Comparison::Eq | Comparison::Ne) => {
@@ -252,7 +251,7 @@ fn compare_texts(a: &str, b: &str) -> Ordering {
     lower(a).cmp(&lower(b))
 }
 
-/// Versions compare part by part, a missing part as 0.
+/// Compares dotted version numbers component by component. A missing component counts as 0.
 fn compare_versions(a: &str, b: &str) -> Ordering {
     let parts = |text: &str| -> Vec<u64> {
         text.split('.')
@@ -269,7 +268,7 @@ fn compare_versions(a: &str, b: &str) -> Ordering {
     a.cmp(&b)
 }
 
-/// `%0` to `%9` replaced by what a pattern's groups matched.
+/// Replaces `%0` to `%9` in `name` with the pattern's capture groups.
 fn expand_captures<'n>(name: &'n str, captures: &[&str]) -> std::borrow::Cow<'n, str> {
     if captures.is_empty() || !name.contains('%') {
         return name.into();
@@ -335,7 +334,7 @@ impl DateTest {
     }
 }
 
-/// The values of a list of sets, after scores, rules and references.
+/// The effective values of a list of name-value sets, with scores, rules and references applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolvedValues<'a> {
     /// Names and values, in the order in which they were found; each name once.
@@ -351,11 +350,11 @@ impl<'a> ResolvedValues<'a> {
     }
 }
 
-/// Resolves a list of sets: the set with the id `priority_set_id` comes first whatever its score, then the
-/// others by falling score, of equal scores the later one first; the first value of a name counts.
+/// Merges name-value sets; the first value found for a name wins. The set `priority_set_id` is searched first, then the
+/// others by descending score. Of two sets with equal scores, the later one is searched first.
 ///
-/// (Seen with Pacemaker 2.1.5 and 3.0.2: of two sets with equal scores the later one wins, within
-/// a set the earlier pair.) Pairs without a value and sets whose rule does not hold give nothing.
+/// As observed in Pacemaker 2.1.5 and 3.0.2, the later of two equally scored sets wins, and within a set the earlier
+/// pair wins. Pairs without a value and sets whose rule is false are skipped.
 pub fn resolve<'a>(
     sets: &'a [NvSet],
     priority_set_id: Option<&str>,
@@ -390,7 +389,7 @@ pub fn resolve_among<'a>(
             let Some(target) = context.index.resolve_pair(pair) else { continue };
             // A reference may give the value another name.
             let Some(name) = pair.name.as_ref().or(target.name.as_ref()) else { continue };
-            // `#default` stands for "as if it were not set here".
+            // The value `#default` means that this set leaves the name unset.
             let Some(value) = target.value.as_ref().filter(|v| *v != "#default") else { continue };
             if names.insert(name) {
                 resolved.pairs.push((name, value));

@@ -32,7 +32,7 @@ pub struct FailureAttribute<'a> {
     pub operation: Option<(&'a str, u32)>,
 }
 
-/// Reads the name of a node attribute, if it is one that counts failures.
+/// Parses the name of a `fail-count-*` or `last-failure-*` node attribute; `None` for any other name.
 pub fn parse_name(name: &str) -> Option<FailureAttribute<'_>> {
     let (is_time, rest) = match name.strip_prefix("fail-count-") {
         Some(rest) => (false, rest),
@@ -46,7 +46,7 @@ pub fn parse_name(name: &str) -> Option<FailureAttribute<'_>> {
     Some(FailureAttribute { is_time, resource, operation })
 }
 
-/// Instances of a clone whose failures are counted on a node under names of their own (`web:0`).
+/// The clone instances (such as `web:0`) that have their own failure attributes on a node.
 pub fn instances_with_failures(state: &NodeState, resource: &str) -> BTreeSet<Text> {
     let pairs = state.attributes.iter().flat_map(|set| &set.pairs);
     let names = pairs.filter_map(|pair| parse_name(pair.name.as_deref()?));

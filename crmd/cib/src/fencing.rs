@@ -4,14 +4,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::Text;
 
-/// One level: its devices all must succeed; the next level is tried when they do not.
+/// A fencing level. All of its devices must succeed; otherwise the next level is tried.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Level {
     /// Unique id.
     pub id: Text,
     /// The nodes that the level applies to.
     pub target: LevelTarget,
-    /// 1 to 9; lower ones are tried first. Other numbers are legal to write and never used.
+    /// The level number, from 1 to 9; lower levels are tried first. Other numbers are accepted but never used.
     pub index: u32,
     /// Ids of fence devices in order.
     pub devices: Vec<Text>,
@@ -24,6 +24,6 @@ pub enum LevelTarget {
     Node(Text),
     /// Nodes whose names match a regular expression.
     Pattern(Text),
-    /// Nodes with this value of this attribute.
+    /// Nodes whose attribute (first field) has the given value (second field).
     Attribute(Text, Text),
 }

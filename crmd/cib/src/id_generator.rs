@@ -9,21 +9,21 @@ use crate::{Config, Text};
 
 pub use crate::compat::id_generator_aliases::*;
 
-/// Ids that are in use, and those given out since.
+/// Generates ids that differ from those in a configuration and from those it has already returned.
 pub struct IdGenerator {
-    /// Its ids are collected lazily, because most changes need no new id.
+    /// The configuration whose ids must be avoided. They are collected lazily, since most changes need no new id.
     config: Config,
     collect_ids: for<'c> fn(&'c Config) -> FxHashSet<&'c str>,
     used_ids: OnceCell<FxHashSet<Text>>,
 }
 
 impl IdGenerator {
-    /// The ids in use, for changes that every replica applies. ACL groups are omitted to match older members.
+    /// Creates a generator for changes that every replica applies. It ignores ACL group ids, as older members do.
     pub fn new(config: &Config) -> Self {
         Self { config: config.clone(), collect_ids: ids::in_use, used_ids: OnceCell::new() }
     }
 
-    /// All ids that a new one must differ from.
+    /// Creates a generator that avoids every id in `config`.
     pub fn avoiding_all_ids(config: &Config) -> Self {
         Self { config: config.clone(), collect_ids: ids::all_in_use, used_ids: OnceCell::new() }
     }
@@ -38,7 +38,7 @@ impl IdGenerator {
         self.used_ids().contains(id)
     }
 
-    /// An id that is not in use: `base`, or `base-1`, `base-2` …
+    /// Reserves and returns the first unused id among `base`, `base-1`, `base-2` and so on.
     pub fn generate(&mut self, base: &str) -> Text {
         let base = sanitize_id(base);
         let mut id = Text::from(&base);

@@ -8,7 +8,7 @@ use crate::nvset::{NvPair, NvSet};
 use crate::resource::{CloneChild, Operation, Operations, Primitive, Resource};
 use crate::rule::{Condition, Rule};
 
-/// The parts of one configuration that others may refer to, by id.
+/// An index of the configuration elements that an `id-ref` can refer to.
 #[derive(Debug, Default)]
 pub struct Index<'a> {
     sets: FxHashMap<&'a str, &'a NvSet>,
@@ -19,7 +19,7 @@ pub struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    /// The index of a configuration; costs one walk over it.
+    /// Builds the index in one pass over the configuration.
     pub fn new(config: &'a Config) -> Self {
         let mut index = Self::default();
         index.add_sets(&config.properties);
@@ -43,8 +43,8 @@ impl<'a> Index<'a> {
         index
     }
 
-    /// An index that is sufficient to resolve the cluster properties. They rarely refer to anything, and
-    /// then it costs no walk over the configuration.
+    /// Builds an index for resolving cluster properties. It is left empty if they have no references or rules, which is
+    /// the usual case.
     pub fn for_properties(config: &'a Config) -> Self {
         let may_refer = |set: &NvSet| {
             set.id_ref.is_some()
@@ -54,7 +54,7 @@ impl<'a> Index<'a> {
         if config.properties.iter().any(may_refer) { Self::new(config) } else { Self::default() }
     }
 
-    /// The set itself, or the one that it refers to; none if nothing has that id.
+    /// Follows the set's `id-ref`, if it has one; `None` if the target does not exist.
     pub fn resolve_set(&self, set: &'a NvSet) -> Option<&'a NvSet> {
         match &set.id_ref {
             None => Some(set),
@@ -62,7 +62,7 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The pair itself, or the one that it refers to; none if nothing has that id.
+    /// Follows the pair's `id-ref`, if it has one; `None` if the target does not exist.
     pub fn resolve_pair(&self, pair: &'a NvPair) -> Option<&'a NvPair> {
         match &pair.id_ref {
             None => Some(pair),
@@ -70,7 +70,7 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The rule itself, or the one that it refers to; none if nothing has that id.
+    /// Follows the rule's `id-ref`, if it has one; `None` if the target does not exist.
     pub fn resolve_rule<'r>(&self, rule: &'r Rule) -> Option<&'r Rule>
     where
         'a: 'r,
@@ -81,7 +81,7 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The operations themselves, or those that they refer to.
+    /// Follows the `id-ref` of an `operations` element, if it has one; `None` if the target does not exist.
     pub fn resolve_operations(&self, operations: &'a Operations) -> Option<&'a Operations> {
         match &operations.id_ref {
             None => Some(operations),
@@ -89,7 +89,7 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The resource set itself, or the one that it refers to.
+    /// Follows the resource set's `id-ref`, if it has one; `None` if the target does not exist.
     pub fn resolve_resource_set(&self, set: &'a ResourceSet) -> Option<&'a ResourceSet> {
         match &set.id_ref {
             None => Some(set),

@@ -72,8 +72,7 @@ pub struct Cib {
 }
 
 impl Cib {
-    /// A copy without the histories of resources. Its status still knows nodes, attributes and
-    /// tickets.
+    /// Copies the CIB without operation histories, keeping node states, attributes and tickets.
     #[must_use]
     pub fn without_history(&self) -> Self {
         let nodes = self.status.nodes.iter().map(status::NodeState::without_history).collect();
@@ -112,7 +111,7 @@ pub struct Header {
     pub crm_feature_set: Option<Text>,
     /// Whether the writing partition had quorum.
     pub have_quorum: Option<bool>,
-    /// Identity of the node that was DC.
+    /// The node id of the DC.
     pub dc_uuid: Option<Text>,
     /// The Unix time at which to evaluate the CIB. Scheduler test cases use it.
     pub execution_date: Option<i64>,
@@ -128,7 +127,7 @@ pub struct Header {
 pub struct Config {
     /// Cluster properties (`crm_config`); the set named `cib-bootstrap-options` wins over others.
     pub properties: Vec<nvset::NvSet>,
-    /// Nodes that have an entry of their own.
+    /// The entries of the `nodes` section.
     pub nodes: Vec<node::Node>,
     /// Resources in configured order (the order decides ties).
     pub resources: Shared<Vec<resource::Resource>>,

@@ -13,7 +13,7 @@ pub use crate::compat::node_aliases::*;
 pub struct Node {
     /// The node id. For a Rota member, this is its node number.
     pub id: Text,
-    /// Name.
+    /// The node name.
     pub uname: Text,
     /// Full member, remote executor or quorum-only peer.
     pub kind: Option<NodeKind>,
@@ -25,7 +25,7 @@ pub struct Node {
     pub attributes: Vec<NvSet>,
     /// The node's capacity.
     pub utilization: Vec<NvSet>,
-    /// Attributes of the element that have no field here, as written.
+    /// XML attributes that have no typed field, kept verbatim.
     pub other: Vec<(Text, Text)>,
 }
 
@@ -41,7 +41,7 @@ impl Node {
     }
 }
 
-/// What a node can do.
+/// The `type` of a node entry, which determines whether the node votes and runs resources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum NodeKind {
     /// A full member with a vote.

@@ -32,14 +32,14 @@ pub struct NvPair {
     pub id: Option<Text>,
     /// The id of the referenced pair.
     pub id_ref: Option<Text>,
-    /// Name; a reference may leave it to its target.
+    /// The name. A pair with an `id-ref` may omit it to use the name of the referenced pair.
     pub name: Option<Text>,
     /// Value; absent is not the same as empty.
     pub value: Option<Text>,
 }
 
 impl NvSet {
-    /// The value of `name` in this very set (no references, no rules).
+    /// The value of `name` in this set, without following references or evaluating rules.
     pub fn get(&self, name: &str) -> Option<&Text> {
         self.pairs.iter().find(|p| p.name.as_deref() == Some(name)).and_then(|p| p.value.as_ref())
     }

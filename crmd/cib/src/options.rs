@@ -1,7 +1,7 @@
-//! Every option that Rota knows: of the cluster, of resources, of operations, of fence devices.
+//! The known options of the cluster, resources, operations and fence devices.
 //!
-//! One table of each, for defaults, validation, help and near matches. Where an option has an old
-//! and a new name both are accepted, and documents keep what was written.
+//! Each category has one option table, used for defaults, validation, help and spelling suggestions. Old and new option
+//! names are both accepted, and the CIB keeps the name as written.
 
 mod cluster;
 mod fence;
@@ -29,14 +29,14 @@ pub struct OptionSpec {
     pub kind: OptionType,
     /// The default value; empty if there is none.
     pub default: &'static str,
-    /// What it does, in a sentence.
+    /// A one-sentence description of the option.
     pub meaning: &'static str,
 }
 
 /// The value type of an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OptionType {
-    /// true or false.
+    /// A boolean value.
     Truth,
     /// A whole number.
     Integer,
@@ -44,16 +44,16 @@ pub enum OptionType {
     Score,
     /// A length of time.
     Duration,
-    /// A number followed by a percent sign, or without.
+    /// A number with an optional percent sign.
     Percentage,
-    /// One of these words.
+    /// One of the listed keywords.
     Choice(&'static [&'static str]),
-    /// Anything.
+    /// Free-form text.
     Text,
 }
 
 impl OptionType {
-    /// Whether a value is one of this kind.
+    /// Whether `value` is valid for this option type.
     pub fn accepts(self, value: &str) -> bool {
         match self {
             Self::Truth => parse_bool(value).is_some(),

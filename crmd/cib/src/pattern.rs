@@ -22,7 +22,7 @@ pub enum PatternError {
     /// `*`, `+`, `?` or an interval has nothing before it.
     #[error("nothing to repeat")]
     NothingToRepeat,
-    /// An interval, range or character class is invalid.
+    /// A repetition count, character range or character class is invalid.
     #[error(
         "the regular expression has an invalid repetition count, character range or character \
          class"
@@ -50,7 +50,7 @@ impl Pattern {
             .map_err(|_| PatternError::TooLarge)
     }
 
-    /// The text found and its groups (`%0`, `%1` …), if the pattern is found anywhere.
+    /// Searches `text` and returns the whole match (`%0`) followed by the capture groups (`%1` …).
     pub fn find(&self, text: &str) -> Option<Vec<Text>> {
         let found = self.0.captures(text)?;
         Some(found.iter().map(|m| m.map_or_else(Text::default, |m| m.as_str().into())).collect())
@@ -136,7 +136,7 @@ impl<'t> PosixTranslator<'t> {
         Ok(())
     }
 
-    /// `{2}`, `{2,}`, `{,3}` or `{2,3}`.
+    /// Parses a repetition count: `{2}`, `{2,}`, `{,3}` or `{2,3}`.
     fn parse_interval(&mut self) -> Result<String, PatternError> {
         let mut inside = String::new();
         loop {
@@ -175,7 +175,7 @@ impl<'t> PosixTranslator<'t> {
         Ok(())
     }
 
-    /// `[abc]`, `[^a-z]`, `[[:digit:]_]`: a backslash means nothing special in there.
+    /// Translates a bracket expression (`[abc]`, `[^a-z]`, `[[:digit:]_]`), in which a backslash is a literal.
     fn translate_bracket(&mut self) -> Result<(), PatternError> {
         self.out.push('[');
         if self.rest.next_if_eq(&'^').is_some() {

@@ -11,7 +11,7 @@ use crate::resource::Resource;
 use crate::value::parse_bool;
 use crate::zone::Zone;
 
-/// A node's identity in the Cib.
+/// Formats a node id as it is stored in the CIB.
 pub fn node_uuid(node: NodeId) -> Text {
     node.to_string().into()
 }
@@ -64,7 +64,7 @@ pub fn schedules_fencing(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
     FENCING_ENABLED.get_or_default(&pairs) && !is_maintenance_mode(cib, now, zone)
 }
 
-/// Whether at most one instance of the resource may be active anywhere: it is part of no clone.
+/// Whether the resource may be active on only one node, because it is not part of a clone or bundle.
 pub fn is_single_instance(cib: &Cib, resource: &Text) -> bool {
     cib.config.resources.iter().any(|top| match top {
         Resource::Primitive(primitive) => primitive.id == *resource,

@@ -23,7 +23,7 @@ pub use crate::compat::remote_aliases::*;
 /// The UDP port on which a remote node answers network checks.
 pub const DEFAULT_PORT: u16 = 3121;
 
-/// A shorter `remote-timeout` would expire while a node changes its gateway.
+/// The minimum `remote-timeout` in seconds. A shorter one would expire while a node switches to another member.
 pub const TIMEOUT_MIN_S: u64 = 3;
 
 /// The network that carries a remote node's connection.
@@ -32,20 +32,20 @@ pub const MANAGEMENT_NETWORK: &str = "management";
 /// The prefix of the node attributes that say whether a network is `up` or `down`.
 pub const NETWORK_ATTRIBUTE: &str = "remote-network-";
 
-/// The attribute of a node's state that names the member which it is connected to.
+/// The node state attribute that names a remote node's gateway (the cluster member it is connected to).
 pub const GATEWAY_ATTRIBUTE: &str = "connection_host";
 
-/// The scheduler creates no more replicas than this.
+/// The maximum number of replicas that the scheduler creates for a bundle.
 const REPLICAS_MAX: i64 = 1_000;
 
-/// What a node without a vote runs on.
+/// Whether a remote node runs on its own host, in a virtual machine or in a bundle's container.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
-    /// A host of its own, which a fence device powers off.
+    /// A separate host, which is fenced through a fence device.
     Host,
-    /// A virtual machine. Stopping this resource powers it off.
+    /// A virtual machine, which is powered off by stopping the named resource.
     Guest(Text),
-    /// A container of a bundle. Stopping this resource removes it.
+    /// A bundle's container, which is removed by stopping the named resource.
     Replica(Text),
 }
 
@@ -65,21 +65,21 @@ impl Kind {
 pub struct Definition {
     /// The node's name.
     pub name: NodeName,
-    /// What it runs on.
+    /// Whether the node is a separate host, a virtual machine or a container.
     pub kind: Kind,
-    /// Its management address. Without one, the address that it connects from is used.
+    /// The node's management address; `None` means the address that the node connects from.
     pub address: Option<IpAddr>,
-    /// Its port for network checks.
+    /// The node's UDP port for network checks.
     pub port: u16,
-    /// Its further networks, and its address on each.
+    /// The node's additional networks, each with its name and the node's address.
     pub networks: Vec<(Text, IpAddr)>,
-    /// It is fenced when all networks of one of these sets are down.
+    /// Sets of network names. The node is fenced when all networks of any one set are down.
     pub fence_when_lost: Vec<Vec<Text>>,
-    /// How long it is kept out after it was lost and recovered.
+    /// How long the node may not reconnect after it was lost and recovered.
     pub reconnect_interval: Duration,
-    /// Its connection has `target-role=Stopped`.
+    /// Whether the node's connection resource has `target-role=Stopped`.
     pub is_disabled: bool,
-    /// Its connection is unmanaged or in maintenance.
+    /// Whether the node's connection resource is unmanaged or in maintenance.
     pub is_unmanaged: bool,
 }
 
@@ -98,27 +98,27 @@ impl Definition {
         }
     }
 
-    /// Whether the networks that are down call for fencing.
+    /// Whether the node must be fenced because all networks of a `fence_when_lost` set are down.
     pub fn requires_fencing(&self, is_down: impl Fn(&str) -> bool) -> bool {
         self.fence_when_lost.iter().any(|set| set.iter().all(|network| is_down(network)))
     }
 
-    /// The names of all its networks.
+    /// The names of all of the node's networks, starting with the management network.
     pub fn network_names(&self) -> impl Iterator<Item = &str> {
         [MANAGEMENT_NETWORK].into_iter().chain(self.networks.iter().map(|(name, _)| name.as_str()))
     }
 }
 
-/// A definition that cannot be used.
+/// An invalid definition of a remote or guest node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidDefinition {
-    /// The resource that holds it.
+    /// The id of the resource that contains the invalid definition.
     pub resource: Text,
     /// What is wrong, as a noun phrase.
     pub what: String,
 }
 
-/// The usable definitions.
+/// The valid remote and guest node definitions in `config`.
 pub fn definitions(config: &Config, now: WallTime, zone: &Zone) -> Vec<Definition> {
     parse_definitions(config, now, zone).into_iter().flatten().collect()
 }
@@ -154,7 +154,7 @@ enum DefinitionError {
     InvalidPort { parameter: Text, value: Text },
 }
 
-/// All definitions, in configured order.
+/// Parses all remote and guest node definitions, including invalid ones, in configuration order.
 pub fn parse_definitions(
     config: &Config,
     now: WallTime,
@@ -296,13 +296,13 @@ fn parse_guest<'c>(
     }))
 }
 
-/// A number among the attributes of a bundle's container element.
+/// Reads an integer attribute of a bundle's container element.
 pub fn container_integer_option(bundle: &Bundle, name: &str) -> Option<i64> {
     let (_, value) = bundle.container.iter().find(|(known, _)| known == name)?;
     lenient_integer(value)
 }
 
-/// How many instances of a bundle's resource may be promoted, as far as its container element says.
+/// The maximum number of promoted replicas that a bundle's container element allows.
 pub fn promoted_replicas(bundle: &Bundle) -> i64 {
     let number = |name| container_integer_option(bundle, name);
     number("promoted-max").or_else(|| number("masters")).unwrap_or(0).max(0)
@@ -315,7 +315,7 @@ pub fn container_ids(bundle: &Bundle) -> impl Iterator<Item = Text> {
     (0..count).map(|number| format!("{}-{}-{number}", bundle.id, bundle.engine).into())
 }
 
-/// The id of each address resource of a bundle.
+/// The ids of a bundle's implicit IP address resources, one per replica.
 pub fn ip_resource_ids(bundle: &Bundle) -> impl Iterator<Item = Text> {
     let attributes = bundle.network.iter().flat_map(|network| &network.attributes);
     let first = attributes.filter(|(name, _)| name == "ip-range-start");
@@ -360,5 +360,5 @@ impl crate::status::NodeState {
     }
 }
 
-/// The attribute behind [`crate::status::NodeState::is_enrolled_remote`].
+/// The name of the node state attribute that [`crate::status::NodeState::is_enrolled_remote`] reads.
 pub const ENROLLED_ATTRIBUTE: &str = "enrolled";

@@ -7,16 +7,16 @@ use crate::Text;
 use crate::nvset::NvSet;
 use crate::value::parse_duration;
 
-/// Anything that the cluster can be asked to run.
+/// A top-level cluster resource: a primitive, group, clone or bundle.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Resource {
-    /// A primitive. It is shared so that changing one of thousands copies no other.
+    /// A primitive resource. It is copy-on-write, so that changing one of thousands does not copy the others.
     Primitive(crate::Shared<Primitive>),
-    /// Services that run together, started in order.
+    /// A group of primitives that run on one node and start in order.
     Group(Group),
-    /// A service or group that runs several times; promotable or not.
+    /// A primitive or group that runs as multiple instances, which may be promotable.
     Clone(Clone_),
-    /// A container image run as replicas, with a service inside perhaps.
+    /// A set of container replicas, optionally with a primitive inside each.
     Bundle(Bundle),
 }
 
@@ -38,7 +38,7 @@ impl Resource {
     }
 }
 
-/// Where an agent comes from.
+/// The class (standard) of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AgentClass {
     /// Open Cluster Framework, with a provider.
@@ -47,7 +47,7 @@ pub enum AgentClass {
     Systemd,
     /// An LSB init script.
     Lsb,
-    /// Whatever the host has for this name: systemd or LSB.
+    /// A systemd unit or an LSB init script, whichever the host has under the agent's name.
     Service,
     /// A fence device.
     Stonith,
@@ -81,18 +81,18 @@ impl AgentClass {
     }
 }
 
-/// One service, or a template for some.
+/// A primitive resource or a resource template.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Primitive {
     /// Unique id.
     pub id: Text,
-    /// Class of the agent; absent when the template has it.
+    /// The agent class; `None` if it is inherited from a template.
     pub class: Option<AgentClass>,
     /// Provider of an OCF agent.
     pub provider: Option<Text>,
-    /// The agent's name; absent when the template has it.
+    /// The agent's name; `None` if it is inherited from a template.
     pub agent: Option<Text>,
-    /// The template that fills what is absent here.
+    /// The id of the template from which the primitive inherits unset values.
     pub template: Option<Text>,
     /// A free-form description.
     pub description: Option<Text>,
@@ -110,7 +110,7 @@ pub struct Primitive {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Operations {
-    /// Its own id, if it has one.
+    /// The id of the `operations` element, if it has one.
     pub id: Option<Text>,
     /// The id of the referenced `operations` element.
     pub id_ref: Option<Text>,
@@ -124,7 +124,7 @@ pub struct Operations {
 pub struct Operation {
     /// Unique id.
     pub id: Text,
-    /// start, stop, monitor …
+    /// The operation name, such as `start`, `stop` or `monitor`.
     pub name: Text,
     /// The unparsed interval, such as "10s", "PT1M" or "0".
     pub interval: Text,
@@ -138,7 +138,7 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// Whether it has an interval.
+    /// Whether the operation is recurring, that is, has a non-zero interval.
     pub fn recurs(&self) -> bool {
         parse_duration(&self.interval).is_some_and(|interval| !interval.is_zero())
     }
@@ -159,7 +159,7 @@ impl Operation {
     }
 }
 
-/// Services that run together, started in order.
+/// A group of primitives that run on one node and start in order.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Group {
@@ -175,12 +175,12 @@ pub struct Group {
     pub members: Vec<Primitive>,
 }
 
-/// A service or group that runs several times.
+/// A clone: a primitive or group that runs as multiple instances.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Clone_ {
     /// Unique id.
     pub id: Text,
-    /// Whether it was written as the old `master` element (promotable whatever its meta says).
+    /// Whether the clone is a legacy `master` element, which is promotable regardless of its meta attributes.
     pub written_as_master: bool,
     /// A free-form description.
     pub description: Option<Text>,
@@ -195,7 +195,7 @@ pub struct Clone_ {
 /// The resource inside a clone.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CloneChild {
-    /// One service.
+    /// A single cloned primitive.
     Primitive(Primitive),
     /// A group.
     Group(Group),
@@ -222,7 +222,7 @@ pub struct Bundle {
     pub network: Option<BundleNetwork>,
     /// Directories shared with the container: attributes of each storage mapping.
     pub storage: Vec<Vec<(Text, Text)>>,
-    /// The service inside.
+    /// The primitive that runs inside each container, if any.
     pub primitive: Option<Primitive>,
 }
 
@@ -230,7 +230,7 @@ pub struct Bundle {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BundleNetwork {
-    /// ip-range-start, control-port, host-interface, host-netmask, add-host.
+    /// The `network` element's attributes: ip-range-start, control-port, host-interface, host-netmask, add-host.
     pub attributes: Vec<(Text, Text)>,
     /// Attributes of each port mapping: id, port, internal-port, range.
     pub ports: Vec<Vec<(Text, Text)>>,

@@ -15,26 +15,26 @@ pub struct Rule {
     pub id: Option<Text>,
     /// The id of the referenced rule.
     pub id_ref: Option<Text>,
-    /// Score given where it holds (location).
+    /// In a location constraint, the score given to the nodes that match the rule.
     pub score: Option<Score>,
     /// Node attribute whose value is the score.
     pub score_attribute: Option<Text>,
-    /// Role that the rule is about (location).
+    /// In a location constraint, the resource role that the rule applies to.
     pub role: Option<Role>,
     /// How the conditions combine; `and` if absent.
     pub boolean_op: Option<BooleanOp>,
     /// The conditions.
     pub conditions: Vec<Condition>,
-    /// Attributes without a field here (a role that this version does not know), as written.
+    /// XML attributes that fit no typed field, such as an unknown role, kept verbatim.
     pub other: Vec<(Text, Text)>,
 }
 
 /// How conditions combine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum BooleanOp {
-    /// All must hold.
+    /// All conditions must be true.
     And,
-    /// One must hold.
+    /// At least one condition must be true.
     Or,
 }
 
@@ -93,9 +93,9 @@ pub enum Condition {
 pub struct AttributeTest {
     /// Unique id.
     pub id: Text,
-    /// The attribute.
+    /// The name of the node attribute to test.
     pub attribute: Text,
-    /// How to compare.
+    /// The comparison operator.
     pub operation: Comparison,
     /// The value to compare with.
     pub value: Option<Text>,
@@ -105,7 +105,7 @@ pub struct AttributeTest {
     pub kind: Option<ValueKind>,
 }
 
-/// How to compare.
+/// The comparison operator of a node attribute expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Comparison {
     /// Less.
@@ -157,16 +157,16 @@ impl Comparison {
     }
 }
 
-/// How values compare.
+/// The data type used to compare values in a node attribute expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ValueKind {
-    /// As text, without regard to case.
+    /// Compares values as case-insensitive strings.
     String,
-    /// As whole numbers of 64 bits.
+    /// Compares values as 64-bit integers.
     Integer,
-    /// As floating-point numbers of double precision.
+    /// Compares values as double-precision floating-point numbers.
     Number,
-    /// As version numbers.
+    /// Compares values as version numbers.
     Version,
 }
 
@@ -193,12 +193,12 @@ impl ValueKind {
     }
 }
 
-/// A comparison with the time.
+/// A rule condition on the current date and time (`date_expression`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DateTest {
     /// Unique id.
     pub id: Text,
-    /// lt, gt, in_range, date_spec (or eq/neq of old), as written.
+    /// The unparsed operator: `lt`, `gt`, `in_range`, `date_spec`, or the legacy `eq` or `neq`.
     pub operation: Text,
     /// Earliest moment, ISO 8601 as written.
     pub start: Option<Text>,

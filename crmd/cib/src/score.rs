@@ -5,7 +5,7 @@ use std::ops::{Add, Neg, Sub};
 
 use serde::{Deserialize, Serialize};
 
-/// A preference from -INFINITY (never) over 0 (do not care) to INFINITY (must).
+/// A preference that ranges from -INFINITY (never) through 0 (neutral) to INFINITY (mandatory).
 ///
 /// Sums saturate; -INFINITY wins over INFINITY ("Pacemaker Explained", "Scores").
 #[derive(
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub struct Score(i32);
 
 impl Score {
-    /// One million: more than any sum of finite scores may be.
+    /// The highest score, one million, at which sums of scores saturate.
     pub const INFINITY: Self = Self(1_000_000);
     /// A ban.
     pub const NEG_INFINITY: Self = Self(-1_000_000);

@@ -1,4 +1,4 @@
-//! Status: what the cluster found out about nodes, operations and tickets.
+//! The CIB status section: node states, operation histories and tickets.
 //!
 //! Absent fields are not serialised: there are hundreds of thousands of records. The format must
 //! therefore carry names (MessagePack with names does).
@@ -26,7 +26,7 @@ pub struct Status {
 }
 
 impl Status {
-    /// Where the state of the node with this id is in `nodes`.
+    /// The index in `nodes` of the node with this id.
     pub fn position(&self, id: &str) -> Option<usize> {
         crate::node::position_by_id(&self.nodes, id, |state| &state.id)
     }
@@ -37,7 +37,7 @@ impl Status {
     }
 }
 
-/// What is known of one node.
+/// A node's entry in the status section (`node_state`).
 ///
 /// The membership attributes are kept as Pacemaker writes them, as text: releases differ in
 /// what they write (`true`/`false`, or times), and the policy engine interprets them.
@@ -46,12 +46,12 @@ impl Status {
 pub struct NodeState {
     /// The node id, as in the configuration.
     pub id: Text,
-    /// Name.
+    /// The node name.
     pub uname: Text,
     /// Whether the node is in the cluster membership.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_ccm: Option<Text>,
-    /// Whether its controller is online.
+    /// Whether the node's controller is online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crmd: Option<Text>,
     /// The join state: down, pending, member or nack.
@@ -125,16 +125,16 @@ pub struct ResourceHistory {
     /// Provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider: Option<Text>,
-    /// The container that it ran in.
+    /// The container resource that this resource ran in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub container: Option<Text>,
-    /// Locked to the node since this time.
+    /// The time at which a shutdown lock tied the resource to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shutdown_lock: Option<i64>,
     /// Operations in written order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<OperationRecord>,
-    /// Further attributes as written.
+    /// XML attributes that have no typed field, kept verbatim.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other: Vec<(Text, Text)>,
 }
@@ -148,11 +148,11 @@ pub struct OperationRecord {
     /// Key such as `vip_monitor_10000`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<Text>,
-    /// start, stop, monitor …
+    /// The operation name, such as `start`, `stop` or `monitor`.
     pub operation: Text,
     /// Milliseconds between repetitions; 0 for once.
     pub interval_ms: u32,
-    /// Number of the call on its node; -1 for one not yet made.
+    /// The operation's sequence number on its node; -1 if the agent has not been called yet.
     pub call_id: i64,
     /// Exit code of the agent; 193 is "not yet known".
     pub rc: i32,
@@ -206,7 +206,7 @@ pub struct OperationRecord {
     /// Feature set of the writer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crm_feature_set: Option<Text>,
-    /// Further attributes as written.
+    /// XML attributes that have no typed field, kept verbatim.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other: Vec<(Text, Text)>,
 }
@@ -217,22 +217,22 @@ pub struct OperationRecord {
 pub struct TicketState {
     /// The ticket.
     pub id: Text,
-    /// Whether it is granted to this cluster.
+    /// Whether the ticket is granted to this cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub granted: Option<bool>,
-    /// Whether it is in standby.
+    /// Whether the ticket is in standby.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standby: Option<bool>,
     /// The Unix time of the last grant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_granted: Option<Text>,
-    /// Further attributes as written.
+    /// XML attributes that have no typed field, kept verbatim.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other: Vec<(Text, Text)>,
 }
 
-/// A cache of list positions, verified on each use because the list can be changed directly. It is not content: all
-/// caches compare equal, and clones start empty.
+/// Caches each resource's index in a node's history list. Entries are verified on use, because the list can be changed
+/// directly. The cache is not CIB data: all caches compare equal, and clones start empty.
 #[derive(Debug, Default)]
 pub struct HistoryIndexCache(rustc_hash::FxHashMap<Text, usize>);
 
@@ -278,11 +278,11 @@ impl NodeState {
     }
 }
 
-/// An execution status ([`OperationRecord::op_status`]): the agent ended.
+/// The execution status ([`OperationRecord::op_status`]) of an operation whose agent has exited.
 pub const DONE: i32 = 0;
-/// The operation has not ended yet.
+/// The execution status of an operation that has not completed yet.
 pub const PENDING: i32 = -1;
-/// The recurring operation was cancelled.
+/// The execution status of a cancelled recurring operation.
 pub const CANCELLED: i32 = 1;
 /// The agent could not be executed, or its result is unknown.
 pub const ERROR: i32 = 4;
@@ -321,8 +321,8 @@ impl OperationRecord {
         self.kind() == OpKind::Monitor && self.interval_ms == 0
     }
 
-    /// Whether the operation failed. A probe that determines the state has not, and neither has a degraded result
-    /// ([`normalize_degraded_rc`]).
+    /// Whether the operation failed. A probe that determined the resource's state is not a failure, and neither is a
+    /// degraded result ([`normalize_degraded_rc`]).
     pub fn has_failed(&self) -> bool {
         let state = normalize_degraded_rc(self.rc);
         match self.op_status {

@@ -1,7 +1,7 @@
-//! Options with the types of their values: `options::FAILURE_TIMEOUT.of(&resolved)`.
+//! Typed access to option values, as in `options::FAILURE_TIMEOUT.get(&resolved)`.
 //!
-//! Defaults and choices are those of the tables in [`crate::options`], so that what is validated and
-//! described is what is acted upon. A name that no table has does not compile.
+//! Defaults and choices come from the tables in [`crate::options`], so validation, help and behaviour agree. An option
+//! name that is missing from its table is a compile-time error.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::{Score, Text};
 
 /// Name-value pairs after sets and rules have been resolved.
 pub trait OptionSource {
-    /// The value of a name.
+    /// The configured value of the option `name`, if it is set.
     fn given(&self, name: &str) -> Option<&Text>;
 }
 
@@ -31,7 +31,7 @@ impl OptionSource for Vec<(Text, Text)> {
 
 /// An option whose values are `T`.
 pub struct TypedOption<T> {
-    /// Its row in a table.
+    /// The option's entry in the table of known options.
     spec: &'static OptionSpec,
     /// The accepted names in order of precedence, the newest first.
     names: &'static [&'static str],
@@ -53,7 +53,7 @@ impl<T> TypedOption<T> {
         Self { spec: &table[row], names, parse }
     }
 
-    /// The value as it is written.
+    /// The option's unparsed value, if it is set under any of its names.
     pub fn raw_value<'g>(&self, source: &'g impl OptionSource) -> Option<&'g Text> {
         self.names.iter().find_map(|name| source.given(name))
     }
@@ -63,7 +63,7 @@ impl<T> TypedOption<T> {
         (self.parse)(self.spec, self.raw_value(source)?)
     }
 
-    /// The value, else the default.
+    /// The option's parsed value, or its default if it is unset or invalid.
     pub fn get_or_default(&self, source: &impl OptionSource) -> T
     where
         T: Default,

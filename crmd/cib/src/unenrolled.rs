@@ -1,5 +1,5 @@
-//! Remote nodes, guests and bundle replicas that are configured and not enrolled: the definition is
-//! invalid, or the cluster's feature level is too low. They are neither scheduled nor fenced.
+//! Remote nodes, guests and bundle replicas that are configured but not enrolled (registered with the cluster), because
+//! the definition is invalid or the feature level is too low. They are neither scheduled nor fenced.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use crate::{Cib, Text, remote};
 
 pub use crate::compat::unenrolled_aliases::*;
 
-/// Removes these nodes from the scheduler's input, with the histories of their connections, so that a failed connection
-/// start causes no stop.
+/// Removes unenrolled remote nodes and the histories of their connection resources from the scheduler's input, so that
+/// a failed connection start does not cause a stop.
 pub fn remove_unenrolled_nodes(cib: &mut Cib) {
     let all_members = cib.config.nodes.iter().all(|node| is_member(node.kind));
     if all_members
@@ -26,7 +26,7 @@ pub fn remove_unenrolled_nodes(cib: &mut Cib) {
     retain_enrolled(cib, &enrolled);
 }
 
-/// The same for a configuration that is imported: the nodes with a valid definition stay.
+/// Removes the remote and guest nodes that have no valid definition from an imported CIB.
 pub fn remove_invalid_remotes(cib: &mut Cib) {
     let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &crate::zone::UTC);
     retain_enrolled(cib, &valid.into_iter().map(|it| it.name.0).collect());
@@ -97,7 +97,7 @@ fn is_member(kind: Option<NodeKind>) -> bool {
     kind != Some(NodeKind::Remote)
 }
 
-/// Removes the guest definitions and returns their names. The parent resources remain.
+/// Removes `remote-node` for unenrolled guests and returns the guests' names. Their parent resources remain.
 fn remove_unenrolled_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
     let mut names = Vec::new();
     let primitives = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);
@@ -117,7 +117,7 @@ fn remove_unenrolled_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Tex
     names
 }
 
-/// Whether this is one of them, an instance (`a:1`), or a part of a bundle (`a-0`, `a-docker-0`).
+/// Whether `id` names a removed resource, an instance of one (`a:1`), or a bundle part (`a-0`, `a-docker-0`).
 fn belongs_to_any(removed_ids: &BTreeSet<Text>, id: &str) -> bool {
     removed_ids.iter().any(|name| {
         id.strip_prefix(name.as_str()).is_some_and(|rest| {

@@ -24,7 +24,7 @@ pub use crate::compat::validate_aliases::*;
 pub struct Finding {
     /// The severity.
     pub severity: Severity,
-    /// The id of the element that it is about.
+    /// The id of the configuration element that has the problem.
     pub id: Text,
     /// What is wrong.
     pub problem: Problem,
@@ -35,11 +35,11 @@ pub struct Finding {
 pub enum Severity {
     /// The element will not work as configured.
     Error,
-    /// It is legal, and probably a mistake.
+    /// The element is valid, but probably a mistake.
     Warning,
 }
 
-/// What is wrong.
+/// The kind of problem that validation found in a configuration element.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Problem {
     /// The id is in use elsewhere.
@@ -48,23 +48,23 @@ pub enum Problem {
     BadId,
     /// A reference to an id that does not exist.
     Dangling {
-        /// What kind of thing is missing.
+        /// The kind of element that is missing, such as "resource" or "template".
         kind: Text,
-        /// Its id.
+        /// The referenced id, which does not exist.
         target: Text,
         /// The id that was probably meant.
         near: Option<Text>,
     },
     /// An element lacks something that it requires.
     Missing {
-        /// What is missing.
+        /// A description of the missing requirement.
         what: Text,
     },
     /// An invalid value.
     BadValue {
         /// Name of the option.
         name: Text,
-        /// Its value.
+        /// The invalid value.
         value: Text,
         /// A description of the valid values.
         expected: Text,
@@ -76,19 +76,19 @@ pub enum Problem {
     },
     /// An unknown option.
     UnknownOption {
-        /// Its name.
+        /// The name of the unknown option.
         name: Text,
         /// The name that was probably meant.
         near: Option<Text>,
     },
     /// Order constraints form a cycle.
     OrderCycle {
-        /// The resources in the order in which each waits for the one before.
+        /// The resources in the cycle; each is ordered after the previous one.
         resources: Vec<Text>,
     },
-    /// Two items contradict each other or say the same.
+    /// Two configuration elements contradict or duplicate each other.
     Conflict {
-        /// The other one's id.
+        /// The id of the conflicting element.
         with: Text,
         /// A description of the conflict.
         why: Text,
@@ -136,7 +136,7 @@ impl fmt::Display for Problem {
     }
 }
 
-/// Where findings are collected.
+/// Collects validation errors and warnings.
 #[derive(Default)]
 struct Findings(Vec<Finding>);
 
@@ -165,8 +165,8 @@ pub fn validate(config: &Config) -> Vec<Finding> {
     findings
 }
 
-/// Problems that may already be in a configuration and affect more than one element: duplicate ids, and recurring
-/// operations with the same name and interval, of which neither runs.
+/// Finds duplicates in an existing configuration: repeated ids, and recurring operations with the same name and
+/// interval, neither of which runs.
 pub fn duplicate_findings(config: &Config) -> Vec<Finding> {
     let mut findings = Findings(ids::duplicates(config));
     for primitive in config.all_primitives() {
@@ -176,7 +176,7 @@ pub fn duplicate_findings(config: &Config) -> Vec<Finding> {
     findings.0
 }
 
-/// The errors only: what keeps a change of the configuration from being accepted.
+/// Returns the validation errors, which cause a configuration change to be refused. Warnings are omitted.
 pub fn errors(config: &Config) -> Vec<Finding> {
     frozen::errors_at_level_29(config)
 }

@@ -32,7 +32,7 @@ impl Resource {
         }
     }
 
-    /// The group that this is or clones, if any.
+    /// The group, if this resource is a group or a clone of one.
     pub fn group(&self) -> Option<&Group> {
         match self {
             Self::Group(g) => Some(g),
@@ -44,7 +44,7 @@ impl Resource {
         }
     }
 
-    /// Its meta attributes.
+    /// The resource's meta attribute sets.
     pub fn meta(&self) -> &Vec<NvSet> {
         match self {
             Self::Primitive(p) => &p.meta,
@@ -54,7 +54,7 @@ impl Resource {
         }
     }
 
-    /// Mutable access to its meta attributes.
+    /// Mutable access to the resource's meta attribute sets.
     pub fn meta_mut(&mut self) -> &mut Vec<NvSet> {
         match self {
             Self::Primitive(p) => &mut p.meta,
@@ -64,7 +64,7 @@ impl Resource {
         }
     }
 
-    /// Its id and the ids of all resources inside.
+    /// The ids of the resource and of all resources that it contains.
     pub fn ids(&self) -> Vec<&str> {
         self.iter_ids().collect()
     }
@@ -78,7 +78,7 @@ impl Resource {
     }
 }
 
-/// What a set of names and values is for.
+/// The purpose of a name-value set in the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SetKind {
     /// Cluster properties.
@@ -112,7 +112,7 @@ impl Config {
         self.resources.iter().find(|resource| resource.iter_ids().any(|own| own == id))
     }
 
-    /// All sets, with what they are for and the id of their owner.
+    /// Calls `visit` with the kind, the owner's id and the contents of every name-value set.
     pub fn for_each_set<'a>(&'a self, mut visit: impl FnMut(SetKind, &'a str, &'a NvSet)) {
         let mut each = |kind, owner: &'a str, sets: &'a [NvSet]| {
             sets.iter().for_each(|set| visit(kind, owner, set));

@@ -5,14 +5,14 @@
 pub struct Zone {
     /// Seconds east of UTC before the first change.
     initial_offset_s: i32,
-    /// Moments (seconds since 1970) and the seconds east of UTC from then on, in order.
+    /// The offset changes in time order, each as a Unix time and the new offset in seconds east of UTC.
     offset_changes: Vec<(i64, i32)>,
 }
 
 /// Coordinated universal time.
 pub static UTC: Zone = Zone { initial_offset_s: 0, offset_changes: Vec::new() };
 
-/// Longer than any offset, shorter than the time between two changes of it.
+/// One day, which is longer than any UTC offset and shorter than the time between two offset changes.
 const SECONDS_PER_DAY: i64 = 86_400;
 
 impl Default for Zone {
@@ -27,14 +27,13 @@ impl Zone {
         Self { initial_offset_s: offset_s, offset_changes: Vec::new() }
     }
 
-    /// A zone that begins with an offset (seconds east of UTC) and changes it at these moments
-    /// (seconds since 1970), in whatever order they are given.
+    /// Creates a zone from an initial offset (seconds east of UTC) and `(Unix time, new offset)` pairs in any order.
     pub fn new(initial_offset_s: i32, mut offset_changes: Vec<(i64, i32)>) -> Self {
         offset_changes.sort_unstable();
         Self { initial_offset_s, offset_changes }
     }
 
-    /// Seconds east of UTC at a moment.
+    /// The zone's offset at `timestamp`, in seconds east of UTC.
     pub fn offset_at(&self, timestamp: i64) -> i32 {
         let after = self.offset_changes.partition_point(|(at, _)| *at <= timestamp);
         let before = after.checked_sub(1).and_then(|at| self.offset_changes.get(at));
@@ -59,7 +58,7 @@ impl Zone {
         local.saturating_sub(offset)
     }
 
-    /// When the offset changes next after a moment.
+    /// The Unix time of the first offset change after `timestamp`.
     pub fn next_change(&self, timestamp: i64) -> Option<i64> {
         let after = self.offset_changes.partition_point(|(at, _)| *at <= timestamp);
         self.offset_changes.get(after).map(|(at, _)| *at)

@@ -12,7 +12,7 @@ fn refusal_messages(properties: &str, resources: &str) -> Vec<String> {
 }
 
 #[test]
-fn limits_outside_their_range_are_refused() {
+fn out_of_range_remote_node_properties_are_refused() {
     for (name, valid, invalid) in [
         ("remote-timeout", "3s", "0"),
         ("remote-fencing-rate", "0", "-1"),

@@ -72,7 +72,7 @@ fn missing_attribute_matches_only_ne_and_not_defined() {
 }
 
 #[test]
-fn a_value_may_come_from_a_parameter_and_a_name_from_a_pattern() {
+fn expressions_resolve_parameter_values_and_pattern_captures() {
     assert!(rule_holds(&expression_xml("gt", "limit", "value-source=\"param\""), &[("a", "8")]));
     assert!(!rule_holds(&expression_xml("gt", "limit", "value-source=\"meta\""), &[("a", "8")]));
     let captured = "<expression id=\"e\" attribute=\"load-%1\" operation=\"eq\" value=\"x\"/>";
@@ -217,7 +217,7 @@ fn nvpair_xml(id: &str, value: &str) -> String {
 }
 
 #[test]
-fn highest_scoring_set_wins_and_then_the_later_one() {
+fn highest_scoring_set_wins_and_ties_go_to_the_later_set() {
     let a = property_set_xml("a", "", &nvpair_xml("a1", "a"));
     let b = property_set_xml("b", "", &nvpair_xml("b1", "b"));
     let c = property_set_xml("c", "score=\"5\"", &nvpair_xml("c1", "c"));

@@ -61,7 +61,7 @@ fn users_with_permissions_of_their_own_get_a_role() {
 }
 
 #[test]
-fn an_upgraded_document_stays_as_it_is() {
+fn schema_upgrade_is_idempotent() {
     let cib = old_schema_cib();
     assert_eq!(xml::read(xml::write(&cib).as_bytes()).unwrap(), cib);
 }

@@ -55,7 +55,7 @@ fn a_pending_operation_is_no_failure() {
 }
 
 #[test]
-fn cleanup_forgets_failures_and_their_counts_and_refresh_forgets_all() {
+fn cleanup_deletes_failures_and_refresh_deletes_all_history() {
     let mut cib = cib();
     apply(&mut cib, &record_operation("start", 0, 0, 0), NOW).unwrap();
     apply(&mut cib, &record_operation("monitor", 10_000, 7, 0), NOW).unwrap();

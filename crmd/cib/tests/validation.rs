@@ -106,7 +106,7 @@ fn unknown_options_and_invalid_values_are_reported() {
 }
 
 #[test]
-fn a_pattern_that_cannot_be_read_is_an_error() {
+fn invalid_name_pattern_is_a_validation_error() {
     let found = constraint_findings(
         "<rsc_location id=\"l\" rsc-pattern=\"!^(w\" node=\"n1\" score=\"-1\"/>",
     );
@@ -120,7 +120,7 @@ fn a_pattern_that_cannot_be_read_is_an_error() {
 }
 
 #[test]
-fn a_fencing_level_names_fence_devices() {
+fn fencing_level_must_reference_fence_devices() {
     let level = |devices: &str| {
         let topology = format!(
             "<fencing-topology><fencing-level id=\"f\" target=\"n1\" index=\"1\" devices=\"{devices}\"/>\

@@ -5,7 +5,7 @@ use rota_cib::xml::{self, Problem};
 use crate::common;
 
 #[test]
-fn every_shared_document_reads() {
+fn every_shared_cib_fixture_parses() {
     let mut failures = Vec::new();
     for path in common::external_documents() {
         let bytes = std::fs::read(&path).unwrap();

@@ -197,7 +197,7 @@ fn documents_round_trip_without_loss() {
 }
 
 #[test]
-fn the_comparison_notices_a_loss() {
+fn round_trip_comparison_detects_lost_content() {
     let (mut a, mut b) = (parse("<cib a='1'><x b='2'/></cib>"), parse("<cib a='1'><x/></cib>"));
     normalise(&mut a);
     normalise(&mut b);

@@ -18,7 +18,7 @@ use rota_host::clock::now;
 /// The permission that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequiredPermission {
-    /// None in advance: the reply is filtered, and changes are checked individually.
+    /// No permission is needed up front: the reply is filtered, and changes are checked element by element.
     PerElement,
     /// Read access to the whole CIB.
     ReadAll,
@@ -33,7 +33,7 @@ pub struct UserAccess {
 }
 
 impl UserAccess {
-    /// For the unauthenticated, read-only metrics port: everything except passwords.
+    /// The permissions of the unauthenticated metrics port, which may read everything except passwords.
     pub const ANONYMOUS: Self = Self { rights: None, is_root: false };
 
     /// The user's permissions under the current ACLs; `None` during shutdown.
@@ -180,7 +180,7 @@ async fn has_effects_outside_cib(inputs: &InputSender, change: &Change) -> bool 
         state.dampened.contains_key(&name)
             || state.private.values().any(|known| known.contains_key(&name))
     });
-    // During shutdown the change fails anyway.
+    // The query fails only during daemon shutdown, when the change would fail anyway.
     is_outside_cib.await.unwrap_or(true)
 }
 

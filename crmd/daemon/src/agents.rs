@@ -13,7 +13,7 @@ use crate::inputs::{InputSender, LoopInput};
 
 /// The agents that run on this node.
 pub struct Agents {
-    /// All but fence devices.
+    /// Runs all resource agents except those of fence devices.
     pub resource_agents: rota_host::agents::Agents,
     fence_agents: Registry,
     inputs: InputSender,

@@ -1,7 +1,7 @@
 //! Loads `rotad.toml` with its drop-ins, and updates `rotad.toml`.
 //!
-//! An invalid file prevents a start, unless resources may be running: the node would then be fenced
-//! for an edit made long before. In that case the daemon uses the last valid settings.
+//! Invalid settings prevent a start, unless resources may be running. In that case the daemon uses the last valid
+//! settings, because failing to start would get the node fenced over an old edit.
 
 pub mod timing;
 
@@ -16,7 +16,7 @@ use rota_ids::NodeName;
 use rota_node::entry::Member;
 use rota_settings::{ConfigDir, Roster, Settings};
 
-/// The settings to start with.
+/// Loads the settings at startup. If they are invalid and resources may be running, uses the last valid ones.
 pub fn load_at_startup(directory: &ConfigDir) -> Result<Settings> {
     warn_of_ignored_files(directory);
     read(directory).or_else(|error| {
@@ -30,14 +30,14 @@ pub fn load_at_startup(directory: &ConfigDir) -> Result<Settings> {
     })
 }
 
-/// A drop-in with the wrong suffix would otherwise have no effect without a trace.
+/// Warns about drop-in files that are ignored because their names do not end in `.toml`.
 pub fn warn_of_ignored_files(directory: &ConfigDir) {
     for path in directory.ignored_drop_ins() {
         tracing::warn!("ignoring {}: its name does not end in .toml", path.display());
     }
 }
 
-/// The file that an error of [`read`] is about.
+/// The path of the settings file that caused an error of [`read`].
 fn invalid_file(directory: &ConfigDir, error: &anyhow::Error) -> PathBuf {
     use rota_settings::Error::{Damaged, File};
     match error.downcast_ref() {
@@ -81,7 +81,7 @@ pub fn is_invalid(error: &anyhow::Error) -> bool {
     }
 }
 
-/// Saves the settings of a successful start.
+/// Saves the settings after a successful start, as the fallback for an invalid `rotad.toml`.
 pub fn save_fallback(directory: &ConfigDir, settings: &Settings) {
     if let Err(error) = directory.save_last_settings(settings) {
         tracing::warn!(%error, "could not save a copy of the valid settings; rotad will not be able to start from that copy if \
@@ -89,7 +89,7 @@ pub fn save_fallback(directory: &ConfigDir, settings: &Settings) {
     }
 }
 
-/// Warns if the file is invalid. The error is omitted, because it may quote a password.
+/// Adds a warning if the settings are invalid. The error text is omitted, because it may quote a password.
 pub fn warn_if_invalid(warnings: &mut Vec<HostWarning>, via: &NodeName, directory: &ConfigDir) {
     if let Err(error) = read(directory) {
         warnings.push(HostWarning::InvalidSettings {
@@ -99,8 +99,8 @@ pub fn warn_if_invalid(warnings: &mut Vec<HostWarning>, via: &NodeName, director
     }
 }
 
-/// Writes a cluster-wide change into the file, preserving an operator's edits. A failure is only logged, because the
-/// Raft log holds the change too.
+/// Writes a cluster-wide change to `rotad.toml`, preserving the operator's edits. A failure is only logged, because the
+/// Raft log also holds the change.
 pub fn update(directory: &ConfigDir, edit: impl FnOnce(&mut Settings)) {
     let result = directory.base_settings().and_then(|before| {
         let mut after = before.clone();
@@ -112,7 +112,7 @@ pub fn update(directory: &ConfigDir, edit: impl FnOnce(&mut Settings)) {
     }
 }
 
-/// The node list in the form of the roster file.
+/// Converts the cluster members to the format of the roster file (the node list on disk).
 pub fn build_roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster {
     let members = members.into_iter().map(|member| rota_settings::Member {
         node_id: member.id,
@@ -128,7 +128,7 @@ pub fn command_environment(settings: &Settings) -> BTreeMap<String, String> {
     let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     let path = format!("{}:{standard}", tools.display());
     let socket = settings.run_dir.join("rota.sock").to_string_lossy().into_owned();
-    // Secrets are for resource agents only; these programs may run as other users.
+    // Only resource agents get secrets; alert agents and web UI commands may run as other users.
     let mut all = settings.agent_env.clone();
     all.retain(|name, _| !is_secret(name));
     all.extend([

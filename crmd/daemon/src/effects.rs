@@ -43,7 +43,7 @@ use crate::storage::health::DiskHealth;
 use crate::storage::versions;
 use rota_host::{runtime, systemd};
 
-/// The components that act for the node.
+/// Owns the I/O components and routes each of the node's effects to one of them.
 pub struct EffectDispatcher {
     /// Resource agents.
     pub agents: Agents,
@@ -81,11 +81,11 @@ pub struct EffectDispatcher {
     pub keys: Arc<KeyManager>,
     /// The heartbeat thread. All other references are weak, so that it stops with the event loop.
     pub heartbeat: Arc<Handle>,
-    /// History, alerts and metrics.
+    /// Produces the event history, alerts and metrics.
     pub observer: Arc<LogObserver>,
-    /// The daemon log's cluster events.
+    /// Writes cluster events to the daemon log.
     pub event_log: EventLog,
-    /// For acknowledging effects.
+    /// The event loop's input queue, used to acknowledge completed effects.
     pub inputs: InputSender,
     /// The configuration directory.
     pub directory: ConfigDir,
@@ -216,7 +216,7 @@ impl EffectDispatcher {
 
     fn set_members(&mut self, members: &[Member], state: &ClusterState) {
         if members.is_empty() {
-            // A new node keeps the list from its join until it has received the Raft log.
+            // A new node keeps the member list that it got when joining until it has received the Raft log.
             return;
         }
         let me = self.settings.node_id;

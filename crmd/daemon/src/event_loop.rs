@@ -21,7 +21,7 @@ use crate::inputs::{LoopInput, NodeReply};
 use rota_host::clock::now;
 use rota_host::systemd;
 
-/// Owns the node.
+/// The daemon's main loop, which owns the node state machine.
 pub struct EventLoop {
     node: Node<BackgroundLog>,
     effects: EffectDispatcher,
@@ -30,11 +30,11 @@ pub struct EventLoop {
     next_request: u64,
     next_tick: Moment,
     watchdog: systemd::Watchdog,
-    /// The inputs that this round has not processed yet.
+    /// The inputs that the current loop iteration has not processed yet.
     batch: VecDeque<LoopInput>,
-    /// The graceful shutdown is complete.
+    /// Whether the graceful shutdown is complete.
     shutdown_complete: bool,
-    /// Set by an effect that ends the daemon.
+    /// The process exit code, set once an effect requires the daemon to exit.
     exit_code: Option<ExitCode>,
 }
 
@@ -81,11 +81,11 @@ impl EventLoop {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
         }
-        // Leave room for the tick.
+        // Leave room in the batch for a tick event.
         self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 2));
         let time = now().moment;
         if time >= self.next_tick {
-            // Missed ticks are skipped: Raft would take them for silence of the peers.
+            // Do not replay missed ticks: Raft would count them as time without messages from its peers.
             self.next_tick = time + Duration::from_millis(TICK_MS);
             self.batch.push_back(LoopInput::Event(Event::Tick));
             let mut disk = self.effects.disk_health.report();

@@ -1,7 +1,7 @@
 //! Exit codes that supervisors distinguish.
 
-/// A restart would fail in the same way (`EX_CONFIG` in sysexits.h).
+/// The exit code for errors that a restart cannot fix (`EX_CONFIG` in sysexits.h).
 pub const NEEDS_OPERATOR: u8 = 78;
 
-/// This incarnation must not continue, but the daemon may be restarted.
+/// The exit code for errors that end this daemon process but allow a restart.
 pub const FATAL: u8 = 100;

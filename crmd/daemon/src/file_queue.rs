@@ -7,12 +7,12 @@ use anyhow::{Context, Result};
 
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The sending end of the queue.
+/// A handle for queueing jobs on the file-writing thread.
 #[derive(Clone)]
 pub struct FileQueue(Sender<Box<dyn FnOnce() + Send>>);
 
 impl FileQueue {
-    /// Starts the thread. Must be called within the runtime, which the jobs may use.
+    /// Starts the file-writing thread. Must be called within the Tokio runtime, which the jobs may use.
     pub fn start() -> Result<Self> {
         let (sender, jobs) = channel::<Box<dyn FnOnce() + Send>>();
         let runtime = tokio::runtime::Handle::current();
@@ -26,7 +26,7 @@ impl FileQueue {
 
     /// Queues a job, which reports its own errors.
     pub fn submit(&self, job: impl FnOnce() + Send + 'static) {
-        // The thread ends only with the process.
+        // Ignore the send result: the file-writing thread runs until the process exits.
         let _ = self.0.send(Box::new(job));
     }
 

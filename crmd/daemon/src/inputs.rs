@@ -9,10 +9,10 @@ use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
-/// Queued peer messages. Beyond this, the peers' streams wait.
+/// The maximum number of queued peer messages. When it is reached, the peer streams wait.
 const MESSAGES_MAX: usize = 4_096;
 
-/// Queued requests and queries. Other inputs are bounded by their sources, such as the running agents.
+/// The maximum number of queued requests and queries. Other inputs are bounded by their sources, such as agents.
 const REQUESTS_MAX: usize = 1_024;
 
 /// How long a daemon that has just started may take to announce its feature level.
@@ -23,7 +23,7 @@ pub type NodeReply = Result<ClientReply, Refusal>;
 
 type NodeQuery = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
 
-/// An element of the queue. A permit is released when the event loop takes its input.
+/// An input to the event loop. Its back-pressure permit, if any, is released when the loop dequeues it.
 pub enum LoopInput {
     /// A local event.
     Event(Event),
@@ -33,11 +33,11 @@ pub enum LoopInput {
     Request(ClientRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
     /// A direct call on the node.
     Query(NodeQuery),
-    /// The Raft log has completed a sync, which the node notices in its next round.
+    /// Wakes the event loop, so that the node notices a completed sync of the Raft log.
     LogSynced,
 }
 
-/// The sending end of the queue.
+/// The sending end of the event loop's input queue.
 #[derive(Clone)]
 pub struct InputSender {
     queue: Sender<LoopInput>,

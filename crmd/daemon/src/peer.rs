@@ -11,5 +11,5 @@ pub mod server;
 mod timeouts;
 mod tls_errors;
 
-/// The largest message between nodes; a snapshot is the largest there is.
+/// The maximum size of a peer message, which must fit a Raft snapshot.
 const MESSAGE_MAX: usize = rota_replica::limits::MESSAGE_BYTES_MAX;

@@ -1,4 +1,4 @@
-//! What the admin and peer services share.
+//! Helpers shared by the admin and peer gRPC services.
 
 use hyper_util::rt::TokioIo;
 use tokio::net::UnixStream;
@@ -23,7 +23,7 @@ pub async fn run_blocking<T: Send + 'static>(
 #[derive(Default)]
 pub struct RequestGate {
     opened: SetOnce<()>,
-    /// Shared by writes in flight, including those of clients that do not use the lock file.
+    /// Each write in flight holds this lock in shared mode, even if its client does not use the reload lock file.
     writes: RwLock<()>,
 }
 

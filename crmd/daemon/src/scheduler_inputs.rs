@@ -1,6 +1,6 @@
 //! Saves the scheduler input of each transition in a file, for `rota simulate --plan`.
 //!
-//! This is best effort: no decision depends on these files, and nothing waits for them.
+//! Saving scheduler inputs is best effort: no decision depends on the files, and nothing waits for them.
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
@@ -22,10 +22,10 @@ use crate::rpc::run_blocking;
 /// The disk space limit: some hundred inputs of a typical cluster, or a few of a very large one.
 const BYTES_MAX: u64 = 32 << 20;
 
-/// Limited because the directory is listed for each new file.
+/// The maximum number of saved inputs. It is limited because every write lists the directory.
 const FILES_MAX: usize = 500;
 
-/// Inputs that may wait for the disk.
+/// How many scheduler inputs may be queued for writing.
 const QUEUE_MAX: usize = 16;
 
 /// The DC's term, and the transition's number within it.
@@ -56,12 +56,12 @@ impl SchedulerInput {
 #[derive(Clone)]
 pub struct SchedulerInputStore {
     dir: PathBuf,
-    /// The inputs are encrypted, because they contain fence device passwords.
+    /// The key that encrypts the saved inputs, which contain fence device passwords.
     key: Option<Key>,
 }
 
 impl SchedulerInputStore {
-    /// Uses this directory, which is created with the first input.
+    /// Creates a store in `dir`. The directory is created when the first input is saved.
     pub const fn new(dir: PathBuf, key: Option<Key>) -> Self {
         Self { dir, key }
     }
@@ -82,10 +82,10 @@ impl SchedulerInputStore {
         Ok(queue)
     }
 
-    /// Reads one input, as far as the user may see it.
+    /// Reads the saved scheduler input of a transition, filtered by the user's ACLs.
     ///
     /// # Errors
-    /// When this node does not have it.
+    /// If this node has no saved input for the transition.
     pub async fn handle_request(
         self,
         PlanInputRequest { term, number }: PlanInputRequest,
@@ -127,7 +127,7 @@ impl SchedulerInputStore {
         Ok(rmp_serde::from_slice(&bytes)?)
     }
 
-    /// Removes the oldest, so that one more of this size fits.
+    /// Deletes the oldest saved inputs until a new file of size `bytes` fits within the limits.
     fn evict_oldest(&self, mut bytes: u64) -> io::Result<()> {
         let mut files = fs::read_dir(&self.dir)?.collect::<io::Result<Vec<_>>>()?;
         files.sort_by_cached_key(fs::DirEntry::file_name);
@@ -141,7 +141,7 @@ impl SchedulerInputStore {
     }
 }
 
-/// File names sort in transition order.
+/// The file name of a transition's input, zero-padded so that names sort in transition order.
 fn file_name((term, number): TransitionId) -> String {
     format!("{term:020}-{number:020}")
 }

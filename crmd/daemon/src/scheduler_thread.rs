@@ -18,7 +18,7 @@ use crate::scheduler_inputs::{SchedulerInput, SchedulerInputStore, TransitionId}
 /// very large cluster saves only some.
 const SAVE_BYTES_PER_SECOND: f64 = 64_000.0;
 
-/// The burst allowance of that limit, because a failover has many transitions.
+/// The burst allowance of the rate limit on saved inputs, needed because a failover has many transitions.
 const SAVE_BURST: Duration = Duration::from_secs(60);
 
 /// The scheduler thread, which runs one job at a time.
@@ -29,7 +29,7 @@ pub struct SchedulerThread {
 
 enum SchedulerCommand {
     Schedule(Box<SchedulerJob>, Cancellation),
-    /// The last result is executed as this transition.
+    /// Saves the last scheduler run's input as that of the transition with this term and number.
     SaveInput(Term, u64),
 }
 
@@ -54,7 +54,7 @@ impl SchedulerThread {
     pub fn submit(&self, job: Box<SchedulerJob>) {
         let cancellation = Cancellation::default();
         self.current_run.replace(cancellation.clone()).cancel();
-        // The thread ends only with the process.
+        // Ignore the send result: the scheduler thread runs until the process exits.
         let _ = self.jobs.send(SchedulerCommand::Schedule(job, cancellation));
     }
 
@@ -90,7 +90,7 @@ fn run_worker(
             SchedulerCommand::SaveInput(term, number) => {
                 if let Some((_, input)) = last.take().filter(|(input_term, _)| *input_term == term)
                 {
-                    // A stalled disk loses the input, but must not block the scheduler.
+                    // Drop the input if the write queue is full: a stalled disk must not block the scheduler.
                     let _ = input_store.try_send(((term.0, number), input));
                 }
             }
@@ -98,7 +98,7 @@ fn run_worker(
     }
 }
 
-/// The thread survives a panic or cancellation. The node ignores the result of a cancelled run.
+/// Runs a scheduler job, turning a panic or cancellation into a failed result. The node ignores cancelled runs.
 fn run_job(job: SchedulerJob, cancellation: Cancellation) -> rota_node::SchedulerResult {
     let ticket = job.ticket;
     catch_unwind(AssertUnwindSafe(|| job.run_until(cancellation))).unwrap_or_else(|_| {

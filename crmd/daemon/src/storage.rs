@@ -1,4 +1,4 @@
-//! The state directory.
+//! Manages the daemon's on-disk state: the Raft store, saved configurations and disk health.
 
 pub mod config_saver;
 pub mod consistency;

@@ -1,4 +1,4 @@
-//! The status warnings about what only this host observes, and their text.
+//! Status warnings about problems that only this host can observe.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;

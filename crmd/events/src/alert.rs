@@ -22,7 +22,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default timestamp format, in date(1) syntax.
 const TIMESTAMP_FORMAT: &str = "%H:%M:%S.%06N";
 
-/// `CRM_alert_rc` of a fencing that failed: negative, as all of Pacemaker's are.
+/// The `CRM_alert_rc` of a failed fencing operation. It is negative, like Pacemaker's fencing errors.
 const FENCING_FAILED_RC: &str = "-201";
 
 /// An alert agent with one recipient.
@@ -30,17 +30,17 @@ const FENCING_FAILED_RC: &str = "-201";
 pub struct AlertTarget {
     /// The alert's id.
     pub alert: Text,
-    /// The program.
+    /// The path of the alert agent.
     pub path: Text,
     /// The recipient; empty if none is configured.
     pub recipient: Text,
     /// All recipients of the alert.
     pub recipients: Vec<Text>,
-    /// How long it may take.
+    /// How long the alert agent may run.
     pub timeout: Duration,
     /// The timestamp format.
     pub timestamp_format: Text,
-    /// Its instance attributes.
+    /// The instance attributes of the alert and of the recipient.
     pub settings: Vec<(Text, Text)>,
     select: Option<Select>,
 }
@@ -64,7 +64,7 @@ impl AlertTarget {
 /// A cache of the configured alert targets.
 #[derive(Debug, Default)]
 pub struct AlertTargetCache {
-    /// The configuration version that they were read from.
+    /// The `admin_epoch` and `epoch` of the configuration that the cached targets were read from.
     epoch: Option<(u64, u64)>,
     /// When a rule's result may next change.
     valid_until: Option<WallTime>,
@@ -72,7 +72,7 @@ pub struct AlertTargetCache {
 }
 
 impl AlertTargetCache {
-    /// The targets that select an event.
+    /// The alert targets whose filter selects `event`. Refreshes the cache if it is outdated.
     pub fn matching<'t>(
         &'t mut self,
         event: &ClusterEvent,
@@ -172,7 +172,7 @@ fn is_selected(select: Option<&Select>, event: &ClusterEvent) -> bool {
     }
 }
 
-/// The variables of an event, without their prefix, as Pacemaker 2.1.5 gives them.
+/// The `CRM_alert_*` variables of an event, without the prefix, with the values that Pacemaker 2.1.5 uses.
 pub fn alert_variables(event: &ClusterEvent) -> Vec<(&'static str, String)> {
     match event {
         ClusterEvent::Node { node, id, is_member } => vec![

@@ -17,29 +17,29 @@ use crate::watcher::{AttributeUpdate, LocalNode};
 
 pub use crate::compat::cluster_event_aliases::*;
 
-/// An event.
+/// A cluster event that can trigger alerts.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ClusterEvent {
     /// A node joined or left the membership.
     Node {
-        /// Its name.
+        /// The node's name.
         node: NodeName,
-        /// Its number.
+        /// The node's id.
         id: NodeId,
-        /// Whether it is a member now.
+        /// Whether the node is now a cluster member.
         is_member: bool,
     },
     /// Fencing succeeded or failed.
     Fencing {
-        /// The node.
+        /// The node that the fence action targeted.
         target: NodeName,
-        /// off, reboot or on.
+        /// The fence action: `off`, `reboot` or `on`.
         action: &'static str,
-        /// The executor, if known.
+        /// The node that executed the fence action, if known.
         by: Text,
-        /// The requester.
+        /// The requester of the fence action.
         asked_by: Text,
-        /// What went wrong, if anything did.
+        /// The reason why fencing failed; `None` on success.
         failed: Option<Text>,
     },
     /// An operation on a resource ended.
@@ -48,7 +48,7 @@ pub enum ClusterEvent {
     Attribute(AttributeUpdate),
 }
 
-/// The events of an entry that this node wrote.
+/// The operation and attribute events of a Raft log entry that this node proposed.
 pub(crate) fn local_events(entry: &Entry, attributes: &[AttributeUpdate]) -> Vec<ClusterEvent> {
     let operation = Operation::from_entry(entry).filter(Operation::should_alert);
     let operation = operation.map(|operation| ClusterEvent::Operation(Box::new(operation)));
@@ -56,7 +56,7 @@ pub(crate) fn local_events(entry: &Entry, attributes: &[AttributeUpdate]) -> Vec
     operation.into_iter().chain(attributes).collect()
 }
 
-/// Whether an entry may change the configuration.
+/// Whether a Raft log entry may change the configuration.
 pub(crate) fn may_change_config(entry: &Entry) -> bool {
     match entry {
         Entry::Change(Change::SetAttribute(change)) => change.lifetime == Lifetime::Forever,
@@ -72,14 +72,14 @@ pub(crate) fn may_change_config(entry: &Entry) -> bool {
     }
 }
 
-/// Whether an entry writes attributes. Their removal with a departing node is not reported.
+/// Whether a Raft log entry writes node attributes. Clearing those of a departing node does not count.
 pub(crate) fn touches_attributes(entry: &Entry) -> bool {
     match entry {
         Entry::Change(Change::SetAttribute(_))
         | Entry::Private { .. }
         | Entry::Dampened(_)
         | Entry::Released { .. } => true,
-        // Fail counts are attributes.
+        // A failed operation updates the fail count, which is a node attribute.
         Entry::Result(_) | Entry::Report(_) => entry.result().is_some_and(|it| it.is_failure()),
         Entry::Change(Change::ForgetOperations { filter, .. }) => {
             !matches!(filter, OperationFilter::Repeated { .. })
@@ -114,8 +114,8 @@ pub(crate) fn cluster_wide_events(
     events
 }
 
-/// How a change of a remote node appears in the history. A loss counts once the DC acts on it, so that an alert
-/// agent does not recover a node whose fencing is withheld.
+/// Maps a remote node's state change to a history event. A loss is reported only once the DC starts recovery, so that
+/// an alert agent does not recover a node whose fencing is withheld.
 pub(crate) const fn remote_node_change(change: RemoteChange) -> Option<NodeChange> {
     match change {
         RemoteChange::Joined | RemoteChange::Returned => Some(NodeChange::Came),
@@ -157,7 +157,7 @@ fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> Option<C
             (nobody(), Some(why.clone()))
         }
         Outcome::Exhausted { why } => (nobody(), Some(why.clone())),
-        // These are not reported: the power-on half of a reboot, and fencing that was never executed.
+        // No alert is sent for the power-on half of a reboot, or for fencing that was never executed.
         Outcome::Proven(Proof::NewBoot { .. })
         | Outcome::TurnedOn
         | Outcome::OnFailed { .. }

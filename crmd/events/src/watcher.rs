@@ -11,38 +11,38 @@ use rota_replica::LogIndex;
 
 use crate::cluster_event::{self, ClusterEvent};
 
-/// The node that watches.
+/// The identity of the local node, on which the log watcher runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LocalNode {
-    /// Its number.
+    /// The local node's id.
     pub node: NodeId,
-    /// Its incarnation. Events from before it joined are not reported again.
+    /// The local node's incarnation. Events from before this incarnation joined are not reported again.
     pub life: Incarnation,
 }
 
 /// Transient attributes, by node and name.
 type Attributes = BTreeMap<(NodeId, Text), Text>;
 
-/// Applies log entries to its own copy of the state.
+/// Applies Raft log entries to a private copy of the cluster state, and derives events from them.
 pub struct LogWatcher {
     me: LocalNode,
     state: ClusterState,
     applied_index: LogIndex,
     attributes: Attributes,
-    /// The nodes that were unreachable when quorum was lost, which no entry can record.
+    /// The nodes that were unreachable when quorum was lost. No Raft log entry can record that without quorum.
     unreachable_nodes: BTreeSet<NodeId>,
 }
 
-/// An update from the log.
+/// An update that the log watcher reports to observers.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LogUpdate {
-    /// An entry.
+    /// A single Raft log entry was applied.
     Step(Box<AppliedEntry>),
     /// The state was restored, skipping individual entries.
     CaughtUp {
-        /// The last entry included.
+        /// The index of the last Raft log entry that the restored state includes.
         at: LogIndex,
-        /// The configuration before; none if nothing was known before.
+        /// The configuration before the restore; `None` if the watcher had no earlier state.
         before: Option<Box<PreviousConfig>>,
     },
     /// The DC has computed a transition.
@@ -56,30 +56,30 @@ pub enum LogUpdate {
     Missing(Vec<ClusterEvent>),
 }
 
-/// An applied entry and its effects.
+/// An applied Raft log entry and its effects.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AppliedEntry {
-    /// Its log index.
+    /// The entry's index in the Raft log.
     pub at: LogIndex,
-    /// What was proposed.
+    /// The proposal that the entry contains.
     pub proposal: Box<Proposal>,
-    /// Whether it is current rather than replayed: this incarnation is a member.
+    /// Whether the entry is live rather than replayed, that is, the local incarnation is a cluster member.
     pub is_live: bool,
-    /// Whether it took effect and was not a duplicate.
+    /// Whether the entry took effect and was not a duplicate.
     pub is_done: bool,
-    /// Whether it only repeats a fencing failure.
+    /// Whether the entry only repeats the previous fencing failure.
     pub is_repeated: bool,
-    /// The resulting state changes.
+    /// The changes that the entry made to the cluster state.
     pub news: Vec<StateChange>,
-    /// The transient attributes that it changed.
+    /// The transient node attributes that the entry changed.
     pub attributes: Vec<AttributeUpdate>,
-    /// The events that this node must report.
+    /// The cluster events for which this node must send alerts.
     pub happenings: Vec<ClusterEvent>,
     /// The previous configuration, if the entry may change it.
     pub before: Option<Box<PreviousConfig>>,
 }
 
-/// A configuration that may have changed since.
+/// A copy of the configuration taken before a possible change, for computing the difference.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PreviousConfig {
     /// `admin_epoch` and `epoch`.
@@ -93,16 +93,16 @@ pub struct PreviousConfig {
 pub struct AttributeUpdate {
     /// The node's name.
     pub node: NodeName,
-    /// Its number.
+    /// The node's id.
     pub id: NodeId,
-    /// The attribute.
+    /// The attribute's name.
     pub name: Text,
-    /// Its value; none if there is none any more.
+    /// The attribute's new value; `None` if it was deleted.
     pub value: Option<Text>,
 }
 
 impl LogWatcher {
-    /// A watcher that has seen nothing yet.
+    /// Creates a watcher with an empty cluster state.
     pub fn new(me: LocalNode) -> Self {
         let state = ClusterState::default();
         Self {
@@ -114,12 +114,12 @@ impl LogWatcher {
         }
     }
 
-    /// The state up to the last entry taken.
+    /// The cluster state after the last applied Raft log entry.
     pub fn state(&self) -> &ClusterState {
         &self.state
     }
 
-    /// The last entry taken.
+    /// The index of the last applied Raft log entry.
     pub fn applied_index(&self) -> LogIndex {
         self.applied_index
     }
@@ -196,7 +196,7 @@ impl LogWatcher {
                 known.into_iter().flatten().map(|(node, _)| *node).collect();
             self.unreachable_nodes.retain(|node| !known.contains(node));
         }
-        // Only the incarnation that wrote the entry reports these events.
+        // Operation and attribute events are reported only by the incarnation that proposed the entry.
         if is_done && proposal.id.node == self.me.node && proposal.id.life == self.me.life {
             events.extend(cluster_event::local_events(entry, &attributes));
         }
@@ -255,7 +255,7 @@ impl LogWatcher {
     }
 }
 
-/// `admin_epoch` and `epoch`: they change with the configuration.
+/// The CIB's `admin_epoch` and `epoch`, which identify the version of the configuration.
 pub(crate) fn config_epoch(cib: &Cib) -> (u64, u64) {
     let version = cib.header.version;
     (version.admin_epoch, version.epoch)

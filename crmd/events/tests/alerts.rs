@@ -170,7 +170,7 @@ const ALERTS: &str = "<alerts>\
         </instance_attributes></recipient></alert></alerts>";
 
 #[test]
-fn alerts_are_called_for_what_they_select_once_for_each_recipient() {
+fn selected_events_trigger_one_alert_per_recipient() {
     let mut cluster = TestCluster::new();
     cluster.configure(ALERTS);
     let mut targets = AlertTargetCache::default();

@@ -132,7 +132,7 @@ fn redacted_record_lists_devices_whose_passwords_changed() {
 }
 
 #[test]
-fn a_change_says_which_values_it_set() {
+fn config_change_record_lists_the_values_it_set() {
     let mut fixture = HistoryFixture::new();
     let before = fixture.cluster.watcher.state().cib.config.clone();
     let mut after = before.clone();

@@ -29,9 +29,9 @@ pub struct FencingToken {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct ActionRequestId {
-    /// The term of the DC that gave it.
+    /// The Raft term of the DC that issued the request.
     pub term: Term,
-    /// Counted from 1 in that term.
+    /// The request's sequence number, starting at 1 in each Raft term.
     pub number: u64,
 }
 
@@ -39,13 +39,13 @@ impl ActionRequestId {
     /// The bit that marks actions which a node starts without a DC.
     const LOCAL_BIT: u64 = 1 << 63;
 
-    /// An id for an action that a node starts by itself, so that a DC can wait for it. Random boot ids keep it unique
-    /// across nodes. Later runs get higher numbers, by which the scheduler orders them.
+    /// Creates an id for an action that a node starts by itself, so that a DC can wait for it. Random boot ids keep it
+    /// unique across nodes. Later agent calls get higher numbers, which the scheduler uses to order them.
     pub fn for_local_action(term: Term, boot: BootId, run: RunId) -> Self {
         Self { term, number: boot.0.wrapping_add(run.0) | Self::LOCAL_BIT }
     }
 
-    /// Whether the node began it without a DC.
+    /// Whether the node started the action by itself, without a request from a DC.
     pub fn is_local(self) -> bool {
         self.number & Self::LOCAL_BIT != 0
     }
@@ -54,13 +54,13 @@ impl ActionRequestId {
 /// An action request to a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ActionRequest {
-    /// Its id, which the result refers to.
+    /// The request's id, which its result refers to.
     pub id: ActionRequestId,
-    /// Its fencing token.
+    /// The token that lets a node refuse requests from a deposed DC.
     pub token: FencingToken,
-    /// What to do.
+    /// The action that the node must perform.
     pub task: RequestedAction,
-    /// The notifications that follow it.
+    /// The clone notifications to send after the action completes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub afterwards: Option<Box<PostNotifications>>,
 }
@@ -72,7 +72,7 @@ impl From<ActionRequestId> for IntentId {
 }
 
 impl ActionRequest {
-    /// The call of an agent that it asks for, if any.
+    /// The resource operation to run, if the request is for one.
     pub fn operation(&self) -> Option<&ResourceOp> {
         match &self.task {
             RequestedAction::Run(op) => Some(op),
@@ -80,13 +80,13 @@ impl ActionRequest {
         }
     }
 
-    /// The `on-fail` setting of its operation.
+    /// The `on-fail` setting of the requested operation.
     pub fn on_fail(&self) -> Option<&str> {
         let mut meta = self.operation()?.meta.iter();
         meta.find(|(name, _)| name == "CRM_meta_on_fail").map(|(_, value)| value.as_str())
     }
 
-    /// Whether it may start, promote or receive a service.
+    /// Whether the request is a start, promote or `migrate_from` of a resource other than a fence device.
     pub fn is_activation(&self) -> bool {
         let RequestedAction::Run(op) = &self.task else { return false };
         op.class != "stonith"
@@ -99,13 +99,13 @@ impl ActionRequest {
 pub enum RequestedAction {
     /// Run an operation, once or recurring.
     Run(Box<ResourceOp>),
-    /// Stop repeating an operation.
+    /// Cancel a recurring operation.
     Cancel {
-        /// The resource.
+        /// The resource whose recurring operation is cancelled.
         resource: Text,
-        /// The operation.
+        /// The name of the operation to cancel.
         operation: Text,
-        /// Its interval.
+        /// The interval of the operation to cancel.
         interval: Interval,
     },
     /// Leave the cluster: all resources on the node are stopped.

@@ -12,31 +12,31 @@ pub struct Now {
     pub wall: WallTime,
 }
 
-/// One run of an agent on this host.
+/// Identifies one invocation of a resource agent on this host.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[serde(transparent)]
 pub struct RunId(pub u64);
 
-/// How a run of an agent ended.
+/// The result of one invocation of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentOutcome {
     /// The agent's exit code, or a substitute if it did not exit normally.
     pub rc: i32,
-    /// How the execution itself went.
+    /// The execution status, such as done, timed out or cancelled.
     pub status: ExecStatus,
     /// The agent's exit reason.
     pub reason: Text,
-    /// When it began.
+    /// When the agent was started.
     pub started: WallTime,
-    /// Milliseconds that it ran.
+    /// The agent's execution time, in milliseconds.
     pub exec_ms: i64,
-    /// Milliseconds that it was queued.
+    /// The time that the operation spent queued, in milliseconds.
     pub queue_ms: i64,
-    /// The parameter metadata of the agent on that host, if readable.
+    /// The agent's parameter metadata on the executing host, if it could be read.
     pub agent: Option<rota_transition::digest::AgentParams>,
-    /// The nodes that a fence device lists, with their names there, if it was asked for them.
+    /// The nodes that a fence device can fence, with their plug names, if the device was asked to list them.
     #[serde(default)]
     pub listed: Option<PlugsByNode>,
 }
@@ -60,22 +60,22 @@ impl AgentOutcome {
 /// A fence device's plug name for each node.
 pub type PlugsByNode = std::collections::BTreeMap<rota_ids::NodeName, Text>;
 
-/// How the execution of an operation went, with Pacemaker's numbers (`op-status`).
+/// The execution status of an operation, which maps to Pacemaker's `op-status`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExecStatus {
-    /// The agent ended by itself.
+    /// The agent exited normally, with any exit code.
     Done,
-    /// It was cancelled before it ended.
+    /// The operation was cancelled before the agent exited.
     Cancelled,
-    /// It did not end in time and was killed.
+    /// The agent timed out and was killed.
     TimedOut,
-    /// It ended abnormally.
+    /// The agent terminated abnormally.
     Error,
-    /// The system could not execute it.
+    /// The system could not execute the agent.
     NotExecuted,
-    /// There is no such agent here.
+    /// The agent is not installed on this host.
     NotInstalled,
-    /// It ran when the daemon died, and its result is unknown.
+    /// The agent was running when the daemon died, so its result is unknown.
     Lost,
 }
 

@@ -4,11 +4,11 @@ use rota_ids::{OpKind, Text};
 use rota_transition::{Digests, Params, ResourceOp};
 use serde::{Deserialize, Serialize};
 
-/// A parameter of the monitor, not of the resource.
+/// The name of the monitor depth parameter, which belongs to the operation and not to the resource.
 const CHECK_LEVEL: &str = "OCF_CHECK_LEVEL";
 
-/// What an agent needs to address a running instance. It outlives the configuration: a virtual IP
-/// whose address was edited has to be removed under the old address.
+/// The agent and parameters that an instance runs with. They are kept when the configuration changes: for example, a
+/// virtual IP whose address was edited must be removed under its old address.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Definition {
     /// The agent's class.
@@ -19,14 +19,14 @@ pub struct Definition {
     pub agent: Text,
     /// The resolved parameters.
     pub params: Params,
-    /// The digest of the parameters of its start.
+    /// The digest of the parameters that the instance was started with.
     pub digest: Text,
     /// The meta attributes that identify an instance of a globally unique clone.
     pub numbering: Params,
 }
 
 impl PartialEq for Definition {
-    /// Operations can have parameters of their own, so the digest decides.
+    /// Compares the agent and the start digest, not `params`, because operations can add parameters of their own.
     fn eq(&self, other: &Self) -> bool {
         (&self.digest, &self.class, &self.provider, &self.agent)
             == (&other.digest, &other.class, &other.provider, &other.agent)
@@ -34,9 +34,9 @@ impl PartialEq for Definition {
 }
 
 impl Definition {
-    /// The definition that the scheduler wrote into an operation.
+    /// Extracts the agent and parameters from a scheduled operation.
     pub fn from_op(op: &ResourceOp) -> Self {
-        // A migrating instance arrives with the reloadable parameters that it had.
+        // A migrated instance keeps the reloadable parameters that it had on the source node.
         let digest =
             if op.kind() == OpKind::MigrateFrom { &op.digests.all } else { &op.digests.start };
         Self {
@@ -49,17 +49,17 @@ impl Definition {
         }
     }
 
-    /// Whether it is a fence device, which holds no service.
+    /// Whether the resource is a fence device, which runs no service.
     pub fn is_fence_device(&self) -> bool {
         self.class == "stonith"
     }
 
-    /// Whether the operation calls the same agent.
+    /// Whether `op` uses the same class, provider and agent as this definition.
     pub fn has_same_agent(&self, op: &ResourceOp) -> bool {
         (&self.class, &self.provider, &self.agent) == (&op.class, &op.provider, &op.agent)
     }
 
-    /// The operation, addressed to the copy that runs with this definition.
+    /// Returns `op` with this definition's agent and parameters, so that it acts on the instance started with them.
     pub fn apply_to(&self, op: &ResourceOp) -> ResourceOp {
         let mut op = op.clone();
         if !self.digest.is_empty() && self.digest == op.digests.start && self.has_same_agent(&op) {
@@ -71,8 +71,8 @@ impl Definition {
         op.params.retain(|(name, _)| name == CHECK_LEVEL);
         op.params.extend(self.params.iter().cloned());
         op.params.sort();
-        // The record tells the scheduler that the instance is out of date. A monitor with an old
-        // digest would only be scheduled again.
+        // Record the old digest, so that the scheduler sees that the instance is outdated. Monitors are exempt, because
+        // an old digest would only get them rescheduled.
         if op.interval == 0 {
             op.digests = Digests { all: self.digest.clone(), ..Digests::default() };
         }

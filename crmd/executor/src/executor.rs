@@ -1,6 +1,7 @@
-//! Runs the operations of each instance one at a time, in log order.
+//! Runs the operations of each resource instance one at a time, in Raft log order.
 //!
-//! An intent begins only when the reports before it are committed, so its row is up to date.
+//! An intent (a logged operation request) starts only after the instance's earlier results are committed, so the
+//! instance's recorded state is up to date.
 
 mod schedule;
 
@@ -21,32 +22,32 @@ use crate::record;
 use crate::report::{OperationResult, Report};
 use schedule::MonitorSchedule;
 
-/// How long after its timeout the result of a call counts as lost.
+/// How long after an agent call's timeout its result is considered lost.
 const RESULT_LOST_AFTER: Duration = Duration::from_secs(60);
 
-/// Which intents may begin.
+/// Which intents (logged operation requests) the executor may start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExecutionPermit {
-    /// None: the rows may be out of date, or the daemon is exiting.
+    /// No operation may start: the recorded instance states may be outdated, or the daemon is exiting.
     Nothing,
     /// Starts, promotions and migrations are declined.
     DeclineActivations,
-    /// They wait.
+    /// Starts, promotions and migrations wait; other operations may start.
     DeferActivations,
-    /// All.
+    /// All operations may start.
     Everything,
 }
 
-/// What the executor's owner has to do, after it has saved the [`PersistentState`].
+/// An effect that the executor's caller must perform after saving the [`PersistentState`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
     /// Call an agent, and answer with [`Executor::on_call_finished`].
     Call(RunId, Box<ResourceOp>),
-    /// Cancel a call.
+    /// Cancel an agent call.
     Cancel(RunId),
-    /// Remove a call from the journal.
+    /// Remove an agent call from the operation journal.
     Forget(RunId),
-    /// Log a report, and answer with [`Executor::on_committed`].
+    /// Append a result report to the Raft log, and call [`Executor::on_committed`] once it is committed.
     Report(Box<Report>),
 }
 
@@ -62,7 +63,7 @@ struct InstanceSlot {
 struct AgentCall {
     instance: Text,
     result_deadline: Moment,
-    /// Begun by an earlier daemon, so it may have ended long ago.
+    /// Whether an earlier daemon started the agent call, which may therefore have finished long ago.
     is_adopted: bool,
 }
 
@@ -76,16 +77,16 @@ pub struct Executor {
     calls: BTreeMap<RunId, AgentCall>,
     last_run: RunId,
     permit: ExecutionPermit,
-    /// Activations with an older token have expired.
+    /// The oldest fencing token with which a start, promotion or migration may still begin.
     min_token: FencingToken,
-    /// Instances that may be able to proceed.
+    /// The instances whose state has changed, so that their next operation may be able to start.
     changed_instances: BTreeSet<Text>,
     wakeups: BTreeSet<(Moment, Text)>,
     outputs: Vec<Output>,
 }
 
 impl Executor {
-    /// An executor that continues from `persistent`, and numbers its calls after `last_run`.
+    /// Creates an executor that resumes from `persistent` and assigns agent call ids above `last_run`.
     pub fn new(
         node: NodeName,
         incarnation: Incarnation,
@@ -108,14 +109,14 @@ impl Executor {
         }
     }
 
-    /// Resends reports, and adopts the calls that are `journaled`: their results will follow.
+    /// Resumes after a daemon restart: resends uncommitted reports, and awaits the agent calls in `journaled`.
     pub fn resume(&mut self, now: Now, journaled: &BTreeSet<RunId>) {
         for report in &mut self.persistent.reports {
             report.incarnation = self.incarnation;
             self.outputs.push(Output::Report(Box::new(report.clone())));
         }
         for (instance, mut jobs) in std::mem::take(&mut self.persistent.jobs) {
-            // An intent that never began is still in the table.
+            // Drop requested jobs that never started; they are still pending in the instance table.
             jobs.retain(|job| job.request.id.is_local() || journaled.contains(&job.run));
             let Some((run, call)) = jobs.front().map(|job| (job.run, job.current_call())) else {
                 continue;
@@ -133,45 +134,45 @@ impl Executor {
         }
     }
 
-    /// Takes the committed row of an instance; none if it was removed.
+    /// Updates an instance's committed state from the instance table. `row` is `None` if the instance was removed.
     pub fn update_row(&mut self, instance: &Text, row: Option<&Instance>) {
         self.slots.entry(instance.clone()).or_default().row = row.cloned().unwrap_or_default();
         self.changed_instances.insert(instance.clone());
     }
 
-    /// Replaces all rows of this node.
+    /// Replaces the committed state of all of this node's instances with `rows` from the instance table.
     pub fn replace_rows<'r>(&mut self, rows: impl Iterator<Item = (&'r Text, &'r Instance)>) {
         self.slots.values_mut().for_each(|slot| slot.row = Instance::default());
         self.changed_instances.extend(self.slots.keys().cloned());
         rows.for_each(|(instance, row)| self.update_row(instance, Some(row)));
     }
 
-    /// Declines the activations that were requested in an earlier Raft term or membership and have not
-    /// begun. What they are ordered after may have been stopped since, so the DC schedules them again.
+    /// Declines pending starts, promotions and migrations from an earlier Raft term or membership. The resources they
+    /// depend on may have stopped since, so the DC must schedule them again.
     pub fn expire_before(&mut self, term: Term, view: ViewId) {
         self.min_token = FencingToken { term, view, transition: 0 };
     }
 
-    /// Numbers later reports above this one.
+    /// Ensures that future reports get sequence numbers above `sequence`.
     pub fn advance_sequence(&mut self, sequence: i64) {
         self.persistent.sequence = self.persistent.sequence.max(sequence);
     }
 
-    /// A report is in the log, and [`Self::update_row`] has been given its effect.
+    /// Marks a report as committed to the Raft log. Its effect must already have been passed to [`Self::update_row`].
     pub fn on_committed(&mut self, report: &Report) {
         if report.incarnation == self.incarnation {
             self.on_sequence_committed(&report.instance, report.sequence);
         }
     }
 
-    /// The same for a report of this daemon, by its instance and number.
+    /// Marks one of this daemon's reports, identified by instance and sequence number, as committed.
     pub fn on_sequence_committed(&mut self, instance: &Text, sequence: i64) {
         self.persistent.reports.retain(|own| own.sequence != sequence);
         self.changed_instances.insert(instance.clone());
         self.is_dirty = true;
     }
 
-    /// Begins what can begin, and returns everything that has to be done since the last call.
+    /// Starts all operations that are ready, and returns the effects accumulated since the previous call.
     pub fn advance(&mut self, now: Now, permit: ExecutionPermit) -> Vec<Output> {
         if std::mem::replace(&mut self.permit, permit) != permit {
             self.changed_instances
@@ -206,7 +207,7 @@ impl Executor {
         }
     }
 
-    /// Queues a stop or demotion that no DC has logged. Returns its call, if it needs an agent.
+    /// Queues a stop or demotion that no DC requested. Returns the id of the agent call, if one is needed.
     pub fn run_unlogged(
         &mut self,
         now: Now,
@@ -232,7 +233,7 @@ impl Executor {
         needs_agent.then_some(run)
     }
 
-    /// Takes the result of a call.
+    /// Processes the result of an agent call.
     pub fn on_call_finished(&mut self, now: Now, run: RunId, mut outcome: AgentOutcome) {
         let Some(AgentCall { instance, is_adopted, .. }) = self.calls.remove(&run) else { return };
         self.outputs.push(Output::Forget(run));
@@ -244,7 +245,7 @@ impl Executor {
         self.handle_result(now, &instance, outcome);
     }
 
-    /// The instance of a running call.
+    /// The resource instance that a running agent call acts on.
     pub fn instance_of(&self, run: RunId) -> Option<&Text> {
         self.calls.get(&run).map(|call| &call.instance)
     }
@@ -279,7 +280,7 @@ impl Executor {
         if let Some(at) = slot.wake_at.take() {
             self.wakeups.remove(&(at, instance.clone()));
         }
-        // A monitor would see an action half done.
+        // Monitors must not overlap other actions, or they would observe an intermediate state.
         let has_pending_action = slot.row.pending.iter().any(|it| it.op != Op::Notify);
         if let Some(job) = &slot.monitor {
             if !has_pending_action && slot.row.intent(job.request.id.into()).is_some() {
@@ -319,7 +320,7 @@ impl Executor {
         let Some(slot) = self.slots.get_mut(instance) else { return };
         let activates =
             op.is_activation() && action.operation().is_some_and(|it| it.class != "stonith");
-        // The node has stopped the instance without quorum since this was logged.
+        // The request is obsolete if the node has since stopped the instance on its own, without quorum.
         let is_obsolete = slot.row.presumed == Role::Stopped
             && matches!(op, Op::Promote | Op::Demote | Op::Reload | Op::MigrateTo(_));
         // `migrate_from` never expires: the instance has already arrived on this node.
@@ -441,7 +442,8 @@ impl Executor {
         self.emit_report(instance, action, Some(job_result), true);
     }
 
-    /// Later results of a monitor are not `awaited`: they belong to no transition.
+    /// Queues a result report for the Raft log. `awaited` is false for later monitor results, which belong to no
+    /// transition.
     fn emit_report(
         &mut self,
         instance: &Text,
@@ -486,7 +488,7 @@ fn result_deadline(now: Now, call: &ResourceOp) -> Moment {
     now.moment + Duration::from_millis(call.timeout_ms.into()) + RESULT_LOST_AFTER
 }
 
-/// A fence device or a guest's connection is "started" by testing it, so it has nothing to stop or probe.
+/// Whether `call` acts on a real service. Fence devices and guest connections have nothing to stop or probe.
 fn manages_service(call: &ResourceOp) -> bool {
     call.class != "stonith" && !call.is_connection()
 }

@@ -20,7 +20,7 @@ pub(crate) struct Job {
     #[serde(rename = "order")]
     pub request: Arc<ActionRequest>,
     pub op: Op,
-    /// The current call.
+    /// The id of the job's current agent call.
     pub run: RunId,
     /// Whether the instance was known to run when the job began.
     pub was_running: bool,
@@ -29,17 +29,17 @@ pub(crate) struct Job {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum JobStage {
-    /// Calls the agent under each of these definitions, last first; as requested if there is none.
+    /// Runs the action once per definition (agent and parameters), last first. If empty, runs it as requested.
     Act(Vec<Arc<Definition>>),
     /// The result of the action was lost, so a monitor finds out what it did.
     Verify(Option<Arc<Definition>>),
-    /// A probe or monitor, with its calls so far.
+    /// A probe or monitor, with the results of its agent calls so far.
     Observe(Probe<Arc<Definition>>, Vec<(Arc<Definition>, AgentOutcome)>),
 }
 
 /// The result of a job.
 pub(crate) struct JobResult {
-    /// The operation as the deciding call addressed it.
+    /// The operation with the agent and parameters of the call that determined the result.
     pub call: ResourceOp,
     pub outcome: AgentOutcome,
     pub definitions: Vec<Arc<Definition>>,
@@ -81,14 +81,14 @@ impl Job {
         }
     }
 
-    /// Takes the result of the current call. None if another call is needed.
+    /// Processes the result of the current agent call. Returns `None` if the job needs another call.
     pub fn advance(&mut self, mut outcome: AgentOutcome) -> Option<JobResult> {
         let (definition, code) =
             (self.definition(), record::ocf_code(outcome.rc, outcome.status.number()));
         let is_lost = matches!(outcome.status, ExecStatus::Lost | ExecStatus::Cancelled);
         match (&mut self.stage, self.op) {
             (_, Op::Notify) => {}
-            // These are safe to repeat.
+            // Stops, reloads, probes and monitors are safe to repeat after a lost result.
             (_, Op::Stop | Op::Reload) | (JobStage::Observe(..), _) if is_lost => return None,
             (stage, _) if is_lost => {
                 *stage = JobStage::Verify(definition);
@@ -105,7 +105,7 @@ impl Job {
                 remaining.pop();
                 return None;
             }
-            // Without quorum a node demotes whatever may be promoted, so this is no failure.
+            // Without quorum a node demotes anything that may be promoted, so "not running" is a success.
             (_, Op::Demote) if self.request.id.is_local() && code == OcfCode::NotRunning => {
                 outcome.rc = 0
             }
@@ -125,7 +125,7 @@ impl Job {
         outcome: AgentOutcome,
     ) -> Option<JobResult> {
         let JobStage::Observe(probe, calls) = &mut self.stage else { return None };
-        // An agent that was replaced and uninstalled would block its successor for ever.
+        // Treat a replaced and uninstalled agent as not running, or it would block its replacement forever.
         let is_replaced = self.request.operation().is_some_and(|op| !definition.has_same_agent(op));
         probe.record(if is_replaced && code == OcfCode::NotInstalled {
             OcfCode::NotRunning
@@ -135,7 +135,7 @@ impl Job {
         calls.push((definition, outcome));
         let ProbeStep::Report { outcome: found, call } = probe.next() else { return None };
         let (definition, mut outcome) = calls.swap_remove(call);
-        // Clients would read these exit codes of a probe as "stopped".
+        // Turn "not installed" and "invalid parameter" into errors, or clients would assume "stopped".
         if matches!(self.op, Op::Probe { .. }) && found.code.is_unavailable() && self.was_running {
             outcome.reason = format!(
                 "it was started here and may still run, but its agent is missing or cannot probe it (exit code {}: {})",

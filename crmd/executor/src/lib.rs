@@ -1,7 +1,7 @@
-//! Runs the logged intents of one node, and reports their outcomes (pure).
+//! Runs one node's intents (operation requests in the Raft log) and reports their results. Performs no I/O.
 //!
-//! The executor knows neither Raft nor the configuration. Its owner passes in the node's rows of the
-//! instance table as they are committed, and logs its reports in the order in which they were made.
+//! The executor is independent of Raft and the configuration. Its caller passes in the committed state of the node's
+//! resource instances, and appends the executor's reports to the Raft log in order.
 
 pub mod action_request;
 mod agent;

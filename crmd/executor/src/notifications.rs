@@ -1,6 +1,6 @@
 //! The post-notifications of a clone action.
 //!
-//! They are logged with the action and its result, so that a later DC can still send them.
+//! Post-notifications are stored in the Raft log with the action and its result, so a later DC can still send them.
 
 use rota_ids::{NodeName, Term};
 use rota_transition::{Digests, Params, ResourceOp, UnitId};
@@ -11,23 +11,23 @@ pub use crate::compat::notifications_aliases::*;
 /// The prefix of the notification variables that all instances of a clone share.
 const NOTIFY_PREFIX: &str = "CRM_meta_notify_";
 
-/// Uniquely identifies a unit of work.
+/// Identifies a unit of work in a transition, uniquely across all transitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkUnitId {
-    /// The term of the DC that planned it.
+    /// The Raft term of the DC that computed the transition.
     pub term: Term,
-    /// The transition's number in that term.
+    /// The transition's number within the Raft term.
     pub transition: u64,
-    /// The unit's number in that transition.
+    /// The work unit's number within the transition.
     pub unit: UnitId,
 }
 
-/// Notifications that follow a step of a clone.
+/// The notifications to send after an action on a clone instance.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PostNotifications {
-    /// The unit of work that they follow.
+    /// The transition's unit of work after which the notifications are sent.
     pub unit: WorkUnitId,
-    /// The variables that all of them share.
+    /// The `CRM_meta_notify_*` variables that all of the notifications share.
     #[serde(rename = "lists")]
     shared_variables: Params,
     /// Each notification's node and operation, without the shared variables.
@@ -36,7 +36,7 @@ pub struct PostNotifications {
 }
 
 impl PostNotifications {
-    /// The notifications that follow a step; none if there is no recipient.
+    /// Builds the post-notifications for the action `step`; `None` if there are no recipients.
     pub fn new(
         unit: WorkUnitId,
         step: &ResourceOp,

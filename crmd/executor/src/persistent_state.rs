@@ -10,16 +10,15 @@ use crate::definition::Definition;
 use crate::job::Job;
 use crate::report::Report;
 
-/// The executor's persistent state. Losing it is safe: pending intents run again, and every instance
-/// is probed.
+/// The executor's persistent state. Losing it is safe: pending operations run again, and every instance is probed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct PersistentState {
-    /// The number of the latest report.
+    /// The sequence number of the latest result report.
     pub sequence: i64,
     /// The instances that may be running, so that they can be stopped even without a Raft log.
     /// Fence devices run nothing, and are left out.
     pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
-    /// Those of them that may be promoted, and need a demotion first.
+    /// The instances in `running` that may be promoted, and so must be demoted before they are stopped.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     promoted: BTreeSet<Text>,
     /// The operations of each instance other than monitors. The first one is running.
@@ -43,7 +42,7 @@ impl PersistentState {
         }
     }
 
-    /// Records the definitions that an instance may run with. Returns whether that is a change.
+    /// Records the agent and parameters that an instance may be running with. Returns whether they changed.
     pub(crate) fn set_running(
         &mut self,
         instance: &Text,

@@ -10,8 +10,8 @@ use crate::agent::{AgentOutcome, ExecStatus};
 
 pub use crate::compat::record_aliases::*;
 
-/// The feature set that records claim. Agents choose their tool options by it, and the tools of
-/// Pacemaker 2.1.5 refuse documents of a later one.
+/// The CRM feature set written to operation records. Agents select tool options based on it, and Pacemaker 2.1.5's
+/// tools refuse documents with a newer one.
 pub const FEATURE_SET: &str = "3.16.1";
 
 /// The record of a completed operation; `call_id` orders the records of a node.
@@ -23,11 +23,11 @@ pub fn completed_record(
     call_id: i64,
 ) -> OperationRecord {
     let status = match outcome.status {
-        // A stop that never ran is no reason to fence.
+        // Record a stop that could not be executed as "not installed", so that it does not cause fencing.
         ExecStatus::NotExecuted if op.kind() == OpKind::Stop => ExecStatus::NotInstalled,
         other => other,
     };
-    // A failure is dated by its end, or a long timeout would expire before it is reported.
+    // Date a failure by the operation's end, or a slow failure could expire before it is reported.
     let is_expected = status::normalize_degraded_rc(outcome.rc) == op.expected_rc;
     let elapsed_s = if is_expected { 0 } else { outcome.exec_ms / 1_000 };
     let key = transition_key(op, request);
@@ -52,7 +52,7 @@ pub fn completed_record(
     record
 }
 
-/// A record without a result.
+/// Builds an operation record whose result fields are not filled in.
 pub fn blank_record(node: &NodeName, op: &ResourceOp, transition_key: String) -> OperationRecord {
     let key = status::operation_key(&op.resource, &op.key.operation, op.key.interval);
     OperationRecord {
@@ -87,8 +87,7 @@ pub fn transition_key(op: &ResourceOp, request: Option<&ActionRequest>) -> Strin
     format!("{number}:{transition}:{}:00000000-0000-4000-8000-{term:012x}", op.expected_rc)
 }
 
-/// The typed result for an exit code and execution status. An agent that did not exit by itself has
-/// established nothing.
+/// Converts an exit code and execution status to an OCF code. A timeout or other abnormal end is a generic error.
 pub fn ocf_code(rc: i32, op_status: i32) -> OcfCode {
     match OcfCode::parse(rc) {
         code if op_status == status::DONE || code == OcfCode::NotInstalled => code,

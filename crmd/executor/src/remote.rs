@@ -1,7 +1,7 @@
-//! A remote node: an executor that receives its rows from a gateway member.
+//! A remote node: an executor that gets its instance states from a gateway (the cluster member it connects to).
 //!
-//! The node holds no lease and never resets itself. It runs only committed intents, which the table
-//! keeps pending until it reports or is fenced, so any delay of its messages is safe.
+//! A remote node holds no lease and never resets itself. It runs only committed operation requests, which stay pending
+//! in the instance table until it reports or is fenced, so any message delay is safe.
 
 mod codec;
 mod dialer;
@@ -35,25 +35,25 @@ pub struct RemoteSavedState {
     reprobe: Option<ProbeCause>,
 }
 
-/// What the daemon has to do, in this order.
+/// An effect that `rota-remoted` must perform. Effects must be performed in the order they are returned.
 #[derive(Clone, Debug)]
 pub enum RemoteEffect {
-    /// Write this to the run directory.
+    /// Save the remote node's state in the run directory.
     Save(Box<RemoteSavedState>),
     /// Call an agent, and answer with [`RemoteNode::on_call_finished`].
     Call(RunId, Box<ResourceOp>),
-    /// Cancel a call.
+    /// Cancel an agent call.
     Cancel(RunId),
-    /// Remove a call from the journal.
+    /// Remove an agent call from the operation journal.
     Forget(RunId),
-    /// Drop the present stream, and open one to this member. Answer with [`RemoteNode::on_connected`] or
+    /// Close the current stream and connect to the given member. Then call [`RemoteNode::on_connected`] or
     /// [`RemoteNode::on_disconnected`].
     Connect(Gateway),
-    /// Drop the present stream.
+    /// Close the stream to the current gateway member.
     Disconnect,
-    /// Send a message on the present stream.
+    /// Send a message to the current gateway member.
     Send(UpstreamMessage),
-    /// Store the gateways on disk, and answer network checks on this port.
+    /// Save the list of gateway members on disk, and answer network checks on the given port.
     Configure(GatewayDirectory),
     /// Log an event.
     Log(RemoteLogEvent),
@@ -64,7 +64,7 @@ pub enum RemoteEffect {
 /// An event for the daemon's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteLogEvent {
-    /// A session has begun.
+    /// A session with the given gateway member has started.
     Attached(NodeId),
     /// The gateway has stopped answering, or has closed the stream.
     GatewayLost(NodeId),
@@ -72,7 +72,7 @@ pub enum RemoteLogEvent {
     Refused(Text),
     /// The cluster has stopped the node's resources, and shut it down.
     Left,
-    /// The cluster considers this boot fenced.
+    /// The cluster considers the node's current boot to have been fenced.
     Fenced,
 }
 
@@ -81,7 +81,7 @@ enum ShutdownMode {
     NotRequested,
     /// The DC moves the resources away first.
     Graceful,
-    /// The node stops them itself.
+    /// The remote node stops its resources itself, without the DC.
     StopLocally,
 }
 
@@ -90,11 +90,11 @@ pub struct RemoteNode {
     incarnation: Incarnation,
     executor: Executor,
     dialer: Dialer,
-    /// The latest session epoch that a gateway has named.
+    /// The latest session epoch (session counter) received from a gateway member.
     epoch: u64,
-    /// Why all instances have to be probed, until the cluster has registered that.
+    /// Why all instances must be probed again; cleared once the cluster has accepted the session.
     reprobe: Option<ProbeCause>,
-    /// The cluster has registered this daemon, and it has not left since.
+    /// Whether the cluster has registered this daemon and the node has not left since.
     is_registered: bool,
     is_attached: bool,
     is_fenced: bool,
@@ -105,7 +105,7 @@ pub struct RemoteNode {
 }
 
 impl RemoteNode {
-    /// A node that continues from what an earlier daemon of this boot has saved.
+    /// Creates a remote node, restoring any state that an earlier daemon saved during this boot.
     pub fn new(
         (name, incarnation): (NodeName, Incarnation),
         saved: Option<RemoteSavedState>,
@@ -131,24 +131,24 @@ impl RemoteNode {
         }
     }
 
-    /// Adopts the calls of the previous daemon that are in the journal.
+    /// Adopts the previous daemon's agent calls that are in the operation journal.
     pub fn resume(&mut self, now: Now, journaled: &BTreeSet<RunId>) {
         self.executor.resume(now, journaled);
     }
 
-    /// The stream that [`RemoteEffect::Connect`] asked for is open.
+    /// Handles a successful [`RemoteEffect::Connect`] by requesting a session.
     pub fn on_connected(&mut self, now: Now) {
         self.dialer.extend_deadline(now.moment);
         self.send_hello();
     }
 
-    /// The stream could not be opened, or has ended.
+    /// Handles a gateway stream that could not be opened or has closed.
     pub fn on_disconnected(&mut self, now: Now) {
         self.detach();
         self.dialer.on_failed(now.moment);
     }
 
-    /// Takes a message from the gateway.
+    /// Handles a message from the gateway member.
     pub fn on_message(&mut self, now: Now, message: DownstreamMessage) {
         self.dialer.extend_deadline(now.moment);
         match message {
@@ -194,12 +194,12 @@ impl RemoteNode {
         }
     }
 
-    /// Takes the result of a call.
+    /// Processes the result of an agent call.
     pub fn on_call_finished(&mut self, now: Now, run: RunId, outcome: AgentOutcome) {
         self.executor.on_call_finished(now, run, outcome);
     }
 
-    /// See [`Executor::monitor_now`].
+    /// Runs an instance's monitors immediately; see [`Executor::monitor_now`].
     pub fn monitor_now(&mut self, now: Now, instance: &Text) {
         self.executor.monitor_now(now, instance);
     }
@@ -234,7 +234,7 @@ impl RemoteNode {
         self.executor.next_wake().map_or(deadline, |monitor| monitor.min(deadline))
     }
 
-    /// Returns everything that has to be done since the last call.
+    /// Handles timeouts, starts ready operations, and returns the effects accumulated since the previous call.
     pub fn advance(&mut self, now: Now) -> Vec<RemoteEffect> {
         if self.dialer.has_timed_out(now.moment) {
             self.effects.push(RemoteEffect::Disconnect);
@@ -273,7 +273,7 @@ impl RemoteNode {
         let is_idle = self.executor.unlogged_requests().next().is_none();
         match self.shutdown_mode {
             ShutdownMode::NotRequested => false,
-            // A node that the cluster refuses is not waited for.
+            // Exit once the cluster has shut this node down or refused it; nothing waits for a refused node.
             ShutdownMode::Graceful => is_idle && !self.is_registered && self.dialer.was_refused(),
             ShutdownMode::StopLocally => is_idle,
         }

@@ -1,4 +1,4 @@
-//! What an executor writes to the log.
+//! The result reports that an executor appends to the Raft log.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::agent::PlugsByNode;
 use crate::definition::Definition;
 use crate::notifications::PostNotifications;
 
-/// The outcome of an intent, or of an operation that ran without quorum.
+/// The result of an operation that the DC requested, or that the node ran by itself without quorum.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     /// The executor's node.
@@ -22,13 +22,13 @@ pub struct Report {
     pub incarnation: Incarnation,
     /// The instance's name.
     pub instance: Text,
-    /// The intent.
+    /// The id of the action request that the report answers.
     pub order: ActionRequestId,
-    /// Orders the reports of one boot.
+    /// The report's sequence number, which increases within one boot of the node.
     pub sequence: i64,
-    /// None if the executor declined the intent.
+    /// The operation's result; `None` if the executor declined the request.
     pub result: Option<OperationResult>,
-    /// See [`rota_instance::Outcome::definitions`].
+    /// The agents and parameters that the instance may be running with; see [`rota_instance::Outcome::definitions`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub definitions: Vec<Arc<Definition>>,
 }
@@ -36,11 +36,11 @@ pub struct Report {
 /// How an operation on a resource ended.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OperationResult {
-    /// The node that ran it.
+    /// The node that ran the operation.
     pub node: NodeName,
-    /// The incarnation that ran it.
+    /// The incarnation (boot id and daemon start number) of the node that ran the operation.
     pub life: Incarnation,
-    /// The action request that it answers; none for a later result of a monitor.
+    /// The action request that this result answers; `None` for a recurring monitor's results after the first.
     pub order: Option<ActionRequestId>,
     /// The instance's name.
     pub resource: Text,
@@ -52,16 +52,16 @@ pub struct OperationResult {
     pub agent: Text,
     /// The exit code that the scheduler expected.
     pub expected_rc: i32,
-    /// Whether it was a probe.
+    /// Whether the operation was a probe.
     pub is_probe: bool,
-    /// Whether it belongs in the operation history; notifications do not.
+    /// Whether the result is stored in the operation history; false for notifications.
     pub recorded: bool,
-    /// What happened.
+    /// The operation record, with the exit code, execution status and timing.
     pub record: OperationRecord,
-    /// The nodes that a fence device lists, if it was asked for them.
+    /// The nodes that a fence device can fence, with their plug names, if the device was asked to list them.
     #[serde(default)]
     pub listed: Option<PlugsByNode>,
-    /// The notifications that follow it.
+    /// The clone notifications to send after this operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub afterwards: Option<Box<PostNotifications>>,
 }
@@ -97,13 +97,12 @@ impl OperationResult {
         crate::record::ocf_code(self.record.rc, self.record.op_status)
     }
 
-    /// Whether it raises the fail count. A probe never does.
+    /// Whether the result increments the fail count. Probe results never do.
     pub fn is_failure(&self) -> bool {
         !self.is_probe && self.record.op_status != status::CANCELLED && self.is_unexpected()
     }
 
-    /// Whether it differs from what was expected. Degraded counts as running, and the results of
-    /// notifications are ignored.
+    /// Whether the exit code differs from the expected one. Degraded counts as running; notifications are ignored.
     pub fn is_unexpected(&self) -> bool {
         self.recorded && status::normalize_degraded_rc(self.record.rc) != self.expected_rc
     }

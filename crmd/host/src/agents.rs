@@ -24,22 +24,23 @@ use self::output::ExpectedResult;
 
 pub use crate::compat::agents_aliases::*;
 
-/// The argument that makes a daemon act as the keeper of one agent (see [`rota_runner::keeper`]).
+/// The argument that runs a daemon binary as a keeper, the helper process that runs one agent
+/// ([`rota_runner::keeper`]).
 pub const KEEPER_ARG: &str = "keep-agent";
 
 /// How agents are run on this host.
 pub struct AgentOptions {
     /// The node's name.
     pub name: NodeName,
-    /// Its id in the CIB.
+    /// The node's id in the CIB.
     pub uuid: Text,
-    /// Holds the journal, the tools and their socket.
+    /// The directory for the operation journal, the tools that agents call, and their socket.
     pub run_dir: PathBuf,
-    /// Replaces `/usr/lib/ocf`.
+    /// The OCF root directory to use instead of `/usr/lib/ocf`.
     pub ocf_root: Option<PathBuf>,
-    /// Replaces the tools in the run directory.
+    /// A directory of agent tools, such as `crm_attribute`, to use instead of those in the run directory.
     pub tools_dir: Option<PathBuf>,
-    /// Further environment variables.
+    /// Additional environment variables for agents.
     pub agent_env: BTreeMap<String, String>,
 }
 
@@ -63,8 +64,7 @@ impl Agents {
         let defaults = Config::default();
         let own =
             std::env::current_exe().context("could not find the path of the running executable")?;
-        // `rota-keeper` is cheaper to start. The fallback path stays valid when the binary is
-        // upgraded.
+        // Prefer `rota-keeper` as the agents' helper: it starts faster. /proc/self/exe survives upgrades.
         let keeper = own.parent().and_then(Keeper::in_directory).unwrap_or_else(|| Keeper {
             program: "/proc/self/exe".into(),
             args: vec![KEEPER_ARG.to_owned()],
@@ -91,7 +91,7 @@ impl Agents {
         })
     }
 
-    /// The previous daemon's runs that have a result or are still in flight.
+    /// The ids of the previous daemon's agent calls that have a result or are still running.
     pub fn known_runs(&self) -> BTreeSet<RunId> {
         let recovered = self.recovered.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(recovered) = &*recovered else { return BTreeSet::new() };
@@ -156,7 +156,7 @@ impl Agents {
         });
     }
 
-    /// Dequeues a run, or kills it.
+    /// Cancels an agent call: removes it from the queue, or kills the running agent.
     pub fn cancel(&self, run: RunId) {
         self.runner.cancel(OpId(run.0));
     }
@@ -189,7 +189,7 @@ fn configured_tools(settings: &AgentOptions) -> Option<PathBuf> {
     Some(dir)
 }
 
-/// Translates an operation for the runner.
+/// Converts a scheduled resource operation into a request for the agent runner.
 pub fn runner_request(
     (name, uuid): (&NodeName, &Text),
     run: RunId,
@@ -225,7 +225,7 @@ fn agent_meta(op: &ResourceOp) -> BTreeMap<Text, Text> {
         let name = name.strip_prefix("CRM_meta_").unwrap_or(name);
         (!matches!(name, "timeout" | "interval" | "name")).then(|| (name.into(), value.clone()))
     };
-    // Set for both migration actions, but not for the stop that follows.
+    // Both migration actions get the source and target nodes; the stop that follows does not.
     let endpoints =
         [("migrate_source", &op.migrate_source), ("migrate_target", &op.migrate_target)];
     let endpoints =
@@ -264,7 +264,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn agents_find_meta_attributes_under_the_names_they_know() {
+    fn meta_attributes_reach_agents_under_their_standard_names() {
         let pair = |name: &str, value: &str| (Text::from(name), Text::from(value));
         let op = ResourceOp {
             meta: vec![

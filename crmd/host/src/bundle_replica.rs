@@ -2,17 +2,17 @@
 
 pub use crate::compat::bundle_replica_aliases::*;
 
-/// The variable with the replica's node name.
+/// The environment variable that holds the replica's node name.
 pub const NAME_VARIABLE: &str = "ROTA_REPLICA";
 
-/// The variable with the name of the member that runs the container.
+/// The environment variable that holds the name of the member running the container.
 pub const HOST_VARIABLE: &str = "ROTA_REPLICA_HOST";
 
-/// The directory of Rota's programs.
+/// The directory of Rota's programs inside the container.
 pub const PROGRAMS_DIR: &str = "/usr/lib/rota";
 
-/// The directory of the member's socket.
+/// The directory inside the container that holds the socket to the hosting member.
 pub const SOCKET_DIR: &str = "/run/rota-gateway";
 
-/// The socket's name.
+/// The file name of the socket to the hosting member.
 pub const SOCKET: &str = "gateway.sock";

@@ -11,7 +11,7 @@ use std::{fs, io};
 
 use anyhow::{Context, Result, bail};
 use rota_ids::{BootId, Incarnation, StartId};
-// The marker has the same name in the run and state directories.
+// The boot id marker file has the same name in the run and state directories.
 use rota_settings::markers::{BOOT_MARKER as MARKER, HOST_BOOT_MARKER, KERNEL_BOOT_ID_PATH};
 
 use crate::files::{replace, replace_durably};
@@ -19,14 +19,14 @@ use crate::machine_id::machine_id;
 
 pub use crate::compat::incarnation_aliases::*;
 
-/// The marker's name in the configuration directory.
+/// The name of the file that records the boot id in the configuration directory.
 const CONFIG_MARKER: &str = "last-boot";
 
 /// Identifies a boot of the host or container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct HostBoot {
     kernel_boot_id: String,
-    /// In clock ticks since the kernel's boot.
+    /// The start time of PID 1, in clock ticks since the kernel booted.
     init_start_ticks: u64,
 }
 
@@ -44,10 +44,10 @@ pub fn register_start(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Re
     register_start_in(run_dir, state_dir, &config_dir.join(CONFIG_MARKER), read_host_boot()?)
 }
 
-/// This start of the daemon.
+/// A registered start of the daemon, which may not have been saved to disk yet.
 #[derive(Debug)]
 pub struct DaemonStart {
-    /// Its incarnation.
+    /// The boot id and start number of this daemon process.
     pub incarnation: Incarnation,
     /// The disk writes that are still to be done.
     pending: Option<PendingWrite>,
@@ -61,8 +61,8 @@ struct PendingWrite {
 }
 
 impl DaemonStart {
-    /// Call this after heartbeats have started, so that a slow disk cannot get the node fenced. A
-    /// failure is not fatal, because the run directory holds the same data.
+    /// Saves the incarnation to disk. Call it after heartbeats have started, so that a slow disk cannot get the node
+    /// fenced. A failure is only logged, because the run directory holds the same data.
     pub fn persist_or_log(&mut self) {
         if let Err(error) = self.persist() {
             tracing::error!(
@@ -74,7 +74,7 @@ impl DaemonStart {
     fn persist(&mut self) -> Result<()> {
         match self.pending.take() {
             Some(PendingWrite { line, state_marker, config_marker }) => {
-                // Not synced: it is only read within this boot.
+                // The configuration directory's copy needs no sync, because it is read only within this boot.
                 if let Err(error) = replace(&config_marker, line.as_bytes()) {
                     tracing::warn!(
                         "could not save this host's boot id, which rotad uses to detect reboots, in the \
@@ -89,10 +89,10 @@ impl DaemonStart {
     }
 }
 
-/// Reuses the block of an existing marker, so that a host with a full disk can rejoin after a boot.
+/// Overwrites the boot marker file in place, so that a host with a full disk can rejoin after a reboot.
 fn overwrite(path: &Path, line: &str) -> io::Result<()> {
     let mut file = fs::File::options().write(true).open(path)?;
-    // Padded instead of truncated, so that one write within one sector replaces the content.
+    // Pad the line instead of truncating the file, so that one single-sector write replaces the content.
     let width = usize::try_from(file.metadata()?.len()).unwrap_or(0).min(512);
     io::Write::write_all(&mut file, format!("{line:width$}").as_bytes())
 }
@@ -112,7 +112,7 @@ fn register_start_in(
     }
     let record = match read_record(&state_dir.join(MARKER), &host_boot)? {
         Some(record) => Some(record),
-        // A partial file results from a power cut, so it belongs to an earlier boot.
+        // Ignore a damaged file: only a power cut leaves one, so it belongs to an earlier boot.
         None => read_record(config_marker, &host_boot).unwrap_or_default(),
     };
     let boot = match (read_boot_id(&marker)?, &record) {
@@ -150,7 +150,7 @@ fn register_start_in(
     let marked = replace(&marker, format!("{:016x}", boot.0).as_bytes())
         .and_then(|()| replace(&counter, start.to_string().as_bytes()));
     match marked.and_then(|()| replace(&host_boot_file, this_boot.as_bytes())) {
-        // The next start would otherwise count as another boot.
+        // After a reboot the error is fatal, or the next daemon start would count as another reboot.
         Err(error) if !is_same_boot => return Err(error),
         Err(error) => {
             tracing::error!(
@@ -186,7 +186,7 @@ fn read_host_boot() -> Result<HostBoot> {
     Ok(HostBoot { kernel_boot_id: kernel.trim().to_owned(), init_start_ticks })
 }
 
-/// The 22nd field (proc(5)); the second, a name in brackets, may hold anything.
+/// Parses the start time, field 22 of `/proc/PID/stat`. Field 2, the name in parentheses, may contain anything.
 fn parse_start_time(stat: &str) -> Option<u64> {
     let (_, rest) = stat.rsplit_once(')')?;
     rest.split_whitespace().nth(19)?.parse().ok()
@@ -223,7 +223,7 @@ fn read_start_count(path: &Path) -> Result<Option<u32>> {
         .map_or_else(|_| damaged_marker_error(path), |start_count| Ok(Some(start_count)))
 }
 
-/// The record in a marker, if it belongs to this boot.
+/// Reads the incarnation stored at `path`; `None` if the file is missing or from another boot.
 fn read_record(path: &Path, host_boot: &HostBoot) -> Result<Option<IncarnationRecord>> {
     let record = read_optional(path)?.map(|text| parse(path, &text)).transpose()?;
     Ok(record.filter(|record| record.host_boot == *host_boot))

@@ -17,7 +17,7 @@ pub fn init(level: Option<LogLevel>) {
         true => BoxMakeWriter::new(journal::Journal),
         false => BoxMakeWriter::new(|| output::LogWriter),
     };
-    // Reporting a failed write would panic if the disk is full.
+    // Disable reports of failed log writes, which would panic if the disk is full.
     let log = tracing_subscriber::fmt().log_internal_errors(false).with_writer(writer);
     let log = log.with_env_filter(log_filter(level)).with_ansi(false);
     let as_json = std::env::var_os("ROTA_LOG_FORMAT").is_some_and(|format| format == "json");
@@ -29,7 +29,7 @@ pub fn init(level: Option<LogLevel>) {
     }
 }
 
-/// The settings file takes precedence over `ROTA_LOG`, because a reload cannot change the environment.
+/// Builds the log filter. The settings file overrides `ROTA_LOG`, because a reload cannot change the environment.
 fn log_filter(configured: Option<LogLevel>) -> EnvFilter {
     let from = |level: LogLevel| {
         EnvFilter::new(format!("{},h2=error,tonic=warn,hyper=warn", level.as_str()))

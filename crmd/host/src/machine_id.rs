@@ -9,7 +9,7 @@ use std::path::Path;
 use rota_ids::MachineDigest;
 use sha2::{Digest, Sha256};
 
-/// In order of preference. Some are readable only by root.
+/// The files under `/sys` that identify the hardware, in order of preference. Some are readable only by root.
 const ID_FILES: [&str; 4] = [
     "class/dmi/id/product_uuid",
     "class/dmi/id/board_serial",
@@ -27,7 +27,7 @@ pub fn machine_id(sys: &Path) -> MachineDigest {
     MachineDigest(u16::from_be_bytes([digest[0], digest[1]]).max(1))
 }
 
-/// Vendor defaults. The last two are one UUID in both byte orders.
+/// Vendor placeholders that identify no machine. The last two are one UUID in both byte orders.
 const PLACEHOLDERS: [&str; 6] = [
     "default",
     "not ",
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn placeholders_are_ignored() {
+    fn placeholder_hardware_ids_are_ignored() {
         for placeholder in [
             "",
             "Not Specified",

@@ -1,24 +1,24 @@
 //! The datagrams with which members check the networks of remote nodes.
 //!
-//! They are not authenticated: a forged answer can delay a fencing, but never cause one. An answer is as
-//! long as its request, and is never answered itself.
+//! The datagrams are not authenticated: a forged reply can delay fencing, but never cause it. A reply has the same
+//! length as its request, and never triggers another reply.
 
 use rota_ids::NodeId;
 
 pub use crate::compat::network_check_aliases::*;
 
-/// The length of both datagrams.
+/// The length of a network check request or reply, in bytes.
 pub const DATAGRAM_LEN: usize = 16;
 
 const REQUEST_MAGIC: [u8; 4] = *b"rot?";
 const REPLY_MAGIC: [u8; 4] = *b"rot!";
 
-/// A request to `node`. Its answer carries `nonce`.
+/// Encodes a network check request for `node`. The reply echoes `nonce`.
 pub fn encode_request(node: NodeId, nonce: u64) -> Vec<u8> {
     [&REQUEST_MAGIC[..], &node.0.to_be_bytes(), &nonce.to_be_bytes()].concat()
 }
 
-/// The answer of the node `me`; none if the datagram is not a request to it.
+/// Builds the reply to a network check; `None` if the datagram is not a request for the node `me`.
 pub fn reply_to(datagram: &[u8], me: NodeId) -> Option<Vec<u8>> {
     let (node, _) = parse(datagram, REQUEST_MAGIC)?;
     (node == me).then(|| [&REPLY_MAGIC[..], &datagram[REPLY_MAGIC.len()..]].concat())
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_named_node_answers_and_answers_are_not_answered() {
+    fn only_requests_addressed_to_the_node_get_a_reply() {
         let datagram = encode_request(NodeId(7), 99);
         assert_eq!((reply_to(&datagram, NodeId(8)), parse_reply(&datagram)), (None, None));
         let reply = reply_to(&datagram, NodeId(7)).unwrap();

@@ -17,9 +17,9 @@ pub fn record_shutdown(run_dir: &Path) {
     }
 }
 
-/// Records that resources may run here again.
+/// Removes the graceful shutdown marker, because resources may run on this host again.
 pub fn clear_shutdown(run_dir: &Path) {
-    // Usually the file does not exist.
+    // Ignore errors: the shutdown marker usually does not exist.
     let _ = fs::remove_file(run_dir.join(SHUTDOWN_MARKER));
 }
 
@@ -37,7 +37,7 @@ pub fn load_executor(run_dir: &Path) -> Result<Option<Vec<u8>>> {
 pub fn save_executor(run_dir: &Path, state: &[u8]) {
     let path = run_dir.join("memory");
     if let Err(error) = files::replace(&path, state) {
-        // Missing state causes probes, whereas stale state would be trusted.
+        // Delete the old file: missing state causes probes, whereas stale state would be trusted.
         let _ = fs::remove_file(&path);
         tracing::error!(
             "could not save the executor state (the resource operations in progress): {error:#}"

@@ -11,7 +11,7 @@ use tokio::net::UnixListener;
 
 /// Replaces the socket and listens on it. Its owner and `group` may connect.
 pub fn listen(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
-    // Clients that wait for a restart must not find the socket missing, or without its permissions.
+    // Bind under a temporary name, so that waiting clients never find the socket missing or inaccessible.
     let staged = path.with_extension("temp");
     let listener = bind(&staged, group)?;
     rename(&staged, path).with_context(|| format!("could not create {}", path.display()))?;
@@ -27,7 +27,7 @@ fn bind(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
     let listener = UnixListener::bind(path)
         .with_context(|| format!("could not listen on {}", path.display()))?;
     if let Some(group) = group {
-        // If this is not permitted, only root and the daemon's user can connect.
+        // If changing the group fails, only root and the daemon's user can connect.
         let _ = chown(path, None, Some(group.gid));
     }
     set_permissions(path, Permissions::from_mode(0o660))

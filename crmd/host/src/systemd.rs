@@ -7,8 +7,7 @@ use sd_notify::NotifyState;
 
 pub use crate::compat::systemd_aliases::*;
 
-/// Compares standard output with `JOURNAL_STREAM`, which may also be inherited from a desktop
-/// session.
+/// Whether standard output is the journal. `JOURNAL_STREAM` must match it, since a desktop session may also set it.
 pub fn stdout_is_journal() -> bool {
     let Ok(journal) = std::env::var("JOURNAL_STREAM") else { return false };
     nix::sys::stat::fstat(std::io::stdout())
@@ -20,7 +19,7 @@ pub fn runs_under_systemd() -> bool {
     std::env::var_os("NOTIFY_SOCKET").is_some()
 }
 
-/// A re-executed daemon opens its store first, for which the peers allow 30 s.
+/// The systemd watchdog timeout during a reload. It covers opening the Raft store, for which peers allow 30 s.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Extends the watchdog timeout for a reload.
@@ -28,7 +27,8 @@ pub fn extend_watchdog(extra_time: Duration) {
     set_watchdog(RELOAD_TIMEOUT, extra_time);
 }
 
-/// Sets the watchdog timeout to the unit's plus `extra_time`, so that a stall that the peers tolerate causes no restart.
+/// Sets the systemd watchdog timeout to `WatchdogSec` plus `extra_time`, so that a stall that the peers tolerate does
+/// not restart the daemon.
 pub fn reset_watchdog_timeout(extra_time: Duration) {
     set_watchdog(Duration::ZERO, extra_time);
 }
@@ -51,7 +51,7 @@ impl Watchdog {
     /// Reports that the daemon is ready.
     pub fn start(now: Moment, extra_time: Duration) -> Self {
         notify(&[NotifyState::Ready]);
-        // A reload has extended the timeout.
+        // Restore the normal watchdog timeout, which a reload may have extended.
         reset_watchdog_timeout(extra_time);
         Self { interval: sd_notify::watchdog_enabled().map(|limit| limit / 3), next_ping_at: now }
     }

@@ -18,7 +18,7 @@ pub fn client_config(trusted: &str, identity: Option<(&str, &str)>) -> Result<Ar
         roots.add(root.map_err(Error::other)?).map_err(Error::other)?;
     }
     let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        // Before TLS 1.3 a rejection arrives before the server is authenticated.
+        // Require TLS 1.3: in earlier versions a rejection arrives before the server is authenticated.
         .with_protocol_versions(&[&TLS13])
         .map_err(Error::other)?
         .with_root_certificates(roots);

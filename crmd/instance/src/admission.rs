@@ -1,5 +1,5 @@
-//! The check that every intent passes when its log entry is applied. It reads only the table and
-//! the limits, so no error of the scheduler can activate an instance too many.
+//! The safety check that every operation request must pass when its Raft log entry is applied. It reads only the
+//! instance table and the limits, so a scheduler bug cannot activate too many instances.
 
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize};
@@ -12,37 +12,37 @@ use crate::role::Role;
 /// How many instances of a resource may be active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ActiveLimit {
-    /// One on every node.
+    /// At most one instance may be active on each node.
     OnePerNode,
-    /// One of each name (a globally unique clone).
+    /// Each instance name may be active on at most one node (a globally unique clone).
     OnePerName,
-    /// This many in the cluster.
+    /// At most this many instances may be active in the whole cluster.
     Total(u32),
 }
 
-/// What the configuration allows. The leader logs it with the intent, so that applying the entry
-/// does not depend on how a release interprets the configuration.
+/// A resource's configured limits on active and promoted instances. The leader stores them in the Raft log with each
+/// operation request, so that applying it does not depend on how a release interprets the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
     /// How many instances may be active.
     pub active: ActiveLimit,
-    /// How many may be promoted.
+    /// How many instances may be promoted.
     pub promoted: u32,
     /// The nodes on which the resource must have been probed.
     pub probed_on: Vec<NodeId>,
-    /// Absent nodes that do not count, because the resource does not wait for fencing.
+    /// Absent nodes whose instances do not count towards the limits, because the resource does not require fencing.
     pub disregarded: Vec<NodeId>,
 }
 
 impl Default for Limits {
-    /// Nothing may be activated.
+    /// Limits that allow no instance to be started or promoted.
     fn default() -> Self {
         let active = ActiveLimit::Total(0);
         Self { active, promoted: 0, probed_on: Vec::new(), disregarded: Vec::new() }
     }
 }
 
-/// Why an intent is not admitted.
+/// Why an operation request fails the safety check and may not run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// The resource has to be probed on this node first.
@@ -56,10 +56,10 @@ pub enum Refusal {
 }
 
 impl<D: Clone + PartialEq, P> Instances<D, P> {
-    /// Whether an operation may be logged for an instance.
+    /// Checks that `op` is safe to request for an instance, given all instances' states and the resource's limits.
     ///
     /// # Errors
-    /// The first reason against it.
+    /// Returns the first reason why the operation is unsafe.
     pub fn admit(&self, key: &Key, op: Op, limits: &Limits) -> Result<(), Refusal> {
         let stopped = |row: &Instance<D, P>| {
             !row.may_be_active() && row.possible_definitions().next().is_none()
@@ -114,7 +114,8 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
         holds.then_some(()).ok_or(Refusal::WrongState(key.node))
     }
 
-    /// Where `resource-discovery` rules probes out, only an instance that may be active gets one.
+    /// Whether the instance must be probed first. Where `resource-discovery` disables probes, this applies only to an
+    /// instance that may be active.
     fn awaits_probe(&self, key: &Key, limits: &Limits) -> bool {
         let is_required = limits.probed_on.contains(&key.node);
         let row = self.rows.get(key);
@@ -123,7 +124,7 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
         })
     }
 
-    /// Whether one more instance may take a role. It counts once with its migration `peer`.
+    /// Checks that the limits allow one more instance in `role`. The instance and its migration `peer` count as one.
     fn check_capacity(
         &self,
         key: &Key,

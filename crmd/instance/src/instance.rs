@@ -10,9 +10,9 @@ use crate::role::{Role, RoleSet};
 /// Why an instance has to be probed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ProbeCause {
-    /// The cluster does not know its state.
+    /// The cluster does not know the instance's state.
     Unknown,
-    /// An administrator may have changed it, so the configured definition is tried first.
+    /// An administrator may have changed the instance, so the probe tries the configured parameters first.
     Refresh,
 }
 
@@ -21,7 +21,7 @@ pub enum ProbeCause {
 pub enum Migration {
     /// The source's `migrate_to` is pending and can deliver the instance at any moment.
     Receiving(NodeId),
-    /// It succeeded; `migrate_from` comes next.
+    /// The source node's `migrate_to` succeeded; `migrate_from` on this node comes next.
     Received(NodeId),
     /// This instance's `migrate_to` succeeded; a stop comes next.
     Sent(NodeId),
@@ -30,76 +30,76 @@ pub enum Migration {
 /// A recurring operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Monitor<D, P> {
-    /// What is run.
+    /// The logged request that defines the recurring operation.
     pub intent: Intent<D, P>,
-    /// Its latest logged result. The executor reports only results that differ.
+    /// The monitor's latest committed result. The executor reports only results that differ from it.
     pub last: Option<OcfCode>,
 }
 
 /// What the cluster knows about one instance on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Instance<D, P> {
-    /// The roles that completed operations may have left it in.
+    /// The roles that the instance may have as a result of completed operations, ignoring pending ones.
     pub settled: RoleSet,
-    /// The role from which recovery starts. Lower than the highest possible one only after a failed
-    /// probe or demotion, where a stop is the remedy.
+    /// The role that recovery assumes the instance to have. It is below the highest possible role only after a failed
+    /// probe or demotion, which is recovered by a stop.
     pub presumed: Role,
-    /// The definitions that completed operations may have left it running with.
+    /// The definitions (agent and parameters) that the instance may be running with after its completed operations.
     pub definitions: Vec<D>,
-    /// It was seen running, and has not been seen stopped since.
+    /// Whether the instance was observed running and has not been observed stopped since.
     pub was_running: bool,
-    /// Only a probe that is logged after this was set clears it.
+    /// Why the instance must be probed, if it must. A probe requested before this was set does not clear it.
     pub probe_due: Option<ProbeCause>,
-    /// Logged operations without an outcome. The executor runs them in this order.
+    /// The logged operation requests that have no result yet, in execution order.
     pub pending: Vec<Intent<D, P>>,
     /// The recurring operations.
     pub monitors: Vec<Monitor<D, P>>,
-    /// Its part in an unfinished migration.
+    /// The instance's part in an unfinished live migration.
     pub migration: Option<Migration>,
 }
 
-/// Something that happens to an instance.
+/// An input to the state machine of a resource instance.
 #[derive(Clone, Debug)]
 pub enum Event<D, P> {
-    /// An admitted intent was logged.
+    /// An operation request passed the safety check and was committed to the Raft log.
     Dispatched(Intent<D, P>),
-    /// An intent has ended, or a monitor has a new result.
+    /// A requested operation has completed, or a recurring monitor has a new result.
     Reported(IntentId, Outcome<D>),
-    /// An intent will have no outcome. It may have run, wholly or in part.
+    /// A requested operation will never report a result. It may have run, wholly or in part.
     Abandoned(IntentId),
-    /// The node ran a stop or demotion without an intent, because it had no quorum.
+    /// The node ran a stop or demotion without a request from the DC, because it had no quorum.
     RanAlone(Op, OcfCode),
     /// The instance may have changed unobserved.
     Invalidated(ProbeCause),
-    /// A source other than an intent says that it may have this role, under these definitions.
+    /// Evidence other than an operation result says that the instance may have this role, with these parameters.
     Suspected(Role, Vec<D>),
     /// A monitor was cancelled.
     MonitorCancelled(IntentId),
-    /// Its failures were cleared: a monitor that still fails has to report again.
+    /// The instance's failures were cleared, so a monitor that still fails must report again.
     FailuresCleared,
-    /// A `migrate_to` towards it was logged on this node, with this definition.
+    /// The given source node was asked to migrate the instance here (`migrate_to`), with the given parameters.
     Receiving(NodeId, Option<D>),
-    /// That operation has ended.
+    /// The source node's `migrate_to` has ended.
     SourceFinished {
-        /// Whether it is known to have succeeded.
+        /// Whether the `migrate_to` is known to have succeeded.
         succeeded: bool,
     },
-    /// Its daemon has left the cluster, and the host may still be up.
+    /// The daemon on the instance's node has left the cluster, but the host may still be up.
     Departed,
 }
 
-/// What an outcome says about the role.
+/// What an operation's result reveals about an instance's role.
 #[derive(Clone, Copy)]
 enum RoleEvidence {
-    /// It is in this role.
+    /// The instance has exactly this role.
     Exactly(Role),
-    /// It is in this role or a lower one.
+    /// The instance has this role or a lower one.
     AtMost(Role),
-    /// It may also be in this role or a lower one.
+    /// The instance may have this role or a lower one, in addition to the roles that were already possible.
     Possibly(Role),
-    /// As `Possibly`, without a sign of promotion.
+    /// Like `Possibly`, but the instance is not presumed to be promoted.
     Unknown(Role),
-    /// Nothing new.
+    /// The result reveals nothing about the role.
     None,
 }
 
@@ -120,40 +120,40 @@ impl<D, P> Default for Instance<D, P> {
 }
 
 impl<D: Clone + PartialEq, P> Instance<D, P> {
-    /// The roles that it may be in now.
+    /// The roles that the instance may have now, including the targets of pending operations.
     pub fn possible_roles(&self) -> RoleSet {
         let targets = self.pending.iter().filter_map(|intent| intent.op.target_role());
         targets.map(RoleSet::only).fold(self.settled, RoleSet::union)
     }
 
-    /// The definitions that it may be running with now.
+    /// The definitions (agent and parameters) that the instance may be running with now.
     pub fn possible_definitions(&self) -> impl Iterator<Item = &D> {
         let defining = self.pending.iter().filter(|it| matches!(it.op, Op::Start | Op::Reload));
         self.definitions.iter().chain(defining.filter_map(|intent| intent.definition.as_ref()))
     }
 
-    /// Whether it may be running.
+    /// Whether the instance may be running.
     pub fn may_be_active(&self) -> bool {
         self.possible_roles().highest() > Stopped
     }
 
-    /// Whether a migration can deliver it at any moment.
+    /// Whether a pending live migration may move the instance to this node at any moment.
     pub const fn is_receiving(&self) -> bool {
         matches!(self.migration, Some(Migration::Receiving(_)))
     }
 
-    /// The intent that the executor may begin. During a delivery no result would be valid.
+    /// The next operation request to run; `None` during an inbound migration, which would invalidate any result.
     pub fn next_intent(&self) -> Option<&Intent<D, P>> {
         self.pending.first().filter(|_| !self.is_receiving())
     }
 
-    /// The pending intent or monitor with this identity.
+    /// The pending operation request or recurring monitor with this id.
     pub fn intent(&self, id: IntentId) -> Option<&Intent<D, P>> {
         let monitors = self.monitors.iter().map(|monitor| &monitor.intent);
         self.pending.iter().chain(monitors).find(|intent| intent.id == id)
     }
 
-    /// The transition function.
+    /// Applies an event to the instance's state machine.
     pub fn step(&mut self, event: Event<D, P>) {
         match event {
             Event::Dispatched(intent) => self.enqueue(intent),
@@ -169,12 +169,12 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
                 }
             }
             Event::RanAlone(op, code) => {
-                // It may have run before the delivery.
+                // The local stop or demotion may have run before the migrating instance arrived.
                 if matches!(self.migration, Some(Migration::Receiving(_) | Migration::Received(_)))
                 {
                     self.invalidate(ProbeCause::Unknown);
                 }
-                // Reports arrive in execution order, so it ran after the last valid probe.
+                // Reports arrive in execution order, so the operation ran after the last valid probe.
                 self.apply_evidence(self.role_evidence(op, code, false), self.probe_due.is_none());
                 self.monitors.clear();
             }
@@ -207,13 +207,13 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
                     self.step(Event::Abandoned(intent.id));
                 }
                 self.monitors.clear();
-                // It is probed when the node returns.
+                // No probe is due now; the instance is probed when its node returns.
                 self.probe_due = None;
             }
         }
     }
 
-    /// What each outcome of each operation says about the role.
+    /// Derives what the exit code of `op` reveals about the instance's role.
     fn role_evidence(&self, op: Op, code: OcfCode, ignores_failure: bool) -> RoleEvidence {
         let ok = code.is_success();
         match (op, code.role()) {
@@ -226,13 +226,13 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
             (Op::Demote, _) => RoleEvidence::Possibly(Started),
             (Op::Stop, _) if ok || ignores_failure => RoleEvidence::Exactly(Stopped),
             (Op::Stop, _) => RoleEvidence::Possibly(Started),
-            // Only the stop that follows proves the source clean.
+            // After `migrate_to`, only the following stop proves that the source no longer runs the instance.
             (Op::MigrateTo(_), _) => RoleEvidence::Possibly(Stopped),
             (Op::Reload, _) if !ok => RoleEvidence::Possibly(Stopped),
             (Op::Reload | Op::Notify, _) => RoleEvidence::None,
             (Op::Probe { .. }, Some(role)) => RoleEvidence::Exactly(role),
             (Op::Monitor { expects }, Some(role)) if role == expects => RoleEvidence::Exactly(role),
-            // A crashed instance is still stopped before it starts elsewhere.
+            // Keep the old roles: a crashed instance must still be stopped before it starts elsewhere.
             (Op::Monitor { .. }, Some(role)) => RoleEvidence::Possibly(role),
             (_, None) if code == OcfCode::FailedPromoted => RoleEvidence::Possibly(Promoted),
             (Op::Probe { .. }, None) if code.is_unavailable() && !self.was_running => {
@@ -244,7 +244,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         }
     }
 
-    /// The only place where the set of roles shrinks, and only for `conclusive` evidence.
+    /// Updates the instance's possible roles. Roles are ruled out only here, and only by `conclusive` evidence.
     fn apply_evidence(&mut self, evidence: RoleEvidence, conclusive: bool) {
         let widened = |role| self.settled.union(RoleSet::up_to(role));
         (self.settled, self.presumed) = match evidence {
@@ -278,7 +278,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         match op {
             Op::Notify => return,
             Op::Start => self.add_definitions(definition),
-            // Definitions that differ only in reloadable parameters address the same copy.
+            // A reload changes the running instance in place, so its parameters replace the old ones.
             Op::Reload if (code.is_success() || ignores_failure) && self.presumed > Stopped => {
                 self.definitions = definition.into_iter().collect();
             }
@@ -293,7 +293,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
                 _ => None,
             };
         }
-        // A demotion addresses one definition; stops and probes address all.
+        // A demotion runs with only one of the possible parameter sets; stops and probes cover all of them.
         let is_partial = op == Op::Demote && self.definitions.len() > 1;
         self.apply_evidence(self.role_evidence(op, code, ignores_failure), is_fresh && !is_partial);
         if is_partial {
@@ -312,7 +312,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         if !outcome.definitions.is_empty() {
             self.definitions = outcome.definitions;
         }
-        // An invalidation cancels monitors, so this one is as good as a probe.
+        // Invalidation cancels all monitors, so a remaining monitor's result is as valid as a probe's.
         self.probe_due.take_if(|_| outcome.code.role().is_some());
         self.was_running &= outcome.code != OcfCode::NotRunning;
         self.apply_evidence(self.role_evidence(op, outcome.code, ignores_failure), true);

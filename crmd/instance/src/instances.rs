@@ -11,7 +11,7 @@ use crate::operation::Op;
 /// Identifies an instance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Key {
-    /// Its node.
+    /// The node that the instance is on.
     pub node: NodeId,
     /// The resource's id, with `:N` for an instance of a globally unique clone.
     pub name: Text,
@@ -25,11 +25,11 @@ impl Key {
     }
 }
 
-/// The instances of one resource. One that is missing was never probed or started.
+/// The instances of one resource. An instance without an entry was never probed or started.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Instances<D, P> {
-    /// By node and name.
+    /// The state of each instance, by node and instance name.
     pub rows: BTreeMap<Key, Instance<D, P>>,
 }
 
@@ -63,8 +63,8 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
         source.or_else(|| self.release_migration_target(key, outbound?.0, false))
     }
 
-    /// Keeps a pending migration to this instance from beginning, because its node is lost or off.
-    /// The host may boot and accept the instance without ever joining. Returns the source.
+    /// Prevents a pending migration to `target` from starting, because the target node is lost or off. That host could
+    /// boot and accept the instance without ever joining. Returns the source instance.
     pub fn cancel_inbound_migration(&mut self, target: &Key) -> Option<Key> {
         let Some(Migration::Receiving(node)) = self.rows.get(target)?.migration else {
             return None;
@@ -74,8 +74,8 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
         Some(source)
     }
 
-    /// A host has joined after a reboot. A migration that is still pending can reach its new boot.
-    /// Returns the instances that changed.
+    /// Marks a rebooted node as the target of any pending migrations again, because they can still reach it. Returns
+    /// the instances that changed.
     pub fn on_node_rebooted(&mut self, node: NodeId) -> Vec<Key> {
         let all =
             self.rows.keys().filter_map(|key| Some((key.node, self.outbound_migration(key)?)));

@@ -4,8 +4,8 @@
 //! only under one of [`Instance::possible_definitions`]. Manual changes are exempt until the probe
 //! that a refresh requests, and [`Instances::admit`] refuses activations until then.
 //!
-//! The types are generic over a definition `D` (agent and parameters) and over the payload `P` of an
-//! intent, so that the model in `tests/` checks the code that production runs.
+//! The types are generic over a definition `D` (agent and parameters) and over the payload `P` of an operation request,
+//! so that the model in `tests/` checks the code that production runs.
 //!
 //! Replicas apply committed log entries through this crate: a change of behaviour needs a new
 //! feature level.

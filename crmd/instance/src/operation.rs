@@ -1,4 +1,4 @@
-//! Operations, their logged intents and their outcomes.
+//! Resource operations, their intents (requests in the Raft log) and their results.
 
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize};
@@ -8,36 +8,36 @@ use crate::role::Role;
 /// An action of a resource agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Op {
-    /// Finds out the role.
+    /// A one-time check that determines the instance's role.
     Probe {
         /// The highest role that the resource is configured to have.
         at_most: Role,
     },
     /// A recurring check.
     Monitor {
-        /// Any other finding is a failure.
+        /// The expected role. Any other monitor result is a failure.
         expects: Role,
     },
     /// Starts the instance.
     Start,
-    /// Stops it, in any role.
+    /// Stops the instance, whatever its role.
     Stop,
-    /// Promotes it.
+    /// Promotes the instance.
     Promote,
-    /// Demotes it.
+    /// Demotes the instance.
     Demote,
     /// Applies parameters that need no restart.
     Reload,
-    /// Sends it to this node.
+    /// Live-migrates the instance to the given node.
     MigrateTo(NodeId),
-    /// Completes its migration from this node.
+    /// Completes the instance's live migration from the given node.
     MigrateFrom(NodeId),
-    /// Informs it of an action on its clone.
+    /// Notifies the instance of an action on its clone.
     Notify,
 }
 
 impl Op {
-    /// The role that it leads to, if it changes the role.
+    /// The instance's role after the operation succeeds; `None` if the operation does not change the role.
     pub const fn target_role(self) -> Option<Role> {
         match self {
             Self::Stop | Self::MigrateTo(_) => Some(Role::Stopped),
@@ -47,12 +47,12 @@ impl Op {
         }
     }
 
-    /// Whether it can raise the role of an instance, here or on another node.
+    /// Whether the operation can start or promote an instance, on this or another node.
     pub const fn is_activation(self) -> bool {
         matches!(self, Self::Start | Self::Promote | Self::MigrateTo(_) | Self::MigrateFrom(_))
     }
 
-    /// Whether it only observes.
+    /// Whether the operation only observes the instance, without changing it.
     pub const fn is_probe_or_monitor(self) -> bool {
         matches!(self, Self::Probe { .. } | Self::Monitor { .. })
     }
@@ -61,29 +61,29 @@ impl Op {
 /// The exit code of an agent (OCF resource agent API 1.1). A timeout is [`Self::Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OcfCode {
-    /// 0
+    /// Exit code 0 (`OCF_SUCCESS`).
     Success,
-    /// 1, and every code that the standard does not define.
+    /// Exit code 1 (`OCF_ERR_GENERIC`), and every code that the OCF standard does not define.
     Error,
-    /// 2
+    /// Exit code 2 (`OCF_ERR_ARGS`).
     InvalidParameter,
-    /// 3
+    /// Exit code 3 (`OCF_ERR_UNIMPLEMENTED`).
     Unimplemented,
-    /// 4
+    /// Exit code 4 (`OCF_ERR_PERM`).
     InsufficientPrivileges,
-    /// 5
+    /// Exit code 5 (`OCF_ERR_INSTALLED`).
     NotInstalled,
-    /// 6
+    /// Exit code 6 (`OCF_ERR_CONFIGURED`).
     NotConfigured,
-    /// 7
+    /// Exit code 7 (`OCF_NOT_RUNNING`).
     NotRunning,
-    /// 8
+    /// Exit code 8 (`OCF_RUNNING_PROMOTED`).
     Promoted,
-    /// 9
+    /// Exit code 9 (`OCF_FAILED_PROMOTED`).
     FailedPromoted,
-    /// 190
+    /// Exit code 190 (`OCF_DEGRADED`).
     Degraded,
-    /// 191
+    /// Exit code 191 (`OCF_DEGRADED_PROMOTED`).
     DegradedPromoted,
 }
 
@@ -103,12 +103,12 @@ impl OcfCode {
         (Self::DegradedPromoted, 191),
     ];
 
-    /// The code with this number.
+    /// Converts a numeric exit code. An unknown number becomes `Error`.
     pub fn parse(number: i32) -> Self {
         Self::NUMBERS.iter().find(|(_, own)| *own == number).map_or(Self::Error, |(code, _)| *code)
     }
 
-    /// Its number.
+    /// The numeric exit code.
     pub const fn number(self) -> i32 {
         Self::NUMBERS[self as usize].1
     }
@@ -143,32 +143,32 @@ impl OcfCode {
     }
 }
 
-/// Identifies an intent: the DC's Raft term, and a number within it.
+/// Identifies a logged operation request by the DC's Raft term and a number within that term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct IntentId(pub u64, pub u64);
 
-/// An operation that is logged before it runs.
+/// An operation request that is written to the Raft log before the operation runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Intent<D, P> {
-    /// Its identity.
+    /// The request's unique id.
     pub id: IntentId,
     /// The operation.
     pub op: Op,
-    /// The configured definition; for [`Op::MigrateTo`], the target's. None for an orphan, and for
-    /// operations that address only what already runs.
+    /// The configured agent and parameters; for [`Op::MigrateTo`], those on the target node. `None` for an orphan, and
+    /// for operations that act only on an already running instance.
     pub definition: Option<D>,
     /// `on-fail=ignore`: a failed stop or reload counts as done, and a monitor error changes nothing.
     pub ignores_failure: bool,
-    /// The instance may have changed by other means since this was logged, so the outcome cannot rule
+    /// Whether the instance may have changed by other means since the request was logged. If so, the result cannot rule
     /// out any role.
     pub is_stale: bool,
-    /// What the executor needs to run it.
+    /// The data that the executor needs to run the operation.
     pub payload: P,
 }
 
 impl<D, P> Intent<D, P> {
-    /// Whether the executor must not begin this operation. A stale `migrate_to` could deliver the
-    /// instance to a fenced node, which the table considers off.
+    /// Whether the executor must not start this operation. A stale `migrate_to` could move the instance to a fenced
+    /// node, which the instance table considers powered off.
     pub const fn is_withdrawn(&self) -> bool {
         self.is_stale && matches!(self.op, Op::MigrateTo(_))
     }
@@ -179,7 +179,7 @@ impl<D, P> Intent<D, P> {
 pub struct Outcome<D> {
     /// The exit code.
     pub code: OcfCode,
-    /// For a probe or monitor: the definitions under which it could not rule out a running copy.
+    /// For a probe or monitor: the definitions (agent and parameters) with which the instance may still be running.
     pub definitions: Vec<D>,
 }
 

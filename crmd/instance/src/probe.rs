@@ -1,7 +1,7 @@
-//! Probing an instance whose definition may have changed.
+//! Probes an instance whose definition (agent and parameters) may have changed since it started.
 //!
-//! An agent sees only the copy that its parameters address, so "stopped" needs a result for every
-//! definition that the instance may run with.
+//! An agent detects only the service that its parameters identify, so an instance counts as stopped only after it was
+//! probed with every parameter set that it may be running with.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,16 +23,16 @@ pub struct Probe<D> {
     results: Vec<(D, OcfCode)>,
 }
 
-/// What the executor does next.
+/// The executor's next step in a probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProbeStep<D> {
     /// Call the agent with this definition.
     Call(D),
     /// Report this outcome.
     Report {
-        /// The combined result.
+        /// The combined result of all of the probe's agent calls.
         outcome: Outcome<D>,
-        /// The index of the call that decided it.
+        /// The index of the agent call that determined the result.
         call: usize,
     },
 }
@@ -56,7 +56,7 @@ impl<D: Clone + PartialEq> Probe<D> {
         }
     }
 
-    /// The next call, or the outcome.
+    /// The probe's next step: another agent call, or the final result.
     pub fn next(&self) -> ProbeStep<D> {
         let call_of = |wanted: &D| self.results.iter().position(|(tried, _)| tried == wanted);
         let code = |call: usize| self.results[call].1;
@@ -67,7 +67,7 @@ impl<D: Clone + PartialEq> Probe<D> {
             if let Some(definition) = untried {
                 return ProbeStep::Call(definition);
             }
-            // The administrator has applied the change by hand.
+            // The instance runs with the configured parameters, so an administrator applied them manually.
             if let Some(call) = configured.filter(is_running) {
                 return self.report(call, &[call]);
             }
@@ -76,7 +76,7 @@ impl<D: Clone + PartialEq> Probe<D> {
         {
             return ProbeStep::Call(definition.clone());
         }
-        // A definition that never ran and cannot be probed is a mistake that has been corrected.
+        // Old parameters that never ran and cannot be probed count as a corrected configuration error.
         let is_corrected = self.is_refresh && configured.map(code) == Some(OcfCode::NotRunning);
         let is_absent = |call: &usize| match code(*call).role() {
             Some(role) => role == Role::Stopped,

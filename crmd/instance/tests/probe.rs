@@ -6,7 +6,7 @@ use rota_instance::ProbeCause::{Refresh, Unknown};
 use rota_instance::probe::{Probe, ProbeStep};
 
 #[test]
-fn each_combination_of_results_has_one_outcome() {
+fn probe_combines_agent_results_into_one_outcome() {
     // Cause, seen running, results under the old and new definition, outcome, retained afterwards.
     let cases = [
         (Refresh, true, Error, Success, Success, "new"),

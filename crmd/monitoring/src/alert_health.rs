@@ -11,9 +11,9 @@ pub use crate::compat::alert_health_aliases::*;
 /// Called when an alert's health changes, with the agent's path and error, or `None` if it works.
 pub type HealthCallback = Box<dyn Fn(&Text, Option<&str>) + Send + Sync>;
 
-/// How the last calls of alert agents have ended.
+/// Tracks whether the latest call of each alert agent succeeded.
 pub struct AlertHealth {
-    /// By alert. One that this daemon has not called is unknown, since it may have failed under the previous daemon.
+    /// The status by alert id. An alert without an entry is unknown: it may have failed under the previous daemon.
     by_alert: Mutex<BTreeMap<Text, AlertStatus>>,
     on_change: HealthCallback,
 }
@@ -26,12 +26,12 @@ struct AlertStatus {
 }
 
 impl AlertHealth {
-    /// Nothing was called yet.
+    /// Creates a tracker with no results yet, which reports health changes to `on_change`.
     pub fn new(on_change: HealthCallback) -> Self {
         Self { by_alert: Mutex::default(), on_change }
     }
 
-    /// Records the result of a call.
+    /// Records the result of an alert agent call. `failure` is `None` on success.
     pub fn record_result(&self, target: &AlertTarget, failure: Option<&str>) {
         // Hold the lock during the callback, so that the last report is the current one.
         let mut all = self.by_alert.lock().unwrap_or_else(PoisonError::into_inner);

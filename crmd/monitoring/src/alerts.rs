@@ -41,7 +41,7 @@ pub struct AlertDispatcher {
     /// The version passed to agents.
     version: &'static str,
     user: Option<User>,
-    /// Counts the calls ("node_sequence").
+    /// The number of alert agent calls so far, passed to agents as `CRM_alert_node_sequence`.
     sequence: u64,
     queues: BTreeMap<(Text, Text), RecipientQueue>,
     counters: Arc<Counters>,
@@ -67,7 +67,7 @@ impl RecipientQueue {
 }
 
 impl AlertDispatcher {
-    /// A caller that runs its agents on this runtime.
+    /// Creates a dispatcher that runs alert agents on `runtime`.
     pub fn new(
         runtime: Handle,
         environment: BTreeMap<String, String>,
@@ -102,7 +102,7 @@ impl AlertDispatcher {
         let (counters, health) = (Arc::clone(&self.counters), Arc::clone(&self.health));
         let target = target.clone();
         self.runtime.spawn(async move {
-            // Never closed.
+            // Acquiring cannot fail, because the semaphore is never closed.
             let _run_permit = queue.run_permits.acquire().await;
             let result = run_agent(command, timeout).await;
             drop(permit);
@@ -138,7 +138,7 @@ impl AlertDispatcher {
         ]);
         for (name, value) in &all {
             command.env(format!("CRM_alert_{name}"), value);
-            // For scripts written for ocf:pacemaker:ClusterMon.
+            // Also set `CRM_notify_*`, for scripts written for ocf:pacemaker:ClusterMon.
             command.env(format!("CRM_notify_{name}"), value);
         }
         if let Some(user) = &self.user {
@@ -153,7 +153,7 @@ impl AlertDispatcher {
 /// The failure of an agent.
 struct AgentFailure {
     reason: String,
-    /// Its error output. Only for the daemon log, because it may contain a secret such as a webhook URL.
+    /// The agent's stderr. It goes only to the daemon log, because it may contain a secret such as a webhook URL.
     stderr: String,
 }
 
@@ -184,7 +184,7 @@ async fn run_agent(mut command: Command, timeout: Duration) -> Result<(), AgentF
             format!("the alert agent timed out after {} s", timeout.as_secs())
         }
     };
-    // Children of it may hold its output open for ever.
+    // Limit the wait for stderr, because the agent's children may keep the pipe open forever.
     let _ =
         tokio::time::timeout(STDERR_DRAIN_TIMEOUT, capture_stderr(&mut stderr, &mut output)).await;
     let error_output = String::from_utf8_lossy(&output).trim().replace('\n', "; ");
@@ -193,7 +193,7 @@ async fn run_agent(mut command: Command, timeout: Duration) -> Result<(), AgentF
 
 async fn kill_process_group(child: &mut Child, group: Option<Pid>) {
     if let Some(group) = group {
-        // It may have ended just now.
+        // Ignore errors: the process group may have just exited.
         let _ = killpg(group, Signal::SIGKILL);
     }
     let _ = child.wait().await;

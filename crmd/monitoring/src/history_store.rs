@@ -26,14 +26,14 @@ pub struct HistoryStore {
     archive: SharedArchive,
     failure: LastError,
     subscribers: broadcast::Sender<(RecordPosition, Arc<[u8]>)>,
-    /// The newest record at startup. Replayed entries up to it are already recorded.
+    /// The position of the newest record at startup. Replayed Raft log entries up to it are already recorded.
     last_at_startup: Option<RecordPosition>,
     last_alive_ms: Option<i64>,
 }
 
-/// An element of a queue that leads to the history.
+/// A message for the observer thread or the history writer thread.
 pub(crate) enum QueueMessage<T> {
-    /// Boxed, because a bounded channel allocates all its slots up front.
+    /// An item to process. It is boxed, because a bounded channel allocates all its slots up front.
     Item(Box<T>),
     /// Flush everything before this to disk, then drop the sender.
     Flush(oneshot::Sender<()>),
@@ -42,7 +42,7 @@ pub(crate) enum QueueMessage<T> {
 /// The archive; `None` while it is unavailable.
 type SharedArchive = Arc<RwLock<Option<Archive>>>;
 
-/// Why the archive is closed. It has its own lock, because the archive's is held during disk I/O.
+/// Why the history database is closed. This has its own lock, because the database's is held during disk I/O.
 #[derive(Clone, Default)]
 struct LastError(Arc<Mutex<Option<String>>>);
 
@@ -51,7 +51,7 @@ impl LastError {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Records the result of opening or using the archive, and returns what takes the archive's place.
+    /// Stores or clears the error of the history database. Returns the database, or `None` if `result` is an error.
     fn record(&self, result: Result<Archive, Error>) -> Option<Archive> {
         let cause = result.as_ref().err().map(|error| match error {
             Error::InUse => "its database is locked".to_owned(),
@@ -65,10 +65,10 @@ impl LastError {
     }
 }
 
-/// Which records are wanted.
+/// Selects the history records to read.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct HistoryQuery {
-    /// The first record.
+    /// The position of the first record to read.
     pub from: RecordPosition,
     /// Limits the result to this many of the newest records.
     pub newest: Option<usize>,
@@ -110,7 +110,7 @@ impl HistoryStore {
         Ok(store)
     }
 
-    /// The newest record that was there at the start.
+    /// The position of the newest record that existed when the daemon started.
     pub fn last_at_startup(&self) -> Option<RecordPosition> {
         self.last_at_startup
     }
@@ -125,7 +125,7 @@ impl HistoryStore {
         self.failure.get()
     }
 
-    /// Keeps a record, if there is room. Never waits.
+    /// Queues a record for writing without blocking. The record is dropped if the queue is full.
     pub fn append(&self, position: RecordPosition, record: Record) {
         let _ = self.queue.try_send(QueueMessage::Item(Box::new((position, record))));
     }
@@ -172,7 +172,7 @@ impl HistoryStore {
         cause
     }
 
-    /// What is kept from now on.
+    /// Subscribes to the history records that are written from now on.
     pub fn subscribe(&self) -> broadcast::Receiver<(RecordPosition, Arc<[u8]>)> {
         self.subscribers.subscribe()
     }
@@ -226,7 +226,7 @@ impl HistoryWriter {
             }
             if marked_at.is_none_or(|at| at.elapsed() >= LAST_ALIVE_INTERVAL) {
                 marked_at = Some(Instant::now());
-                // Without it an outage of all hosts looks shorter than it was.
+                // Record that the host is running, or an outage of all hosts would look shorter than it was.
                 let _ = write_last_alive(&self.last_alive_path);
             }
             if pruned_at.is_none_or(|at| at.elapsed() >= Duration::from_secs(3_600)) {
@@ -306,7 +306,7 @@ pub(crate) fn now_ms() -> i64 {
     jiff::Timestamp::now().as_millisecond()
 }
 
-/// Overwrites the time in place, because a recreated file may be empty after a power cut.
+/// Writes the current time to `path` in place, because a recreated file may be empty after a power cut.
 fn write_last_alive(path: &Path) -> io::Result<()> {
     let file: File = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
     file.write_all_at(format!("{:020}\n", now_ms()).as_bytes(), 0)

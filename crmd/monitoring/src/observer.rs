@@ -23,28 +23,28 @@ use crate::history_store::{HistoryStore, QueueMessage, now_ms};
 use crate::limits::QUEUED_ENTRIES_MAX;
 use crate::metrics::Counters;
 
-/// The present state of the node, as [`ObserverEvent::Restored`]; none when the daemon ends.
+/// Fetches the current cluster state as an [`ObserverEvent::Restored`]; returns `None` during shutdown.
 pub type StateFetcher = Box<dyn Fn() -> Option<ObserverEvent> + Send>;
 
 /// The configuration of a [`LogObserver`].
 pub struct Config {
-    /// The node that watches.
+    /// The id and incarnation of the local node.
     pub me: LocalNode,
-    /// Where agents are run.
+    /// The Tokio runtime on which alert agents run.
     pub runtime: Handle,
-    /// What alert agents find in their environment.
+    /// The base environment variables of alert agents.
     pub environment: BTreeMap<String, String>,
-    /// The version that alert agents are told.
+    /// The version passed to alert agents as `CRM_alert_version`.
     pub version: &'static str,
     /// The time zone for rule dates without one.
     pub zone: Zone,
-    /// Fetches the state when entries were missed.
+    /// Fetches the full cluster state after Raft log entries were dropped from the queue.
     pub state: StateFetcher,
     /// The metrics counters.
     pub counters: Arc<Counters>,
     /// Tracks failing alerts.
     pub health: AlertHealth,
-    /// Where the history is kept.
+    /// The directory of the history database.
     pub history: PathBuf,
     /// The history's encryption key.
     pub key: Option<rota_store::Key>,
@@ -58,7 +58,7 @@ pub struct LogObserver {
 }
 
 impl LogObserver {
-    /// Starts the thread.
+    /// Starts the observer thread, which produces alerts, metrics and history.
     ///
     /// # Errors
     /// When the thread cannot be spawned.
@@ -67,7 +67,7 @@ impl LogObserver {
         let history = Arc::<OnceLock<HistoryStore>>::default();
         let shared = Arc::clone(&history);
         thread::Builder::new().name("lookout".to_owned()).spawn(move || {
-            // A large history takes a while to open; the log waits in its queue.
+            // A large history is slow to open; Raft log entries wait in the queue meanwhile.
             match HistoryStore::open(&config.history, config.key.clone()) {
                 Ok(history) => ObserverThread::new(config, shared.get_or_init(|| history).clone()).run(&log),
                 Err(error) => tracing::error!(%error, "the daemon's thread for history, alerts and metrics is not running"),
@@ -102,7 +102,7 @@ struct ObserverThread {
     counters: Arc<Counters>,
     recorder: HistoryRecorder,
     history: HistoryStore,
-    /// The newest record.
+    /// The position of the newest history record.
     last_position: RecordPosition,
     zone: Zone,
     fetch_state: StateFetcher,
@@ -171,7 +171,7 @@ impl ObserverThread {
                 self.counters.count_entry(&step);
                 self.send_alerts(&step.happenings);
             }
-            // Count them now, because the later membership change does not report them again.
+            // Count lost nodes now, because the later membership change does not report them again.
             LogUpdate::Missing(events) => {
                 self.counters.count_events(&events);
                 self.send_alerts(&events);
@@ -207,7 +207,7 @@ impl ObserverThread {
         }
     }
 
-    /// The next position within an entry. Part 0 is reserved for the entry itself, never for a transition.
+    /// The history position of the next record for Raft log index `entry`. Part 0 is never given to a transition.
     fn next_position(&self, entry: u64, record: &Record) -> RecordPosition {
         let is_plan = matches!(record.what, rota_events::history::HistoryEvent::Planned { .. });
         let part = match self.last_position.entry == entry {

@@ -1,4 +1,4 @@
-//! The time in a format of date(1).
+//! Formats timestamps with date(1) format strings.
 
 use jiff::Zoned;
 use jiff::fmt::strtime::{BrokenDownTime, Config};
@@ -14,7 +14,7 @@ pub fn format_timestamp(time: &Zoned, format: &str) -> String {
     }
 }
 
-/// `%N`, which only GNU date knows: nanoseconds, or their first digits (`%3N`, `%06N`).
+/// Expands GNU date's `%N` in `format` to the nanoseconds, or to their leading digits (`%3N`, `%06N`).
 fn expand_nanoseconds(format: &str, nanos: i32) -> String {
     let digits = format!("{nanos:09}");
     let (mut output, mut rest) = (String::new(), format);
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn formats_are_those_of_date() {
+    fn timestamp_formats_match_the_date_command() {
         let time: Zoned = "2026-12-18T10:30:20.625396001+00:00[UTC]".parse().unwrap();
         for (format, expected) in [
             ("%H:%M:%S.%06N", "10:30:20.625396"),

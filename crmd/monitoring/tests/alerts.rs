@@ -73,7 +73,7 @@ fn wait_for_lines(path: &Path, count: usize) -> Vec<String> {
 const LONG_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[test]
-fn an_agent_finds_the_event_in_its_environment_and_nothing_of_the_daemon() {
+fn alert_agent_gets_event_variables_but_not_the_daemon_environment() {
     let mut fixture = AlertFixture::new();
     let out = fixture.dir.path().join("out");
     let agent = fixture.write_agent("agent", r#"env | sort > "$CRM_alert_recipient".new; mv "$CRM_alert_recipient".new "$CRM_alert_recipient""#);
@@ -143,7 +143,7 @@ fn floods_of_output_or_events_do_not_block() {
 }
 
 #[test]
-fn the_samples_of_pacemaker_run_unmodified() {
+fn pacemaker_sample_alert_agents_run_unmodified() {
     let sample = Path::new("/usr/share/pacemaker/alerts/alert_file.sh.sample");
     if !sample.exists() {
         skip::missing(&format!("no {}", sample.display()));

@@ -155,7 +155,7 @@ fn nodes_lost_with_quorum_are_counted() {
 
 /// Otherwise a node that rejoins with running services would trigger alerts.
 #[test]
-fn a_probe_that_finds_a_service_has_not_failed() {
+fn probe_that_finds_a_running_service_is_not_counted_as_failed() {
     let report: StatusReport = serde_json::from_str(REPORT).unwrap();
     let counters = Counters::default();
     let Some(ClusterEvent::Operation(start)) = entry_with_events().happenings.pop() else {

@@ -1,4 +1,4 @@
-//! What the cluster is doing: the DC's reports to the other members, and the clients that wait until it is idle.
+//! Cluster activity: the DC's reports of pending actions to other members, and clients that wait for an idle cluster.
 
 use rota_executor::action_request::ActionRequestId;
 use rota_ids::NodeId;
@@ -15,7 +15,7 @@ use crate::request_error::RequestError;
 use crate::retries::Retry;
 use crate::watchdogs::WatchdogExpiry;
 
-/// The components whose work is reported.
+/// The components whose pending work appears in an activity report.
 pub(crate) struct Sources<'a> {
     pub controller: Option<&'a Controller>,
     pub fencing: &'a Fencing,
@@ -87,21 +87,21 @@ impl Sources<'_> {
 pub(crate) struct IdleWaiters(Vec<RequestId>);
 
 impl IdleWaiters {
-    /// Adds a client and queries the DC. Returns the query if this node is the leader.
+    /// Registers a waiting client and asks the DC to report when idle. If this node leads, returns that query instead.
     pub fn add(
         &mut self,
         request: RequestId,
         cx: &mut Context<impl LogStore>,
     ) -> Option<Input<'static>> {
         if self.0.len() >= CLIENTS_MAX {
-            // The oldest client is the most likely to have disconnected.
+            // Evict the oldest waiter, which is the most likely to have disconnected.
             cx.refuse(self.0.remove(0), RequestError::TooManyWaiters);
         }
         self.0.push(request);
         query_leader(request, cx.replica.leader()?, cx)
     }
 
-    /// Repeats all queries to a leader. Returns them if this node is that leader.
+    /// Sends all waiting clients' idle queries to `leader`. If that is this node, returns the queries instead.
     pub fn query_all(
         &self,
         leader: NodeId,
@@ -110,7 +110,7 @@ impl IdleWaiters {
         self.0.iter().filter_map(|request| query_leader(*request, leader, cx)).collect()
     }
 
-    /// Repeats the queries, in case a message was lost.
+    /// Periodically resends the idle queries to the leader, in case a message was lost.
     pub fn resend_queries(&self, cx: &mut Context<impl LogStore>) {
         if let Some(leader) =
             cx.replica.leader().filter(|it| *it != cx.config.me && !self.0.is_empty())

@@ -25,20 +25,20 @@ pub struct Config {
     pub name: NodeName,
     /// The daemon's incarnation.
     pub life: Incarnation,
-    /// The last [`Effect::Remember`] of an earlier incarnation of this boot.
+    /// The runtime state that an earlier daemon of this boot last saved through [`Effect::Remember`].
     pub memory: Option<Vec<u8>>,
     /// Identifies the cluster, so that runtime state from another cluster is ignored.
     pub cluster: Text,
 }
 
-/// The environment of a component. It holds no component's state.
+/// The shared inputs and output queues that are passed to each node component. It holds no component's own state.
 pub(crate) struct Context<S: LogStore> {
     /// The time of the event that is being handled.
     pub now: Now,
     pub config: Config,
     /// The time zone for rules.
     pub zone: Zone,
-    /// Changed only by applying the Raft log.
+    /// The replicated cluster state, which changes only by applying the Raft log.
     pub state: ClusterState,
     pub peers: Peers,
     pub replica: Replica<S>,
@@ -79,7 +79,7 @@ impl<S: LogStore> Context<S> {
         matches!(self.replica.role(), Role::Leader | Role::Elected)
     }
 
-    /// Whether the log records this boot as fenced.
+    /// Whether the Raft log records this node's current boot as fenced.
     pub fn is_fenced(&self) -> bool {
         let own = self.state.node_named(&self.config.name);
         own.is_some_and(|own| self.state.is_fenced(own.id, self.config.life.boot))
@@ -135,7 +135,7 @@ impl<S: LogStore> Context<S> {
         self.effects.push(Effect::Tale(event));
     }
 
-    /// Logs a committed event, unless it precedes this incarnation's join: replayed events would look new.
+    /// Writes a committed event to the daemon log, unless it is replayed from before this incarnation joined.
     pub fn log_committed(&mut self, event: LogEvent) {
         if self.is_member() {
             self.log(event);

@@ -1,12 +1,14 @@
 //! The DC's loop: state change → scheduler → transition → action requests → committed results.
 //!
-//! A controller exists while its node leads. It first asks every member for the actions in flight from earlier DCs. A
-//! member that has answered starts no more such actions, and the first transition accounts for those that have begun.
+//! A controller exists while its node is the Raft leader. It first asks every member which actions from earlier DCs are
+//! in flight. A member that has answered starts no more such actions, and the first transition accounts for those that
+//! have begun.
 //!
 //! The scheduler runs outside the loop ([`crate::planner`]). An aborted transition starts only the actions of units of
 //! work that have already begun. These complete alongside later transitions.
 //!
-//! Events enter through `Controller::step`. The state is in components with private fields; `scheduling` has the phase.
+//! Events enter through `Controller::step`. The state is split into components with private fields; `scheduling` tracks
+//! the phase of the scheduler run.
 
 mod admission_limits;
 mod dispatch;
@@ -51,15 +53,15 @@ pub(crate) use input::{Input, MemberHealth};
 /// A request from the controller to its node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ControllerRequest {
-    /// Propose this entry.
+    /// Propose an entry to the Raft log.
     Propose(Box<Entry>, ProposalPurpose),
     /// Fence a node.
     Fence {
-        /// The node.
+        /// The node to fence.
         target: NodeName,
         /// The fence action.
         action: rota_transition::FenceAction,
-        /// Seconds to wait first.
+        /// The delay before fencing, in seconds.
         delay_s: u32,
     },
     /// Cancel all scheduled fencing except that of these nodes.
@@ -74,13 +76,13 @@ pub struct ControllerContext<'a> {
     pub now: Now,
     /// The replicated state.
     pub state: &'a ClusterState,
-    /// Collects effects.
+    /// Collects the effects for the daemon to perform, such as messages and log events.
     pub todo: &'a mut Vec<Effect>,
-    /// Collects requests to the node.
+    /// Collects the controller's requests to its node, such as proposals and fencing.
     pub wants: &'a mut Vec<ControllerRequest>,
 }
 
-/// The DC's loop.
+/// The DC's control loop, which runs the scheduler and executes its transitions.
 pub struct Controller {
     local_node: NodeId,
     term: Term,
@@ -133,7 +135,7 @@ impl Controller {
         self.term
     }
 
-    /// When it began to lead.
+    /// When this node became the DC.
     pub fn elected_at(&self) -> Moment {
         self.elected_at
     }
@@ -174,7 +176,7 @@ impl Controller {
         }
     }
 
-    /// Takes these requests if the cluster is idle.
+    /// Removes and returns the clients that wait for the cluster to be idle, if it is idle now.
     pub fn take_idle_waiters(&mut self, is_node_idle: bool) -> Vec<(NodeId, u64)> {
         if is_node_idle && self.is_idle() {
             std::mem::take(&mut self.idle_waiters)
@@ -207,12 +209,12 @@ impl Controller {
         self.transitions.only_cluster_shutdown_remains() && !self.has_other_work()
     }
 
-    /// Whether actions are in flight that the activation of the table would interrupt.
+    /// Whether actions sent outside the Raft log are in flight. Enabling the instance table would interrupt them.
     pub(crate) fn has_unlogged_actions(&self, state: &ClusterState) -> bool {
         state.instance_table().is_none() && self.requests.operations().any(|op| op.interval == 0)
     }
 
-    /// The nodes that the current transition needs unfenced, each with the purpose of the entry that records it.
+    /// The nodes that the current transition must unfence, each with the proposal purpose that completes its action.
     pub fn pending_unfencing(&self) -> Vec<(NodeName, ProposalPurpose)> {
         let transition = self.transition_number();
         let in_flight =
@@ -242,8 +244,8 @@ impl Controller {
             && !self.members_needed_for_quorum(state).contains(&target.0)
     }
 
-    /// Members without which there would be no quorum. Unreachable members are included: they are not fenced for a
-    /// resource failure until it is known whether they have left or are lost.
+    /// The members that quorum depends on, plus unreachable members. The latter are not fenced for a resource failure
+    /// until it is known whether they have left or are lost.
     pub fn members_needed_for_quorum(&self, state: &ClusterState) -> BTreeSet<Text> {
         self.quorum_guard(state).into_needed_members(state)
     }
@@ -271,7 +273,7 @@ impl Controller {
         }
         self.scheduling.cancel_stuck_run(now.moment);
         self.fencing.expire_cancellations(now.moment);
-        // A failure on such a node may now require fencing.
+        // A node that was exempt from fencing to preserve quorum may now have to be fenced for a failure.
         if self.scheduling.has_outdated_exemption(|| self.members_needed_for_quorum(state), state) {
             self.abort_transition(AbortReason::Status, context);
         }

@@ -12,7 +12,8 @@ use crate::protocol::entry::{Entry, ExecutorEvent};
 use crate::protocol::remote::LossResponse;
 use crate::state::RemoteChange;
 
-/// A lost node's actions may be in flight until it is fenced. Without fencing, it is assumed to be down.
+/// Translates a membership change into controller events. A lost node's actions count as in flight until it is fenced;
+/// if fencing is disabled, the node is assumed to be down.
 pub(crate) fn for_membership(
     change: &ViewChange,
     cx: &Context<impl LogStore>,
@@ -37,7 +38,7 @@ pub(crate) fn for_disabled_fencing(cx: &Context<impl LogStore>) -> Vec<Input<'st
     lost.map(|(node, _)| Input::NodeDown(node)).collect()
 }
 
-/// Without fencing, the DC gives up the intents of a lost node, so that they do not run on its return.
+/// If fencing is disabled, abandons a lost node's logged operation requests, so that they do not run on its return.
 pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
     let Some(table) = cx.state.instance_table() else { return };
     for (node, incarnation) in cx.state.lost_nodes() {
@@ -51,12 +52,12 @@ pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
     }
 }
 
-/// The abort that a batch of changes to remote nodes calls for.
+/// The transition abort, if any, that a batch of remote node changes requires.
 pub(crate) fn abort_for_remotes(changes: &[(NodeId, RemoteChange)]) -> Option<Input<'static>> {
     let reasons = changes.iter().filter_map(|(_, change)| match change {
-        // The transition that stops a guest's parent has planned for the guest's end.
+        // No abort: the transition that stops a guest's parent resource expects the guest to go down.
         RemoteChange::Admitted | RemoteChange::Reconnected | RemoteChange::Stopped => None,
-        // A transition that does not know of a join is still safe, so joins do not starve the scheduler.
+        // A transition that misses a join is still safe, so use an abort that cannot starve the scheduler.
         RemoteChange::Joined | RemoteChange::Left | RemoteChange::Network => {
             Some(AbortReason::Status)
         }
@@ -78,7 +79,7 @@ pub(crate) fn for_remote(
         RemoteChange::Joined | RemoteChange::Returned => {
             Input::Adopt { node, in_flight: Vec::new() }
         }
-        // The stop of a guest's parent is its fencing, and must not wait for its actions.
+        // A guest is fenced by stopping its parent resource, which must not wait for the guest's actions.
         RemoteChange::Lost(LossResponse::Recover) if is_guest || !cx.is_fencing_enabled() => {
             Input::NodeDown(node)
         }

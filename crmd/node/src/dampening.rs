@@ -9,7 +9,7 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::protocol::entry::Entry;
 
-/// Since when this leader has known of pending writes to each attribute; none once their release is proposed.
+/// When the leader first saw pending writes to each dampened attribute; `None` once their release is proposed.
 #[derive(Default)]
 pub(crate) struct DampeningTimers(BTreeMap<Text, Option<Moment>>);
 
@@ -32,7 +32,7 @@ impl DampeningTimers {
         }
     }
 
-    /// After a release, the next write starts a new delay.
+    /// Clears an attribute's timer when its dampened writes are released, so that the next write starts a new delay.
     pub fn entry_applied(&mut self, entry: &Entry) {
         if let Entry::Released { name } = entry {
             self.0.remove(name);

@@ -29,18 +29,18 @@ pub struct RequestId(pub u64);
 /// An input of a node.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// [`rota_replica::limits::TICK_MS`] have passed.
+    /// A timer tick, sent every [`rota_replica::limits::TICK_MS`] milliseconds.
     Tick,
     /// A raft message of an authenticated peer.
     Raft {
-        /// The peer.
+        /// The peer that sent the message.
         from: NodeId,
-        /// The message.
+        /// The encoded Raft message.
         message: Vec<u8>,
     },
-    /// Another message of an authenticated peer.
+    /// A non-Raft message from an authenticated peer.
     Peer {
-        /// The peer.
+        /// The peer that sent the message.
         from: NodeId,
         /// The message.
         message: Message,
@@ -53,16 +53,16 @@ pub enum Event {
     Membership(Report),
     /// An agent ended.
     AgentEnded {
-        /// Which run.
+        /// The id of the agent call that ended.
         run: RunId,
-        /// Its outcome.
+        /// The result of the agent call.
         outcome: AgentOutcome,
     },
-    /// The host reports that part of this resource has ended. A monitor has to determine its state.
+    /// The host reports that this resource may have exited, so its monitors must run now.
     MayHaveEnded(Text),
     /// A fence device operation on this host ended.
     DeviceEnded {
-        /// Which run.
+        /// The id of the fence device call that ended.
         attempt: AttemptId,
         /// The device's reply.
         reply: Reply,
@@ -71,22 +71,22 @@ pub enum Event {
     DevicesLooked(Vec<ObservedPowerStatus>),
     /// The ARP check found one of two nodes cut off from the network of the fence devices.
     CutOff {
-        /// As in [`Effect::RollCall`].
+        /// The id of the two-node fence race, from the [`Effect::RollCall`] that started the ARP check.
         race: AttemptId,
-        /// Which one.
+        /// Which of the two nodes is isolated.
         who: rota_fencing::arp_check::IsolatedHost,
     },
-    /// The result of [`Effect::Plan`].
+    /// The result of a scheduler run that [`Effect::Plan`] started.
     Planned(Box<SchedulerResult>),
-    /// The result of [`Effect::Digest`].
+    /// The state digest that [`Effect::Digest`] requested.
     Digested(StateDigest),
-    /// The stores on this host that hold committed changes which the cluster has lost.
+    /// The paths of set-aside Raft stores on this host that hold committed changes which the cluster has lost.
     ForkedStores(Vec<Text>),
     /// Write a snapshot in the next flush: the daemon is about to be replaced.
     SnapshotWanted,
     /// This host has completed its part of a cluster-wide change.
     Followed(HostAcknowledgement),
-    /// Something has happened on the stream of a remote node.
+    /// A remote node's stream was opened, delivered a message, or was closed.
     Remote {
         /// The stream.
         stream: StreamId,
@@ -97,9 +97,9 @@ pub enum Event {
     NetworksChecked(Vec<bool>),
     /// A request of a local client.
     Asked {
-        /// For the answer.
+        /// The id under which the reply to the client is sent.
         request: RequestId,
-        /// The request.
+        /// What the client requests.
         ask: ClientRequest,
     },
 }
@@ -107,11 +107,11 @@ pub enum Event {
 /// The power status that a fence device reports for a reachable node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedPowerStatus {
-    /// The node.
+    /// The node whose power status was queried.
     pub target: NodeName,
-    /// The device.
+    /// The fence device that was queried.
     pub device: rota_fencing::DeviceId,
-    /// The device reports it as off, so the device controls another host.
+    /// Whether the device reports the running node as off, which means that it controls another host.
     pub misleads: bool,
 }
 
@@ -120,16 +120,16 @@ pub struct ObservedPowerStatus {
 pub enum HostAcknowledgement {
     /// A step of a key rotation.
     Keys {
-        /// Which change.
+        /// The number of the key rotation.
         number: u64,
-        /// Which step.
+        /// The rotation step that this host has completed.
         step: RotationStep,
     },
-    /// A test of new links.
+    /// The result of testing a change of cluster links on this host.
     Links {
-        /// Which change.
+        /// The number of the link change.
         number: u64,
-        /// Why the host cannot use them.
+        /// Why the host cannot use the new links; `None` if it can.
         refused: Option<Text>,
     },
     /// The timeout in seconds of the watchdog that was fed, or why it is unusable.
@@ -143,10 +143,10 @@ pub enum Effect {
     Raft {
         /// The recipient.
         to: NodeId,
-        /// The message.
+        /// The encoded Raft message.
         message: Vec<u8>,
     },
-    /// Send another message.
+    /// Send a non-Raft message to a peer.
     Peer {
         /// The recipient.
         to: NodeId,
@@ -155,18 +155,18 @@ pub enum Effect {
     },
     /// Run an agent; [`Event::AgentEnded`] follows.
     RunAgent {
-        /// For the answer.
+        /// The id under which the agent's result is reported.
         run: RunId,
         /// The operation. For class `stonith`, it tests the device.
         op: Box<ResourceOp>,
     },
-    /// Cancel a queued run, or kill a running one; [`Event::AgentEnded`] follows.
+    /// Cancel a queued agent call, or kill the running agent; [`Event::AgentEnded`] follows.
     CancelAgent(RunId),
-    /// Discard the saved result of this run, which is now committed.
+    /// Discard the saved result of an agent call, because the result is now committed.
     ForgetRun(RunId),
     /// Run the scheduler off the event loop; [`Event::Planned`] follows.
     Plan(Box<SchedulerJob>),
-    /// Run this job off the main loop, and answer with [`Event::Digested`].
+    /// Compute a digest of the cluster state off the event loop; [`Event::Digested`] follows.
     Digest(Box<DigestJob>),
     /// Record durably whether this replica is diverged; see [`crate::Node::set_diverged`].
     Diverged(bool),
@@ -176,9 +176,9 @@ pub enum Effect {
     CancelDevice(AttemptId),
     /// Run the ARP check on the network of the fence devices; [`Event::CutOff`] may follow.
     RollCall {
-        /// For the answer.
+        /// The id of the two-node fence race, which is returned with the ARP check's result.
         race: AttemptId,
-        /// The peer.
+        /// The other node in the two-node fence race.
         rival: NodeId,
         /// The addresses of the devices.
         devices: std::collections::BTreeSet<Text>,
@@ -194,9 +194,9 @@ pub enum Effect {
     CheckNetworks(std::sync::Arc<Vec<CheckTarget>>),
     /// Answer a client.
     Tell {
-        /// The request.
+        /// The id of the client request that is answered.
         request: RequestId,
-        /// The answer.
+        /// The reply to send to the client.
         told: ClientReply,
     },
     /// The node list has changed: accept, connect to and save these nodes.
@@ -219,9 +219,9 @@ pub enum Effect {
     Named(Text),
     /// Arm or feed the watchdog; [`Event::Followed`] reports a changed result.
     FeedWatchdog {
-        /// Seconds from now to the reset.
+        /// The watchdog timeout: the seconds from now until the host is reset.
         timeout_s: u32,
-        /// Do not feed it after this time, which passes only if the event loop stalls.
+        /// The deadline after which the watchdog must not be fed. It passes only if the event loop stalls.
         until: Moment,
     },
     /// Disarm the watchdog, which no node relies on any more.
@@ -232,7 +232,7 @@ pub enum Effect {
     Depart,
     /// Exit at once with this fatal error.
     Die(Text),
-    /// Log a message for operators.
+    /// Write an event to the daemon log.
     Tale(LogEvent),
     /// Notify the observers of the Raft log, without waiting for them.
     Log(ObserverEvent),

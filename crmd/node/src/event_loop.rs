@@ -8,7 +8,7 @@ use crate::node::{Error, Node};
 
 pub use crate::compat::event_loop_aliases::*;
 
-/// The maximum number of events in one round.
+/// The maximum number of events handled in one iteration of the event loop.
 pub const BATCH_MAX: usize = 256;
 
 /// A node's environment: sockets, processes and a clock, real or simulated.
@@ -34,8 +34,8 @@ pub trait Environment {
     }
 }
 
-/// Runs one round: takes the pending events, sends the leader's new entries, then flushes the node and executes its
-/// effects until none are left.
+/// Runs one event loop iteration: handles pending events, sends the leader's new Raft entries, then flushes the node
+/// and executes its effects until none are left.
 ///
 /// # Errors
 /// Every error is fatal for the node.

@@ -40,7 +40,7 @@ pub(crate) struct Execution {
 }
 
 enum Backend {
-    /// The instance table is active. The retired executor runs nothing; the released API exposes it.
+    /// The backend for clusters with an instance table. The legacy executor is idle; the public API still exposes it.
     Table(Box<TableBackend>, Box<legacy::local::Local>),
     Legacy(Box<legacy::Execution>),
 }
@@ -106,7 +106,7 @@ impl Execution {
                 backend.load_rows(cx);
                 self.backend = Backend::from_table(backend, cx);
             }
-            // The Raft log was restored from before the activation.
+            // The Raft log was restored to a point before the instance table was enabled.
             (Backend::Table(..), None) if cx.is_member() => {
                 self.backend = Backend::Legacy(Box::new(legacy::Execution::new(None, cx)));
                 self.raise_token(token);
@@ -116,7 +116,7 @@ impl Execution {
         debug_assert_eq!(self.newest_token(), token, "a switch keeps the fencing token");
     }
 
-    /// Registers this daemon, and asks for the probes that it needs.
+    /// Registers this daemon in the cluster state, and requests any probes that its resources need.
     pub fn advance(&mut self, quorate: bool, is_departing: bool, cx: &mut Context<impl LogStore>) {
         match &mut self.backend {
             Backend::Table(..) if is_departing => {}
@@ -194,7 +194,7 @@ impl Execution {
         }
     }
 
-    /// Follows an entry, which has changed these `rows` of the instance table.
+    /// Updates the executor after a Raft log entry was applied. `rows` lists the instances whose state it changed.
     pub fn entry_applied(
         &mut self,
         proposal: &Proposal,
@@ -206,7 +206,7 @@ impl Execution {
             && is_accepted
         {
             let (me, op) = (cx.config.me, request.intent.op);
-            // A daemon that restarts without quorum must know what it may have to stop.
+            // Persist the commit index: a daemon restarted without quorum must know what it may have to stop.
             if request.key.node == me && op.is_activation() || op == Op::MigrateTo(me) {
                 cx.replica.request_commit_save();
             }
@@ -217,7 +217,7 @@ impl Execution {
         }
     }
 
-    /// The result of a request is committed, or was rejected.
+    /// Records that the result of an action request was committed or rejected.
     pub fn result_committed(&mut self, id: ActionRequestId, is_own: bool) {
         self.completed_requests.insert(id);
         if self.completed_requests.len() > REMEMBERED_REQUESTS {
@@ -232,7 +232,7 @@ impl Execution {
         self.completed_requests.contains(&id)
     }
 
-    /// This incarnation has become a member. Requests from earlier memberships were for its predecessor.
+    /// Raises the fencing token when this incarnation joins, because older requests were meant for an earlier one.
     pub fn joined(&mut self, cx: &Context<impl LogStore>) {
         self.raise_token(cx.lowest_token());
         if let Some(backend) = self.legacy_mut() {
@@ -262,14 +262,14 @@ impl Execution {
         let (is_shutdown, is_own) = (request.task == RequestedAction::Leave, from == cx.config.me);
         let uses_table = self.legacy().is_none() || cx.state.instance_table().is_some();
         if !cx.is_member() || uses_table && !is_shutdown {
-            // The request is for this incarnation's predecessor, or from before the activation of the table.
+            // The request is for an earlier incarnation, or was sent before the instance table was enabled.
             Disposition::Ignore
         } else if request.is_activation() && waits_for_lease {
-            // Peers may be waiting for the watchdog timeout, and the request may be old. A peer resends it.
+            // Without a watchdog lease, peers may be awaiting this node's reset. A peer DC resends its request.
             if is_own { Disposition::HoldForLease } else { Disposition::Ignore }
         } else if request.is_activation() && !is_own && cx.peers.is_draining_backlog(cx.now.moment)
         {
-            // After a stall its prerequisites may be gone, and this node may no longer be a member.
+            // After a stall, the request's prerequisites may be gone and this node may no longer be a member.
             Disposition::Ignore
         } else if is_shutdown && request.token >= self.newest_token() {
             Disposition::ShutDown
@@ -278,7 +278,7 @@ impl Execution {
         }
     }
 
-    /// Begins or refuses a request, and tells the DC which.
+    /// Starts or refuses an action request, and sends the DC an acknowledgement or a refusal.
     pub fn execute_request(
         &mut self,
         from: NodeId,
@@ -333,12 +333,12 @@ impl Execution {
         None
     }
 
-    /// The actions in flight that have neither an intent nor a result in the log.
+    /// The in-flight actions for which the Raft log has neither a request nor a result.
     pub fn unlogged_actions(&self) -> Vec<ActionRequest> {
         self.open_requests().into_iter().filter(|it| !self.has_committed_result(it.id)).collect()
     }
 
-    /// Requests of a DC with an older token are refused.
+    /// The newest fencing token that this node has seen. Requests with an older token are refused.
     pub fn newest_token(&self) -> FencingToken {
         on_backend!(&self.backend, newest_token())
     }
@@ -350,7 +350,7 @@ impl Execution {
         }
     }
 
-    /// Whether the log has yet to learn that this node's instances need probes. The DC waits for that.
+    /// Whether this node's resources need probes that the Raft log does not record yet. The DC waits until it does.
     pub fn needs_reprobe(&self, cx: &Context<impl LogStore>) -> bool {
         match &self.backend {
             Backend::Table(backend, _) => backend.reprobe_cause().is_some(),
@@ -365,7 +365,7 @@ impl Execution {
         }
     }
 
-    /// Makes the next daemon probe everything: administrators start and promote services by hand meanwhile.
+    /// Makes the next daemon probe all resources, because administrators may start or promote them while it is down.
     pub fn record_shutdown(&mut self) {
         on_backend!(&mut self.backend, record_shutdown());
     }
@@ -377,7 +377,7 @@ impl Execution {
         }
     }
 
-    /// Whether an instance that the DC does not know of has to be stopped first.
+    /// Whether the shutdown must wait until an instance that the DC does not know of has been stopped.
     pub fn delays_shutdown(&self, was_deferred: bool, state: &ClusterState) -> bool {
         let local = self.legacy().map(legacy::Execution::local);
         local.is_some_and(|it| {
@@ -390,7 +390,7 @@ impl Execution {
         on_backend!(&mut self.backend, plan_without_quorum(is_leaving, cx))
     }
 
-    /// Begins a stop or demotion. Returns its run, if it needs an agent.
+    /// Starts a stop or demotion without quorum. Returns the id of the agent call, if one is needed.
     pub fn run_without_quorum(
         &mut self,
         op: ResourceOp,
@@ -399,12 +399,12 @@ impl Execution {
         on_backend!(&mut self.backend, run_without_quorum(op, cx))
     }
 
-    /// Whether this node has stopped the operation's instance, and the log does not say so yet.
+    /// Whether this node has stopped the instance of `op`, but the result is not committed yet.
     pub fn has_stopped(&self, op: &ResourceOp) -> bool {
         on_backend!(&self.backend, has_stopped(op))
     }
 
-    /// Whether a result shows that a resource, which was only suspected here, cannot be on this node.
+    /// Whether an agent's result proves that a resource which was only suspected to run on this node does not.
     pub fn proves_absence(&self, run: RunId, outcome: &AgentOutcome) -> bool {
         self.legacy().is_some_and(|it| it.local().finds_a_guess_wrong(run, outcome))
     }

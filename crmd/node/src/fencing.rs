@@ -1,4 +1,4 @@
-//! A node's part in fencing. [`Fencing`] passes each [`Input`] to the parts that it concerns.
+//! The fencing subsystem of a node. [`Fencing`] routes each [`Input`] to the components that handle it.
 //!
 //! Every node runs [`devices`] and keeps the queue of [`manual`] requests. The DC also runs [`jobs`] and
 //! [`unfencing`]. In a pair, [`two_node`] and [`restart`] decide when one node may continue alone.
@@ -52,11 +52,11 @@ pub(crate) use restart::{AwaitedPeer, WaitReason};
 
 /// An event for [`Fencing::step`].
 pub(crate) enum Input<'a> {
-    /// Lets a restarted sole voter check its log.
+    /// Advances the check of whether a restarted node that is the only voter has a current Raft log.
     AdvanceRestartCheck,
     /// Begins, advances or cancels the two-node fence race.
     AdvanceRace,
-    /// Does all other work that is due.
+    /// Performs all due fencing work other than the restart check and the two-node race.
     Advance,
     /// Raft has a new leader. `dc_term` is the term in which this node is the DC.
     LeaderChanged { leader: Option<NodeId>, dc_term: Option<Term> },
@@ -64,7 +64,7 @@ pub(crate) enum Input<'a> {
     Applied(LogIndex),
     /// A snapshot at this index has replaced the state.
     Restored(LogIndex),
-    /// This proposal has changed the state.
+    /// The given committed proposal has changed the cluster state.
     StateChanged(&'a StateChange, ProposalId),
     /// A member or a remote node has joined.
     Joined(NodeName, Incarnation),
@@ -72,7 +72,7 @@ pub(crate) enum Input<'a> {
     Fenced(&'a NodeName, Proof),
     /// The transition fences a node.
     Scheduled { target: NodeName, action: FenceAction, delay_s: u32 },
-    /// The transition fences no nodes but these.
+    /// The complete set of nodes that the current transition fences; other scheduled fencing is cancelled.
     ScheduledTargets(BTreeSet<NodeName>),
     /// A leader asks this node to run a device.
     RunDevice(NodeId, Box<FenceDeviceRequest>),
@@ -84,11 +84,11 @@ pub(crate) enum Input<'a> {
     PeerReply(AttemptId, Reply),
     /// The power status that devices report for reachable nodes.
     PowerStatus(Vec<ObservedPowerStatus>),
-    /// The result of a race's ARP check.
+    /// The result of the ARP reachability check in a two-node fence race.
     ArpChecked(AttemptId, IsolatedHost),
     /// A restarted sole voter asks for the state of this node's log.
     LogQuery(NodeId),
-    /// A peer's answer to that query.
+    /// A peer's reply to a `LogQuery`, with the state of its Raft log.
     LogReply(NodeId, LogState),
 }
 
@@ -161,7 +161,7 @@ impl Fencing {
             }
             Input::Fenced(target, proof) => {
                 if matches!(proof, Proof::Administrator { .. }) {
-                    // The administrator may be working on the host.
+                    // Do not power the host on again: the administrator may be working on it.
                     devices.keep_off(target);
                 }
                 if let Some(mut dc) = self.dc_parts(cx, deps) {
@@ -208,7 +208,7 @@ impl Fencing {
         );
     }
 
-    /// Takes an administrator's confirmation that a node is off. Returns the verdict to commit, if one is needed.
+    /// Handles an administrator's confirmation that a node is off. Returns the fencing result to commit, if any.
     pub fn confirm(
         &mut self,
         target: &NodeName,
@@ -222,7 +222,7 @@ impl Fencing {
                 self.two_node.continue_without(target, cx, &mut self.devices);
                 Ok(Some(verdict))
             }
-            // The log already has the node as stopped or fenced.
+            // Nothing to commit: the Raft log already records the node as stopped or fenced.
             Err(_) if was_awaited => Ok(None),
             Err(error) => Err(error),
         }
@@ -238,7 +238,7 @@ impl Fencing {
         self.devices.power_ons_to_save(cx)
     }
 
-    /// The running jobs; none unless this node is the DC.
+    /// The running fencing jobs; empty unless this node is the DC.
     pub fn jobs(&self) -> impl Iterator<Item = rota_fencing::JobView<'_>> {
         self.dc_jobs().map(Jobs::fencer).into_iter().flat_map(Fencer::jobs)
     }
@@ -259,12 +259,12 @@ impl Fencing {
             .unwrap_or_default()
     }
 
-    /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
+    /// Whether a two-node fence race is under way. Resources stay up without quorum, since the peer must fence first.
     pub fn is_racing(&self) -> bool {
         self.two_node.is_racing()
     }
 
-    /// The two-node race, for the status.
+    /// The progress of the two-node fence race, for the status report.
     pub fn race_progress(&self, state: &ClusterState) -> Option<PendingFencing> {
         self.two_node.progress(state)
     }
@@ -274,7 +274,7 @@ impl Fencing {
         self.restart.has_passed()
     }
 
-    /// Why this node, the only voter, does not elect itself.
+    /// The peer that this node, the only voter, waits for before electing itself, and the reason.
     pub fn awaited_peer(&self, state: &ClusterState) -> Option<AwaitedPeer> {
         self.restart.awaited_peer(state)
     }
@@ -366,7 +366,7 @@ impl Fencing {
             StateChange::Remotes(changes) => {
                 changes.iter().any(|(_, it)| *it == RemoteChange::Added)
             }
-            // Only members test fence devices.
+            // Operations on remote nodes are irrelevant, because only members test fence devices.
             StateChange::Operation { node, .. } => cx.state.remote_named(node).is_none(),
             _ => true,
         };
@@ -390,7 +390,7 @@ impl Fencing {
                         self.devices.keep_off(target);
                     }
                     if request.wish.needs_off() {
-                        // The administrator may have corrected the wiring behind the devices.
+                        // Trust the target's fence devices again: the administrator may have corrected their wiring.
                         self.two_node.trust_devices_of(target);
                     }
                     self.manual.enqueue(target, request.clone(), origin, &cx.state);
@@ -404,7 +404,7 @@ impl Fencing {
         }
     }
 
-    /// Takes the reply to a device request of this node. Each part recognizes its own attempts.
+    /// Passes a fence device's reply to unfencing, the two-node race and the DC's jobs; each ignores others' attempts.
     fn device_replied(
         &mut self,
         attempt: AttemptId,

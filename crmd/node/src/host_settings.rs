@@ -26,12 +26,12 @@ pub(crate) struct HostSettings {
     link_priorities: BTreeMap<LinkId, u8>,
     link_mode: LinkMode,
     cluster_name: Text,
-    /// For each node being removed: the new keys, and since when the removal could have been committed.
+    /// For each node being removed: the replacement keys, and the start of the wait for the removal's commit.
     keys_after_removal: Vec<(NodeId, Box<KeySet>, Moment)>,
 }
 
 impl HostSettings {
-    /// Requests the host's part of each change, and repeats unconfirmed requests.
+    /// Asks the daemon to apply each cluster-wide change on this host, and repeats unconfirmed requests.
     pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
         self.propose_due_keys(cx);
         let (state, now) = (&cx.state, cx.now.moment);
@@ -47,7 +47,7 @@ impl HostSettings {
             self.link_mode = state.link_mode;
             cx.effects.push(Effect::LinkMode(state.link_mode));
         }
-        // Skip the old names that a log replay passes through.
+        // Apply the cluster name only as a member, which skips the old names in a log replay.
         if self.cluster_name != state.name && cx.is_member() {
             self.cluster_name = state.name.clone();
             cx.effects.push(Effect::Named(state.name.clone()));
@@ -62,7 +62,7 @@ impl HostSettings {
         }
     }
 
-    /// Has the host record the cluster's feature level, so that an older daemon refuses to start.
+    /// Asks the daemon to save the cluster's feature level, so that an older daemon refuses to start.
     pub fn record_feature_level(&mut self, cx: &mut Context<impl LogStore>) {
         if cx.state.reached > self.feature_level {
             self.feature_level = cx.state.reached;
@@ -105,7 +105,7 @@ impl HostSettings {
             let since = if cx.is_quorate() { since } else { cx.now.moment };
             let is_in_roster = cx.state.roster.contains_key(&node);
             if is_in_roster && cx.now.moment.since(since) > NODE_REMOVAL_TIMEOUT {
-                // The removal was refused.
+                // The node's removal was refused, so discard the replacement keys.
                 continue;
             }
             let raft = cx.replica.members();
@@ -130,7 +130,7 @@ impl HostSettings {
         else {
             return true;
         };
-        // No node waits for the last step, but a full disk must not leave the old keys valid forever.
+        // Retry the final step too, though no node waits for it: a full disk must not leave old keys valid.
         let is_done = match change.is_in_progress() {
             true => change.done.contains(&cx.config.me),
             false => self.completed_key_step == Some(current),

@@ -1,9 +1,9 @@
 //! One cluster node as a state machine (pure).
 //!
-//! The daemon drives [`Node`] with real sockets, disks and agents, and the simulator with simulated
-//! ones. Data flows one way: [`Event`] → [`entry::Proposal`] → Raft log →
-//! [`state::ClusterState::apply`] → scheduler and [`controller`] on the DC → logged intent → executor →
-//! report, which is a proposal again. `docs/architecture.md` has the layers.
+//! The daemon drives [`Node`] with real sockets, disks and agents, and the simulator with simulated ones. Data flows
+//! one way: [`Event`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
+//! on the DC → logged operation request → executor → result, which is a proposal again. `docs/architecture.md`
+//! describes the layers.
 
 mod activity;
 mod cib;

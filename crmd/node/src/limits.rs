@@ -1,4 +1,4 @@
-//! Every limit of a node, with the reason for its number.
+//! A node's limits and timeouts, each with the reason for its value.
 
 use std::time::Duration;
 
@@ -60,24 +60,24 @@ pub const REMEMBERED_REQUESTS: usize = 4_096;
 /// How many fence device attempts a node remembers, to answer duplicates. Far fewer run at once.
 pub const REMEMBERED_ATTEMPTS: usize = 256;
 
-/// When the first slot of a two-node fence race begins.
+/// The delay from the loss of contact to the first time slot of a two-node fence race.
 pub const RACE_FIRST_SLOT_DELAY: Duration = rota_fencing::two_node::GRACE;
 
-/// When the second slot begins.
+/// The delay from the loss of contact to the second time slot of a two-node fence race.
 pub const RACE_SECOND_SLOT_DELAY: Duration =
     RACE_FIRST_SLOT_DELAY.saturating_add(rota_fencing::two_node::SLOT);
 
 /// How long after the start of a fence race its ARP check is valid; the network may recover.
 pub const ARP_CHECK_VALIDITY: Duration = Duration::from_millis(500);
 
-/// The length of a slot with cloud fence agents.
+/// The length of a time slot in a two-node fence race that uses cloud fence agents.
 pub const RACE_CLOUD_SLOT: Duration = rota_fencing::two_node::CLOUD_SLOT;
 
 /// The initial delay before a failed two-node fencing is retried. It doubles, because BMCs lock out repeated attempts.
 pub const RACE_RETRY_DELAY: Duration = Duration::from_secs(2);
 
-/// How soon unreachable devices are queried again. That causes no lockout, and both nodes must notice their return at
-/// about the same time.
+/// The interval between queries of unreachable fence devices in a fence race. It is short because such queries cause no
+/// lockout, and both nodes must notice the devices' return at about the same time.
 pub const RACE_QUERY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The longest [`RACE_RETRY_DELAY`].
@@ -86,39 +86,39 @@ pub const RACE_RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 /// How long clients wait while one of two nodes cannot fence its peer.
 pub const RACE_CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long without a quorum before this node acts on `no-quorum-policy`. An election after the
-/// loss of a leader takes some 100 ms and must not stop services; others take over only after
-/// this node has been fenced, so that waiting costs no safety where fencing is on.
+/// How long this node may lack quorum before it applies `no-quorum-policy`. An election after a leader's loss takes
+/// about 100 ms and must not stop services. With fencing enabled the wait is safe, because other nodes take over only
+/// after fencing this one.
 pub const QUORUM_GRACE: Duration = Duration::from_millis(1_500);
 
-/// [`QUORUM_GRACE`] while a majority's heartbeats arrive and fencing is enabled. Slow disks on the other nodes, during
-/// a backup for example, delay the election and should not stop services here.
+/// Replaces [`QUORUM_GRACE`] while a majority's heartbeats arrive and fencing is enabled. Slow disks on the other
+/// nodes, during a backup for example, delay the election and should not stop services on this node.
 pub const SLOW_DISKS_GRACE: Duration = Duration::from_secs(8);
 
 /// How often a node looks for resources that it started but that are in neither the configuration nor the history. The
 /// check takes microseconds.
 pub const ORPHAN_SCAN_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The timeout in milliseconds for probing such a resource: the default of a probe.
+/// The timeout in milliseconds for probing an orphaned resource, equal to the default probe timeout.
 pub const ORPHAN_PROBE_TIMEOUT_MS: u32 = 20_000;
 
 /// The initial delay before a stop that failed without quorum is retried. It doubles up to [`RETRY_STOP_MAX`].
 pub const RETRY_STOP: Duration = Duration::from_secs(2);
 
-/// See [`RETRY_STOP`]. Every attempt is logged when quorum returns.
+/// The upper limit of the [`RETRY_STOP`] delay. Every stop attempt is logged when quorum returns.
 pub const RETRY_STOP_MAX: Duration = Duration::from_secs(120);
 
 /// How many transitions may follow each other immediately. The next waits for [`TRANSITION_BACKOFF`], so that a transition loop
 /// cannot saturate the host.
 pub const TRANSITION_BURST_MAX: u32 = 50;
 
-/// See [`TRANSITION_BURST_MAX`].
+/// The delay before the next transition after [`TRANSITION_BURST_MAX`] back-to-back transitions.
 pub const TRANSITION_BACKOFF: Duration = Duration::from_secs(1);
 
-/// A scheduler run that takes longer is reported. The largest supported cluster needs a quarter of this.
+/// A scheduler run longer than this is logged as slow. The largest supported cluster needs a quarter of it.
 pub const SLOW_SCHEDULER_THRESHOLD: Duration = Duration::from_secs(4);
 
-/// So many starts of a resource on a node may follow each other closely before the next waits.
+/// How many times a resource may start on a node in quick succession before further starts are delayed.
 pub const RESTART_BURST_MAX: u32 = 4;
 
 /// Starts count as consecutive if they are closer than this plus the current back-off.
@@ -127,7 +127,7 @@ pub const RESTART_BURST_WINDOW: Duration = Duration::from_secs(2);
 /// The initial back-off for consecutive starts. It doubles up to [`RESTART_PAUSE_MAX`].
 pub const RESTART_PAUSE: Duration = Duration::from_millis(100);
 
-/// See [`RESTART_PAUSE`].
+/// The upper limit of the [`RESTART_PAUSE`] back-off between consecutive starts.
 pub const RESTART_PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// How long a cancelled fencing may take to show an effect: the device has to act, and the loss has to be committed.
@@ -143,14 +143,14 @@ pub const UNFENCE_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// A failed power-on is retried after twice this delay, which doubles up to [`POWER_ON_RETRY_DELAY_MAX`].
 pub const POWER_ON_RETRY_DELAY: Duration = Duration::from_secs(5);
 
-/// See [`POWER_ON_RETRY_DELAY`].
+/// The upper limit of the delay between power-on retries; see [`POWER_ON_RETRY_DELAY`].
 pub const POWER_ON_RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 
-/// How long other lost nodes are awaited after one has returned. After a switch restart, hosts reconnect some
+/// How long the DC waits for other lost nodes after one has returned. After a switch restart, hosts reconnect a few
 /// heartbeats apart.
 pub const REJOIN_GRACE: Duration = Duration::from_millis(500);
 
-/// Only the first return within this time causes a wait, so that a flapping link cannot block the cluster.
+/// The minimum time between two [`REJOIN_GRACE`] waits, so that a flapping link cannot block the cluster.
 pub const REJOIN_GRACE_COOLDOWN: Duration = Duration::from_secs(5);
 
 /// How long a member may take to accept the heartbeats of new nodes. It exceeds the longest probation in
@@ -163,17 +163,18 @@ pub const POWER_ON_REPEATS: u32 = 4;
 /// How long a host may take to boot before its power-on is repeated.
 pub const BOOT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// For how many seconds after a power-on it may be repeated automatically.
+/// The period in seconds after a power-on during which it may be repeated automatically.
 pub const POWER_ON_REPEAT_WINDOW_S: i64 = 120;
 
-/// After how many seconds a pending power-on is saved again. A restarted daemon trusts it only for
-/// [`POWER_ON_REPEAT_WINDOW_S`].
+/// The interval in seconds at which pending power-ons are saved again. A restarted daemon trusts the saved state only
+/// for [`POWER_ON_REPEAT_WINDOW_S`].
 pub const POWER_ON_SAVE_INTERVAL_S: u64 = 20;
 
 /// How long a slow BMC may take to execute an abandoned command, even after the host has been powered on again.
 pub const BMC_COMMAND_DELAY_MAX: Duration = Duration::from_secs(60);
 
-/// How long a member that reaches only some of its peers is awaited. It exceeds the probation of a peer that was lost.
+/// How long the DC waits before it removes a member that reaches only some of its peers. The time exceeds the heartbeat
+/// probation of a peer that was lost.
 pub const PARTIAL_CONNECTIVITY_GRACE: Duration = Duration::from_secs(2);
 
 /// An event loop that was inactive for this long has stalled. It wakes twenty times a second, and peers consider it
@@ -183,7 +184,7 @@ pub const LOOP_STALL_THRESHOLD: Duration = Duration::from_millis(400);
 /// After a stall of this length, peers have declared the node lost even if its heartbeats continued.
 pub const LOOP_STALL_LOST_AFTER: Duration = Duration::from_secs(3);
 
-/// How long a node is assumed to be processing its backlog after such a stall.
+/// How long a node is assumed to be processing queued messages after a stall of [`LOOP_STALL_LOST_AFTER`].
 pub const BACKLOG_GRACE: Duration = Duration::from_millis(400);
 
 /// How long a new leader without a majority's heartbeats delays its first transition: a little more than
@@ -212,7 +213,7 @@ pub const REJOIN_PROBATION: Duration = Duration::from_secs(2);
 /// How far a member's log may lag behind the DC's. A member that lags more is soon removed ([`PEER_RESPONSE_TIMEOUT`]).
 pub const MEMBER_LAG_MAX: Duration = Duration::from_secs(5);
 
-/// See [`REJOIN_PROBATION`].
+/// The upper limit of [`REJOIN_PROBATION`], the time that a lagging node must keep up before it rejoins.
 pub const REJOIN_PROBATION_MAX: Duration = Duration::from_secs(60);
 
 /// The number of failures beyond which [`REJOIN_PROBATION`] stops growing.
@@ -221,11 +222,11 @@ pub const PROBATION_DOUBLINGS_MAX: u32 = 8;
 /// A request that is not resent within this time is no longer awaited. Open requests are resent every [`RESEND_ACTION_REQUEST`].
 pub const AWAITED_REPLY_EXPIRY: Duration = Duration::from_millis(1_500);
 
-/// The most that one round of the loop counts towards peers' deadlines: a little over a tick. After a longer local
-/// stall their answers may be queued.
+/// The most time that one event loop iteration counts towards peers' deadlines: a little over a tick. After a longer
+/// local stall, their answers may still be queued.
 pub const ROUND_ELAPSED_MAX: Duration = Duration::from_millis(150);
 
-/// The maximum number of a transition's actions that are sent for the history.
+/// The maximum number of actions in the transition summary that is sent for the event history.
 pub const SUMMARY_ACTIONS_MAX: usize = 200;
 
 /// How long the removal of a node may take to commit.

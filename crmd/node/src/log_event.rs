@@ -16,17 +16,17 @@ pub enum LogEvent {
     Leader {
         /// The leader, if there is one.
         leader: Option<NodeId>,
-        /// In which term.
+        /// The current Raft term.
         term: Term,
     },
     /// This node is the DC, and knows all actions in flight.
     InCharge {
-        /// In which term.
+        /// The Raft term in which this node is the DC.
         term: Term,
     },
     /// A membership was installed.
     View {
-        /// Its id.
+        /// The membership's ID.
         id: ViewId,
         /// The members.
         members: Vec<NodeName>,
@@ -35,32 +35,32 @@ pub enum LogEvent {
     },
     /// The DC computed a transition.
     Planned {
-        /// Its number.
+        /// The transition's number.
         transition: u64,
-        /// Why it was made.
+        /// The event that triggered the transition.
         why: AbortReason,
-        /// Its actions, without pseudo-actions.
+        /// The transition's actions, without pseudo-actions.
         actions: Vec<Text>,
     },
     /// A transition has ended.
     Finished {
-        /// Its number.
+        /// The transition's number.
         transition: u64,
         /// Whether all actions succeeded.
         complete: bool,
     },
     /// The DC requested an action.
     Ordered {
-        /// The node.
+        /// The node that will run the action.
         node: NodeName,
         /// The operation key.
         key: Text,
-        /// Why it was scheduled.
+        /// Why the action was scheduled.
         why: Option<Text>,
     },
     /// An operation result is committed.
     Ended {
-        /// The node.
+        /// The node that ran the operation.
         node: NodeName,
         /// The operation key.
         key: Text,
@@ -69,40 +69,41 @@ pub enum LogEvent {
     },
     /// A node counts as lost because it does not respond, although its heartbeats arrive.
     NotFollowing {
-        /// The node.
+        /// The unresponsive node.
         node: NodeName,
-        /// What it has not answered.
+        /// A description of the message that the node has not answered.
         why: Text,
     },
     /// Too few nodes respond to this leader, so it steps down.
     NobodyFollows,
-    /// The second of two nodes is gone or has lost its log, so this one votes alone until it has caught up.
+    /// In a two-node cluster, the peer is gone or has lost its log. This node is the only voter until the peer has
+    /// caught up.
     VotesAlone {
-        /// The peer.
+        /// The absent peer, which has lost its vote.
         without: NodeName,
     },
     /// This node is the only voter in its log, but cannot tell whether that log is current.
     AwaitsPeer {
-        /// The node that may have been in charge since.
+        /// The peer that may have been the DC since this node's log was written.
         peer: NodeName,
-        /// What is known about it.
+        /// Why this node waits, such as the peer's power status.
         why: Text,
     },
     /// The saved runtime state belongs to another cluster.
     OtherMemory {
-        /// This node.
+        /// The local node's name.
         node: NodeName,
-        /// What it says is running here.
+        /// The resources that the saved state lists as running on this node.
         running: Vec<Text>,
     },
     /// The saved runtime state is unreadable.
     MemoryLost {
-        /// This node.
+        /// The local node's name.
         node: NodeName,
-        /// The error.
+        /// Why the saved state could not be read.
         why: Text,
     },
-    /// This node refuses an action request.
+    /// This node refused an action request from a former DC.
     Refused {
         /// The operation key.
         key: Text,
@@ -113,52 +114,52 @@ pub enum LogEvent {
     },
     /// A configuration named nodes that are not in this cluster.
     LeftOut {
-        /// Their names.
+        /// The names of the ignored nodes.
         names: Vec<Text>,
     },
-    /// A node is to be fenced.
+    /// The fencing of a node begins.
     Fencing {
-        /// The node.
+        /// The node being fenced.
         target: NodeName,
-        /// The reason.
+        /// Why the node is being fenced.
         why: Text,
     },
     /// A node's fencing is confirmed.
     Proven {
-        /// The node.
+        /// The fenced node.
         target: NodeName,
-        /// The confirmation.
+        /// How the fencing was confirmed.
         proof: Proof,
     },
     /// All fence devices have failed for a node.
     Stuck {
-        /// The node.
+        /// The node that could not be fenced.
         target: NodeName,
         /// The devices' errors.
         why: Text,
     },
     /// This node delays its shutdown, because a device that it ran may still power off a host.
     StaysFor {
-        /// That host.
+        /// The fenced host that may still need a power-on.
         target: NodeName,
     },
-    /// The checker rejected a transition, which is not executed.
+    /// A transition failed its safety check, and is not executed.
     PlanRefused {
-        /// What the checker found.
+        /// The violation that the safety check found.
         why: Text,
     },
-    /// The admission check refused an action.
+    /// An action was refused by the admission check, which validates each operation request in the Raft log.
     NotAdmitted {
         /// The action, such as `vip_start_0`.
         key: Text,
-        /// Its node.
+        /// The node that would have run the action.
         node: NodeName,
-        /// The reason.
+        /// Why the action was refused.
         why: Text,
     },
     /// A scheduler run is slow. Actions in flight continue.
     PlanIsSlow {
-        /// For how long.
+        /// How long the scheduler has been running.
         since: std::time::Duration,
     },
     /// This node lost quorum and applies `no-quorum-policy`.
@@ -167,16 +168,16 @@ pub enum LogEvent {
     QuorumBack,
     /// Remote or guest nodes have changed.
     Remotes {
-        /// The nodes.
+        /// The remote or guest nodes that changed.
         nodes: Vec<NodeName>,
-        /// How.
+        /// What happened to the nodes.
         change: RemoteChange,
     },
-    /// This gateway has closed the session of a node that exceeded its permissions.
+    /// This node closed the session of a remote node that exceeded its permissions.
     RemoteRefused {
-        /// The node.
+        /// The disconnected remote node.
         node: NodeName,
-        /// What it did.
+        /// How the remote node exceeded its permissions.
         why: Text,
     },
 }
@@ -328,7 +329,7 @@ fn write_remote_change(
 pub(crate) struct NodeList<'a>(pub &'a [NodeName]);
 
 impl NodeList<'_> {
-    /// At most `count` of them, and how many are left out.
+    /// Formats at most `count` node names, followed by the number of omitted names.
     pub fn format_truncated(&self, count: usize) -> String {
         match self.0.split_at_checked(count).filter(|(_, rest)| !rest.is_empty()) {
             Some((shown, rest)) => format!("{} and {} more", NodeList(shown), rest.len()),

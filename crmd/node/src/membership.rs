@@ -1,4 +1,5 @@
-//! Elections and memberships. A node belongs in the next membership if it has heartbeats and acknowledgements.
+//! Leader elections and membership changes. A node belongs in the next membership if its heartbeats arrive and it
+//! acknowledges the leader's messages.
 
 pub mod follower_progress;
 mod voters;
@@ -26,22 +27,22 @@ use follower_progress::{FollowerProgress, LeaderLog};
 /// An event for [`Membership::step`].
 pub(crate) enum Input<'a> {
     RoleChanged(Role),
-    /// Nodes have entered or left the roster.
+    /// Nodes were added to or removed from the roster (the list of configured cluster nodes).
     RosterChanged,
     /// The Raft configuration may no longer match the roster.
     ReconcileVoters,
     /// A peer's message has arrived, which may acknowledge a request.
     Received(NodeId, &'a Message),
-    /// The queued effects are about to be executed.
+    /// The queued messages are about to be sent, so their reply deadlines start.
     Sending,
     ScaleTimeouts,
     CheckFollowers,
     ProposeMembership,
     /// Asks to be added to Raft, if this node's store is empty.
     RequestRaftMembership,
-    /// A peer with this empty store asks to be added to Raft.
+    /// A peer asks to be added to Raft, and gives the ID of its empty log store.
     StoreIsNew(NodeId, StoreId),
-    /// A peer requires at least this ID of this node's empty store.
+    /// A peer rejected the ID of this node's empty log store, and gives the lowest ID that it accepts.
     StoreIsStale(NodeId, StoreId),
 }
 
@@ -64,12 +65,12 @@ enum Phase {
 #[derive(Default)]
 pub(crate) struct Membership {
     phase: Phase,
-    /// Since when the removal of a member has been delayed, because it may soon reach its peers again.
+    /// When the leader began to delay the removal of a member that may soon reach its peers again.
     removal_delayed_since: Option<Moment>,
 }
 
 impl Membership {
-    /// The entry point for all events.
+    /// Handles one membership event; all events enter here.
     pub fn step(
         &mut self,
         input: Input<'_>,
@@ -87,7 +88,7 @@ impl Membership {
                 self.phase = Phase::Follower;
             }
             Input::RosterChanged => {
-                // Publish only the latest: an old list from a log replay would disconnect nodes that joined later.
+                // Publish only the latest roster: an old one from a log replay would disconnect newer nodes.
                 cx.effects.retain(|effect| !matches!(effect, Effect::Roster(_)));
                 cx.effects.push(Effect::Roster(cx.state.roster.values().cloned().collect()));
             }
@@ -122,7 +123,7 @@ impl Membership {
         let catching_up =
             cx.replica.followers().into_iter().filter(|it| it.has.0 == 0 || it.takes_snapshot);
         let slow = self.followers().into_iter().flat_map(FollowerProgress::slow_nodes);
-        // A watchdog still fences a node that all devices have failed for.
+        // Fencing has failed only if all devices have failed and no watchdog will reset the node.
         let failed = fencing.jobs().filter(|job| {
             matches!(job.phase, JobPhase::Exhausted { .. })
                 && cx.state.watchdog_of(job.target).is_none()
@@ -155,13 +156,13 @@ impl Membership {
         }
         let (Phase::Leader(tracker), replica) = (&mut self.phase, &cx.replica) else { return };
         let committed = replica.commit_index();
-        // Followers cannot receive what this node does not send.
+        // While this node withholds uncommitted entries, measure followers against the commit index.
         let last = if replica.is_sole_voter() || replica.withholds_entries() {
             committed
         } else {
             replica.last_index()
         };
-        // A node whose disk is stalled acknowledges nothing, but still applies what it receives.
+        // Count received entries too: a node with a stalled disk applies them but acknowledges nothing.
         let mut followers = replica.followers();
         for follower in &mut followers {
             follower.has = follower
@@ -191,7 +192,7 @@ impl Membership {
         }
     }
 
-    /// A daemon that is not a member yet accepts no request, and so gets no deadline.
+    /// Starts a reply deadline for each queued request to a member. Non-members accept no requests, and get none.
     fn start_reply_deadlines(&mut self, cx: &Context<impl LogStore>) {
         let Phase::Leader(followers) = &mut self.phase else { return };
         for effect in &cx.effects {
@@ -236,8 +237,8 @@ impl Membership {
     }
 }
 
-/// Takes a Raft message, unless a majority has lost the sender's heartbeats. Such a leader could never install a
-/// membership, and its messages would prevent an election.
+/// Passes a message to Raft, unless a majority has lost the sender's heartbeats. Such a sender could never install a
+/// membership as leader, and its messages would prevent an election.
 pub(crate) fn receive_raft_message(
     from: NodeId,
     message: Vec<u8>,
@@ -251,7 +252,7 @@ pub(crate) fn receive_raft_message(
     }
     let was_in_charge = cx.replica.is_sole_voter() && fencing.has_passed_restart_check();
     match cx.replica.step(replica::Input::Received { from, message }) {
-        // This node has committed entries by itself, so its store is not merely old: it is a fork.
+        // This node has committed entries as the sole voter, so its log has forked and is not just stale.
         Err(replica::Error::Inconsistent(_)) if was_in_charge => {
             Err(replica::Error::Diverged(cx.replica.commit_index().0))
         }
@@ -291,7 +292,7 @@ pub(crate) fn receive_heartbeat_report(
 /// Extends Raft's timeouts along with the detection time, so that a slow node causes no election.
 fn scale_raft_timeouts(cx: &mut Context<impl LogStore>) {
     let extra = cx.state.extra_detection_time();
-    // An isolated node must notice that at once, and so must any node that nothing will fence.
+    // Extend the quorum timeout only if this node reaches a majority and fencing is enabled.
     let keeps_quorum = !extra.is_zero()
         && cx
             .replica

@@ -40,7 +40,7 @@ pub struct Node<S: LogStore> {
     health: ReplicaHealth,
     proposer: Proposer,
     membership: Membership,
-    /// Exists while this node is the DC.
+    /// The transition controller, which exists only while this node is the DC.
     controller: Option<Controller>,
     execution: Execution,
     fencing: Fencing,
@@ -58,7 +58,7 @@ pub struct Node<S: LogStore> {
 }
 
 impl<S: LogStore> Node<S> {
-    /// A node over a replica that has just been opened.
+    /// Creates a node from a Raft replica that has just been opened.
     pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
         let mut cx = Context::new(config, replica, now);
         let (execution, power_ons) = Execution::load(&mut cx);
@@ -84,14 +84,14 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Resumes the work of an earlier incarnation of this boot. `journaled` are the runs whose results the agent
-    /// journal has or will have.
+    /// Resumes the work of the previous daemon of this boot. `journaled` are the agent executions whose results the
+    /// agent journal has or will have.
     pub fn resume(&mut self, now: Now, journaled: &BTreeSet<RunId>) {
         self.cx.now = now;
         self.execution.resume(journaled, &mut self.cx);
     }
 
-    /// Takes one event. Its effects come with the next flush.
+    /// Handles one event. The next flush returns its effects.
     ///
     /// # Errors
     /// Every error is fatal for the node.
@@ -154,8 +154,8 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    /// The leader's new entries, which may be sent before they are durable locally, so that all disks write in
-    /// parallel. Execute these effects and then flush directly.
+    /// Returns the messages with the leader's new entries, which may be sent before they are durable locally so that
+    /// all disks write in parallel. Execute these effects and flush immediately afterwards.
     pub fn take_early_messages(&mut self, now: Now) -> Vec<Effect> {
         self.cx.now = now;
         self.run_executor();
@@ -181,7 +181,7 @@ impl<S: LogStore> Node<S> {
     /// # Errors
     /// Every error is fatal for the node.
     pub fn flush_effects(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
-        // Applying entries can cause proposals, which a single node may commit at once.
+        // Bounds the flush loop: applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
         (self.cx.now, self.has_more_effects) = (now, false);
         for _ in 0..ROUNDS_MAX {
@@ -214,7 +214,8 @@ impl<S: LogStore> Node<S> {
         self.cx.refusals.drain(..).map(|(request, error)| (request, error.to_refusal())).collect()
     }
 
-    /// Raft counts ticks, so after a long stall it would rely on a majority that has since removed this node.
+    /// Expires Raft's peer contacts after a long event loop stall. Raft counts ticks, so it would otherwise rely on a
+    /// majority that has since removed this node.
     fn detect_loop_stall(&mut self) {
         if self.cx.peers.record_loop_run(self.cx.now.moment) >= LOOP_STALL_LOST_AFTER {
             self.cx.replica.expire_contacts();
@@ -265,8 +266,8 @@ impl<S: LogStore> Node<S> {
     fn route_controller_request(&mut self, request: ControllerRequest) {
         match request {
             ControllerRequest::Propose(entry, purpose) => {
-                // A DC that is handing over would be gone before this is committed.
-                self.stay_for_dispatch(&entry);
+                // Delay this DC's shutdown now, or it would exit before the request is committed.
+                self.delay_shutdown_for_dispatch(&entry);
                 self.cx.propose_for(purpose, *entry);
             }
             ControllerRequest::Fence { target, action, delay_s } => {
@@ -281,11 +282,12 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    fn stay_for_dispatch(&mut self, entry: &Entry) {
+    fn delay_shutdown_for_dispatch(&mut self, entry: &Entry) {
         if let Entry::Dispatch(request) = entry
             && request.key.node == self.cx.config.me
         {
-            self.shutdown.stay_for_action(&request.intent.payload, self.execution.newest_token());
+            self.shutdown
+                .cancel_handover_for_action(&request.intent.payload, self.execution.newest_token());
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The reachability of peers, and the membership that it calls for.
+//! Tracks which peers are reachable, and derives the next membership from that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -37,19 +37,19 @@ pub struct Peers {
     statuses: BTreeMap<NodeId, PeerStatus>,
     /// Peers that count as lost although their heartbeats arrive.
     lost_with_heartbeats: BTreeMap<NodeId, Incarnation>,
-    /// Since when each peer has been reachable.
+    /// When each peer last became reachable.
     reachable_since: BTreeMap<NodeId, Moment>,
     /// Peers that are not lost yet and whose heartbeats do not arrive.
     missing_heartbeats: BTreeSet<NodeId>,
     /// When the first of the recently lost peers returned in the same incarnation.
     first_return_at: Option<Moment>,
-    /// When a peer was last lost, and when all were, which indicates a local fault.
+    /// When this node last lost a peer. `isolated_at` is when it last lost all peers, which indicates a local fault.
     last_loss_at: Option<Moment>,
     isolated_at: Option<Moment>,
-    /// When the event loop last ran, and when it last resumed after a stall.
+    /// When the event loop last ran.
     last_loop_run_at: Moment,
     stall_ended_at: Option<Moment>,
-    /// When it last resumed after a stall long enough for peers to declare it lost.
+    /// When the event loop last resumed after a stall long enough for peers to declare this node lost.
     long_stall_ended_at: Option<Moment>,
 }
 
@@ -92,7 +92,7 @@ impl Peers {
         self.long_stall_ended_at.is_some_and(|at| now.since(at) < BACKLOG_GRACE)
     }
 
-    /// Takes in a report.
+    /// Updates the peers' statuses from a report of the failure detector.
     pub fn apply_report(&mut self, now: Moment, report: &Report) {
         match report {
             Report::PeerHeard { peer, incarnation, birth } => {
@@ -152,7 +152,7 @@ impl Peers {
             && self.matrix.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.own_id))
     }
 
-    /// Whether the peer's heartbeats have stopped, but a long detection time has not expired yet. It may be off.
+    /// Whether the peer's heartbeats have stopped but the failure detection time has not expired. The peer may be off.
     pub fn has_missed_heartbeats(&self, peer: NodeId) -> bool {
         self.missing_heartbeats.contains(&peer)
     }
@@ -203,8 +203,8 @@ impl Peers {
         })
     }
 
-    /// The peers whose heartbeats arrive, and that are therefore on whatever a device reports. This includes stalled
-    /// peers and those on probation, but not quiet ones.
+    /// The peers whose heartbeats arrive, which proves that they are powered on even if a fence device disagrees.
+    /// Includes stalled peers and peers on probation, but not peers that have missed heartbeats.
     pub fn heartbeat_senders(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
         let reachable =
             self.reachable_incarnations().filter(|(peer, _)| !self.has_missed_heartbeats(*peer));
@@ -219,7 +219,7 @@ impl Peers {
         current.or_else(|| self.lost_with_heartbeats.get(&peer).copied())
     }
 
-    /// Whether no heartbeat of this peer arrives any more, here and at a majority.
+    /// Whether both this node and a majority of voters have stopped receiving the peer's heartbeats.
     pub fn is_lost_to_majority(&self, peer: NodeId, members: &Members) -> bool {
         let misses =
             |row: &ReachabilityRow| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);

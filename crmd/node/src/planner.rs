@@ -40,29 +40,29 @@ use rota_executor::action_request::ActionRequest;
 pub struct SchedulerRunId {
     /// The DC's term.
     pub term: Term,
-    /// Counted from 1 in that term.
+    /// The scheduler run's number within the DC's term, starting at 1.
     pub number: u64,
 }
 
 /// An action that is in flight or certain to run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ExpectedResult {
-    /// Its node.
+    /// The node that runs the action.
     pub node: NodeName,
-    /// Its expected effect.
+    /// The action's effect if it succeeds.
     pub what: ExpectedEffect,
-    /// Its request, if it came from an earlier DC or the node itself, or was overtaken by such a request.
+    /// The action's request, if an earlier DC or the node itself issued it, or such a request overtook it.
     pub order: Option<ActionRequest>,
-    /// Whether the node is online to complete it. On a lost node it may only have begun.
+    /// Whether the action's node is online and can complete it. On a lost node, the action may only have begun.
     pub is_there: bool,
 }
 
 /// The effect of a successful action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ExpectedEffect {
-    /// This operation has run.
+    /// The given resource operation has completed successfully.
     Did(Box<ResourceOp>),
-    /// This recurring operation is cancelled.
+    /// The given recurring operation has been cancelled.
     Ended(OpKey),
 }
 
@@ -71,22 +71,22 @@ pub enum ExpectedEffect {
 pub struct SchedulerHistory {
     latest_config: Option<Arc<Config>>,
     previous_config: Option<Arc<Config>>,
-    /// See [`Options::recovering`].
+    /// The instances that the previous transition was recovering; see [`Options::recovering`].
     recovering_instances: BTreeSet<(Text, NodeName)>,
     moves: moves::PlannedMoves,
     failure_times: FailureTimes,
-    /// The instance table, while a job holds it.
+    /// The instance table (the state of each resource on each node), held only until the job runs.
     instances: Option<Arc<InstanceTable>>,
 }
 
 /// The input of a scheduler run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SchedulerJob {
-    /// Identifies the run.
+    /// The ID of this scheduler run.
     pub ticket: SchedulerRunId,
-    /// The state to plan with.
+    /// The CIB to schedule from.
     pub cib: Arc<Cib>,
-    /// The DC.
+    /// The DC's node ID.
     pub dc: NodeId,
     /// The actions in flight.
     pub expected: Vec<ExpectedResult>,
@@ -94,9 +94,10 @@ pub struct SchedulerJob {
     pub lost: Vec<NodeName>,
     /// The unmanaged resources that nodes left running at their shutdown.
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// See [`Options::doubted`].
+    /// The resource instances whose state is uncertain and needs a probe; see [`Options::doubted`].
     pub doubted: BTreeSet<(Text, NodeName)>,
-    /// Resources whose failed stop has already caused a fencing, with the nodes that are not fenced for it.
+    /// Pairs of a resource whose failed stop has already caused a fencing, and a node that is exempt from being fenced
+    /// for that resource.
     pub spared: BTreeSet<(Text, NodeName)>,
     /// Members that are needed for quorum, and so are not fenced for resource failures.
     pub needed: BTreeSet<Text>,
@@ -104,33 +105,33 @@ pub struct SchedulerJob {
     pub now: WallTime,
     /// The time zone for rules.
     pub zone: Zone,
-    /// State from earlier runs.
+    /// The state carried over from earlier scheduler runs.
     pub lately: SchedulerHistory,
 }
 
 /// The result of a scheduler run.
 #[derive(Clone, Debug)]
 pub struct SchedulerResult {
-    /// Identifies the run.
+    /// The ID of the scheduler run that produced this result.
     pub ticket: SchedulerRunId,
-    /// The transition graph; an error if the checker rejected every attempt.
+    /// The transition graph, or an error if every attempt failed the safety check.
     pub graph: Result<Graph, Text>,
-    /// Why the checker rejected the first graph.
+    /// Why the first transition graph failed the safety check, if it did.
     pub refusal: Option<TransitionRejection>,
     /// The nodes to fence.
     pub fences: BTreeSet<NodeName>,
-    /// Limits of its execution.
+    /// The concurrency limits for executing the transition.
     pub limits: Limits,
     /// The ordering between resources.
     pub relations: OrderingRelations,
-    /// `cluster-recheck-interval`.
+    /// The value of the `cluster-recheck-interval` property.
     pub recheck_every: Option<Duration>,
-    /// The explanations.
+    /// Why each action was scheduled, and why resources are blocked.
     pub reasons: TransitionReasons,
-    /// State for the next run.
+    /// The state to carry over to the next scheduler run.
     pub lately: SchedulerHistory,
-    /// Promoted instances that await their first monitor. They got the best promotion score, so the scheduler must run
-    /// again afterwards.
+    /// Promoted instances that await their first monitor. They were given the best promotion score provisionally, so
+    /// the scheduler must run again after that monitor.
     pub settling: BTreeSet<(NodeName, Text)>,
 }
 
@@ -183,7 +184,7 @@ impl SchedulerJob {
         }
     }
 
-    /// The same job after earlier transitions.
+    /// Adds the state carried over from earlier scheduler runs to this job.
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
         Self { lately: SchedulerHistory { instances: self.lately.instances, ..history }, ..self }
     }
@@ -204,7 +205,7 @@ impl SchedulerJob {
         }
     }
 
-    /// The dated scheduler input, from which the run can be reproduced.
+    /// The scheduler's input with its execution date set, so that the run can be reproduced.
     pub fn input(&self) -> (Cib, SchedulerContext) {
         let (mut cib, context, _) = self.projected_input();
         self.correct_failure_times(&mut cib);
@@ -236,12 +237,12 @@ impl SchedulerJob {
         let (mut plan, refusal) = rejection::verify_or_reschedule(plan, &mut cib, fences, |cib| {
             self.compute_plan(cib, options)
         });
-        // Every node executes its own intents, whichever member holds its connection.
+        // Clear the router: a remote node runs its own logged requests, whichever member is its gateway.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
         self.lately.moves = self.lately.moves.updated_for(&plan);
         self.lately.recovering_instances = std::mem::take(&mut plan.recovers);
         let blocked = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.to_line())));
-        // These are unmanaged in this transition only.
+        // Report the resources left running on departed nodes, which only this transition unmanages.
         let blocked = blocked.chain(unmanaged.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
         let reason = || Text::from("the transition for this resource failed the safety check");
@@ -277,7 +278,8 @@ impl SchedulerJob {
         }
     }
 
-    /// Without the instance table, roles are inferred from the order of the dates, which must then stay.
+    /// Corrects failure times that lie in the future. Does nothing without the instance table, because roles are then
+    /// inferred from the order of the timestamps.
     fn correct_failure_times(&self, cib: &mut Cib) -> FailureTimes {
         match self.lately.instances {
             Some(_) => self.lately.failure_times.correct_future_dates(cib, self.now),
@@ -309,8 +311,8 @@ impl SchedulerJob {
         }
         cib::force_probes(&mut cib);
         let mut expected: Vec<&ExpectedResult> = self.expected.iter().collect();
-        // Requests of earlier DCs and of the node itself are ordered by ID. Ordered by rank, a start followed by a stop
-        // without quorum would look like a restart.
+        // Sort requests of earlier DCs and of the node itself by ID. Sorting by rank would make a start followed by a
+        // no-quorum stop look like a restart.
         let order = |result: &ExpectedResult| result.order.as_ref().map(|order| order.id);
         expected.sort_by_key(|result| {
             (result.order.is_none(), order(result), result.completion_rank())

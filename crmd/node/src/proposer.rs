@@ -1,4 +1,4 @@
-//! The way of proposals into the Raft log: this node's own and, on the leader, its peers'.
+//! Submits proposals to the Raft log: this node's own and, on the leader, those of its peers.
 //!
 //! A no-op change is answered without a log entry. Only the leader can recognize one, because a follower may not have
 //! applied an acknowledged change yet. The leader first confirms its leadership (ReadIndex). A resent change goes
@@ -28,7 +28,7 @@ pub(crate) struct Proposer {
     validation: ValidationQueue,
     next_read_id: u64,
     pending_reads: BTreeMap<u64, PendingRead>,
-    /// Local changes that the leader found to be no-ops at this index.
+    /// Local changes that the leader found to be no-ops, each with the log index at which it checked.
     confirmed_no_ops: Vec<(LogIndex, ProposalId)>,
 }
 
@@ -46,7 +46,7 @@ impl Proposer {
             .role_changed(matches!(role, Role::Leader | Role::Elected), cx.replica.last_index());
     }
 
-    /// Takes a local client's entry, which has passed [`crate::request_checks`].
+    /// Submits a local client's entry, which has passed [`crate::request_checks`].
     pub fn submit_for_client(
         &mut self,
         request: RequestId,
@@ -64,7 +64,7 @@ impl Proposer {
         }
     }
 
-    /// Takes a peer's change that was sent for the first time.
+    /// Handles a peer's change on its first transmission, when it may still be answered as a no-op.
     pub fn receive_new_change(
         &mut self,
         from: NodeId,
@@ -82,7 +82,7 @@ impl Proposer {
         }
     }
 
-    /// Takes a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
+    /// Handles a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
     pub fn receive_proposal(
         &mut self,
         mut bytes: Vec<u8>,
@@ -92,9 +92,9 @@ impl Proposer {
         if !cx.is_elected() || health.commit_stall().is_some() {
             return;
         }
-        // An entry that a replica cannot decode would stop its daemon.
+        // Drop an undecodable proposal: in the log, it would stop the daemon of every replica.
         let Ok(mut proposal) = Proposal::decode(&bytes) else { return };
-        // A deposed DC may forward its last decisions.
+        // Drop forwarded operation requests, which can only be the last decisions of a deposed DC.
         if matches!(proposal.entry, Entry::Dispatch(_)) {
             return;
         }
@@ -180,7 +180,7 @@ impl Proposer {
         health: &ReplicaHealth,
         controller: Option<&Controller>,
     ) -> bool {
-        // To an isolated host the others look lost. Its request must not fence a healthy node when it returns.
+        // Expire fencing requests: one made on an isolated host must not fence a healthy node later.
         let is_expired = |entry: &Entry, since| {
             matches!(entry, Entry::FenceAsked { .. })
                 && cx.now.moment.since(since) >= FENCE_REQUEST_TIMEOUT
@@ -189,7 +189,7 @@ impl Proposer {
             cx.refuse(request, RequestError::FenceRequestExpired);
         }
         upgrade::fit_proposals_to_level(cx, health);
-        // The resent proposals would pile up in the log.
+        // A leader sends nothing during a commit stall, or the resent proposals would pile up in the log.
         if health.commit_stall().is_some() && cx.replica.leader() == Some(cx.config.me) {
             return false;
         }
@@ -201,7 +201,7 @@ impl Proposer {
             has_announced,
             &mut cx.effects,
         );
-        // The controller exists once the entries of earlier terms are applied.
+        // Validate only with this term's controller, which exists once earlier terms' entries are applied.
         let controller =
             controller.filter(|it| it.term() == cx.replica.term() && health.is_trusted());
         controller.is_some_and(|it| self.append_validated(cx, health, it)) || appended
@@ -214,7 +214,7 @@ impl Proposer {
         controller: &Controller,
     ) -> bool {
         let Some(proposal) = self.validation.next(cx.replica.applied_index()) else { return false };
-        // A node may have been rolled back since the proposer checked. Actions in flight end first.
+        // Recheck a finalize entry: a node may have been rolled back, and unlogged actions must end first.
         if let Entry::Finalize { level } = proposal.entry
             && (upgrade::check_finalize(level, cx, health).is_err()
                 || controller.has_unlogged_actions(&cx.state))

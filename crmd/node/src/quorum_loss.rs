@@ -25,7 +25,7 @@ enum Phase {
     Quorate,
     /// Quorum was lost at this time, possibly only for an election.
     Waiting(Moment),
-    /// This node applies the policy.
+    /// The grace period has passed, and this node applies `no-quorum-policy`.
     Alone(Box<LocalTransition>),
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct Dependencies<'a> {
 /// This node's handling of quorum loss.
 pub(crate) struct QuorumLoss {
     phase: Phase,
-    /// The members last reported as unreachable, while this node is alone.
+    /// The members last reported as unreachable; set only while this node applies `no-quorum-policy`.
     reported_missing: Option<BTreeSet<NodeId>>,
 }
 
@@ -54,12 +54,13 @@ impl QuorumLoss {
         }
     }
 
-    /// Whether quorum has been lost for so long that this node applies the policy.
+    /// Whether quorum has been lost for so long that this node applies `no-quorum-policy`.
     pub const fn is_alone(&self) -> bool {
         matches!(self.phase, Phase::Alone(_))
     }
 
-    /// Takes an agent's result, before `execution` does. Dependent actions begin at the next [`Self::advance`].
+    /// Handles an agent's result; call it before `execution` handles that result. Dependent actions begin at the next
+    /// [`Self::advance`].
     pub fn agent_ended(
         &mut self,
         now: Now,
@@ -87,7 +88,7 @@ impl QuorumLoss {
             && (quorate
                 || is_about_to_rejoin(cx)
                 || fencing.is_racing()
-                || self.outwaits_stall(cx, health));
+                || self.keeps_resources_during_stall(cx, health));
         if keeps_resources {
             cx.effects.extend(was_alone.then_some(Effect::Tale(LogEvent::QuorumBack)));
             self.phase = Phase::Quorate;
@@ -100,7 +101,7 @@ impl QuorumLoss {
         }
         debug_assert_eq!(self.is_alone(), self.reported_missing.is_some());
         if is_leaving
-            && self.has_emptied_node()
+            && self.has_nothing_left_to_stop()
             && (shutdown.is_departing() || !fencing.delays_shutdown(cx))
         {
             if execution.has_lost_runtime_state() && cx.state.roster.is_empty() {
@@ -108,7 +109,7 @@ impl QuorumLoss {
                      resources may still be running on this node";
                 return cx.effects.push(Effect::Die(error.into()));
             }
-            // No DC can approve the shutdown; the others learn of it when they return.
+            // Leave without a DC's approval; the other nodes learn of the shutdown when they return.
             shutdown.begin_handover(cx.now.moment, None);
             answer_shutdown_requests(cx);
         }
@@ -121,7 +122,7 @@ impl QuorumLoss {
         execution: &mut Execution,
     ) {
         match &mut self.phase {
-            // A leader's request may arrive before this node counts itself as quorate.
+            // Check for started resources: a leader's request may arrive before this node counts as quorate.
             Phase::Unarmed if !execution.has_started_anything() => {}
             Phase::Unarmed | Phase::Quorate => self.phase = Phase::Waiting(cx.now.moment),
             Phase::Waiting(since)
@@ -142,7 +143,7 @@ impl QuorumLoss {
     }
 
     /// Whether a node that is shutting down has nothing left to stop.
-    fn has_emptied_node(&self) -> bool {
+    fn has_nothing_left_to_stop(&self) -> bool {
         match &self.phase {
             Phase::Unarmed => true,
             Phase::Quorate | Phase::Waiting(_) => false,
@@ -151,16 +152,20 @@ impl QuorumLoss {
     }
 
     /// Whether this node keeps its resources although stalled disks prevent an election.
-    fn outwaits_stall(&self, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> bool {
+    fn keeps_resources_during_stall(
+        &self,
+        cx: &Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) -> bool {
         let Some(stall) = health.commit_stall() else { return false };
-        // Without a leader there is no lease, and only a node that runs nothing avoids the reset.
+        // A node with a watchdog cannot wait: it gets no lease, and is reset unless it stops its resources.
         cx.state.watchdog_of(&cx.config.name).is_none()
             && matches!(self.phase, Phase::Quorate | Phase::Waiting(_))
             && !cx.is_fenced()
             && (stall.is_cluster_wide() || cx.is_fencing_enabled())
     }
 
-    /// Reports changes of the unreachable members, which no membership records without quorum.
+    /// Reports changes in the set of unreachable members, because no new membership can record them without quorum.
     fn report_missing_members(&mut self, cx: &mut Context<impl LogStore>) {
         let others = cx.state.view.members.iter().filter(|(id, _)| **id != cx.config.me);
         let missing =
@@ -182,16 +187,16 @@ fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
         && !cx.state.has_boot_ended(me, boot)
 }
 
-/// How long quorum may be absent before the policy applies.
+/// How long quorum may be absent before `no-quorum-policy` applies.
 fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
     if is_leaving {
         return QUORUM_GRACE;
     }
-    // Such a majority would fence this node before it recovers its resources.
+    // A reachable majority would fence this node before recovering its resources, so waiting is safe.
     let reaches_majority =
         cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.is_reachable(node));
     let base =
         if reaches_majority && cx.is_fencing_enabled() { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
-    // Neither the other nodes nor a two-node race react before the detection time has passed.
+    // Add the extra detection time, since neither the other nodes nor a two-node race react sooner.
     base + cx.state.extra_detection_time()
 }

@@ -1,8 +1,7 @@
-//! A member's part in running remote and guest nodes.
+//! A cluster member's handling of remote and guest nodes.
 //!
-//! Every member is a [`gateway`] and [`network_checks`] the networks of all remote nodes. The DC's
-//! [`supervisor`] combines their observations and decides the response to a loss. Only changes enter
-//! the Raft log.
+//! Every member acts as a [`gateway`], and runs [`network_checks`] against all remote nodes. The DC's [`supervisor`]
+//! combines the members' observations and decides the response to a loss. Only changes enter the Raft log.
 
 mod gateway;
 mod gateway_ranking;
@@ -45,7 +44,7 @@ pub(crate) enum Input<'a> {
     Stream(StreamId, StreamEvent),
     /// Whether each target of the network checks has answered.
     NetworksChecked(&'a [bool]),
-    /// A member's report to the DC.
+    /// A member's report to the DC on which remote nodes it reaches.
     Observed(NodeId, RemoteReachability),
     /// An entry was applied, and has changed these rows of the instance table.
     Applied(&'a Entry, &'a [Key]),
@@ -62,7 +61,7 @@ enum Phase {
     /// This member relays sessions and checks networks.
     #[default]
     Gateway,
-    /// As the DC, it also enrols nodes and decides which are lost.
+    /// This member is the DC, so it also enrols remote nodes and decides which are lost.
     Supervising,
 }
 
@@ -76,9 +75,9 @@ pub(crate) struct Remotes {
     checks: NetworkChecks,
     supervisor: Supervisor,
     next_round_at: Moment,
-    /// The configuration was edited since the last round.
+    /// Whether the configuration was edited since the last periodic check of the remote nodes.
     is_edited: bool,
-    /// The configuration may define nodes that the log lacks.
+    /// Whether the configuration may define remote nodes that are not yet registered in the Raft log.
     needs_enrolment: bool,
 }
 
@@ -91,7 +90,7 @@ impl Remotes {
                 (self.phase, self.supervisor) = (Phase::Supervising, Supervisor::default())
             }
             Input::Deposed => self.phase = Phase::Gateway,
-            // The state may be old, so a refusal could be wrong.
+            // Close the stream without a refusal, which could be wrong because this node's state may be stale.
             Input::Stream(stream, StreamEvent::Opened { .. }) if !is_current => {
                 cx.effects.push(Effect::Remote { stream, message: DownstreamMessage::Close });
             }
@@ -125,7 +124,7 @@ impl Remotes {
         }
     }
 
-    /// Whether the scheduler has to wait: it would take a node that is not enrolled for absent.
+    /// Whether remote nodes still await enrolment. The scheduler must wait, or it would treat them as absent.
     pub const fn needs_enrolment(&self) -> bool {
         self.needs_enrolment
     }
@@ -137,7 +136,7 @@ impl Remotes {
             .is_some_and(|it| self.supervisor.is_alive(it, state, &self.configuration))
     }
 
-    /// See [`crate::Node::remote_boot`].
+    /// A responding remote node's boot ID and loss detection time; see [`crate::Node::remote_boot`].
     pub fn responding_boot(
         &self,
         node: NodeId,
@@ -172,7 +171,7 @@ impl Remotes {
         cx.propose_all(entries);
     }
 
-    /// Sends the DC what this member has observed.
+    /// Records the results of this member's network checks, and reports them to the DC.
     fn report_checks(&mut self, answered: &[bool], cx: &mut Context<impl LogStore>) {
         self.checks.record_results(answered);
         let observation = RemoteReachability {
@@ -235,7 +234,7 @@ impl Remotes {
             self.checks.begin_round(&cx.state, &self.configuration).map(Effect::CheckNetworks),
         );
         self.with_gateway(cx, |gateway, context| {
-            gateway.ping_round(is_current, is_reordered, context)
+            gateway.ping_remote_nodes(is_current, is_reordered, context)
         });
         if self.phase != Phase::Supervising || !is_current {
             self.supervisor.suspend();
@@ -258,7 +257,7 @@ impl Remotes {
         if !events.is_empty() {
             cx.propose_for(ProposalPurpose::Remotes, Entry::Remote(events));
         }
-        // Without fencing, nothing else ends the intents of a lost node.
+        // Without fencing, assume that lost nodes are down; nothing else would end their pending operations.
         let Some(table) = cx.state.instance_table().filter(|_| !is_fencing_enabled) else { return };
         for (remote, incarnation) in
             cx.state.lost_remotes().filter(|(it, _)| it.is_being_recovered())

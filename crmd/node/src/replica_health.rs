@@ -19,7 +19,7 @@ use crate::request_error::RequestError;
 use crate::retries::Retry;
 use crate::shutdown::is_shutdown_request;
 
-/// How long a transient attribute waits for stalled disks: less than an agent's usual timeout.
+/// How long a transient attribute write waits for stalled disks: less than an agent's usual timeout.
 const ATTRIBUTE_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// How long a recovery or a shutdown waits for stalled disks. It covers a storage path failover.
@@ -86,7 +86,7 @@ impl ReplicaHealth {
         }
     }
 
-    /// Has the state digested if a comparison waits for this index. Call it before each entry is applied.
+    /// Requests a state digest if a replica comparison waits for this index. Call it before each entry is applied.
     pub fn log_applied(&mut self, index: LogIndex, cx: &mut Context<impl LogStore>) {
         cx.effects.extend(self.consistency.digest_job(index.0, &cx.state));
     }
@@ -103,7 +103,7 @@ impl ReplicaHealth {
         let (reachable, now): (Reachable, _) =
             (cx.peers.reachable_incarnations().collect(), cx.now.moment);
         if cx.replica.role() == Role::Leader && self.consistency.is_due(now, &reachable) {
-            // No replica can have applied more than this when the request arrives.
+            // Compare at the leader's last index, which no replica can have passed when the request arrives.
             let index = cx.replica.last_index().0;
             self.begin_comparison(cx.config.me, index, cx);
             reachable.keys().for_each(|to| cx.send(*to, Message::CompareState { index }));
@@ -118,7 +118,7 @@ impl ReplicaHealth {
         verdict.is_some()
     }
 
-    /// Sends this replica's status to its peers. A diverged leader hands over.
+    /// Sends this replica's status to its peers, and transfers leadership if this node is a diverged leader.
     pub fn publish_status(&mut self, cx: &mut Context<impl LogStore>) {
         if self.own_status().level < LEADER_VALIDATION {
             return;
@@ -172,7 +172,7 @@ impl ReplicaHealth {
         if let Some(stall) = &self.stall {
             answer_attribute_writes(stall, cx);
         } else if cx.replica.withholds_entries() && !cx.replica.is_sole_voter() {
-            // The others can commit without this node, but not under its leadership.
+            // Step down: the other nodes can commit without this node's disk, but not under its leadership.
             cx.replica.step_down();
         }
     }
@@ -211,13 +211,13 @@ impl ReplicaHealth {
     }
 }
 
-/// Many monitors write an attribute each time. If they timed out, healthy services would be
-/// restarted after the stall.
+/// Answers or times out transient attribute writes during a commit stall. Many monitors write an attribute on every
+/// run; if they timed out, healthy services would be restarted after the stall.
 fn answer_attribute_writes(stall: &CommitStall, cx: &mut Context<impl LogStore>) {
     let (me, now) = (cx.config.me, cx.now.moment);
     let is_attribute =
         |entry: &Entry| entry.writes_transient_attribute() && !is_shutdown_request(entry, me);
-    // A node that follows a leader has applied what was committed before the stall.
+    // Confirm no-op writes locally: a node with a leader has applied all commits from before the stall.
     if cx.replica.is_quorate() {
         for request in
             cx.proposals.withdraw_requests(|it, _| is_attribute(it) && cx.state.is_noop(it))

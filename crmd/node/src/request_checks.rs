@@ -15,12 +15,12 @@ use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::ApplyError;
 
-/// Turns an objection of the cluster state into a refusal.
+/// Fails with the given error from a cluster state check, if there is one.
 pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), RequestError> {
     objection.map_or(Ok(()), |error| Err(error.into().into()))
 }
 
-/// The checks for every entry. `is_alone` says that this node applies `no-quorum-policy`.
+/// Runs the checks that apply to every entry. `is_alone` says that this node applies `no-quorum-policy`.
 pub(crate) fn check_entry(
     entry: &Entry,
     is_alone: bool,
@@ -31,7 +31,7 @@ pub(crate) fn check_entry(
     if matches!(entry, Entry::LostAfter(_) | Entry::Agreed(_)) {
         refuse_if(cx.state.feature_level_refusal(entry.level()))?;
     }
-    // An agent that waited for this in its stop would time out, and its host would be fenced.
+    // Fail at once: a stop that waited for this write would time out, and the host would be fenced.
     if is_alone && entry.writes_transient_attribute() {
         return Err(RequestError::TransientWithoutQuorum);
     }
@@ -53,7 +53,7 @@ pub(crate) fn check_entry(
     Ok(())
 }
 
-/// Refuses what the rules of release bbe5289 would let through.
+/// At feature level 0, refuses invalid entries that the rules of that level (release bbe5289) would accept.
 fn check_at_level_zero(entry: &Entry, cx: &Context<impl LogStore>) -> Result<(), RequestError> {
     let Entry::Change(change) = entry else {
         return if entry.level() > 0 { Err(RequestError::NotFinalized) } else { Ok(()) };
@@ -68,7 +68,8 @@ fn check_at_level_zero(entry: &Entry, cx: &Context<impl LogStore>) -> Result<(),
     }
 }
 
-/// An isolated node keeps its resources for the old detection time, and without fencing nothing else stops them.
+/// Refuses to shorten the failure detection time while a member is unreachable and fencing is disabled. The isolated
+/// node would keep its resources for the old detection time.
 pub(crate) fn check_detection_time(
     time: Option<Duration>,
     cx: &Context<impl LogStore>,
@@ -98,7 +99,7 @@ pub(crate) fn check_join(
     } else if state.roster.len() >= rota_membership::NODES_MAX {
         Err(RequestError::TooManyNodes)
     } else if state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1) {
-        // A new node gets only the new keys, and could not talk to nodes that still use the old ones.
+        // A new node would get only the new keys, and could not talk to nodes that still use the old keys.
         Err(RequestError::KeyRotationPending(state.nodes_pending_rotation()))
     } else {
         Ok(())

@@ -17,16 +17,16 @@ pub enum RestoreError {
     /// A node still has the cluster state.
     #[error("{0} has a Raft log, which the other nodes can copy; see 'rota status' there")]
     HasLog(NodeName),
-    /// A node may have the cluster state, or run resources.
+    /// An unreachable node may still have the cluster state, or run resources.
     #[error(
         "{0} is unreachable, and may have a Raft log or run resources. Start the cluster on {0}, or run \
          'rota cluster recover' if it is permanently lost"
     )]
     Unreachable(NodeName),
-    /// Only one node may start the new log.
+    /// Another node has the newest saved configuration, and only that node may start the new log.
     #[error("{0} has the newest saved configuration; run the command there")]
     NotNewest(Text),
-    /// The copy is not the one that the nodes have compared.
+    /// The saved configuration differs from the copy that this node announced to its peers.
     #[error(
         "this node's newest saved configuration was damaged or replaced; 'rota status' names the copy to use"
     )]
@@ -42,7 +42,7 @@ pub const fn beyond_lost_log(saved: Position) -> Position {
     Position { term: Term(saved.term.0 + 100_000), index: LogIndex(saved.index.0 + 10_000_000_000) }
 }
 
-/// See [`crate::Node::restore_configuration`].
+/// Starts a new Raft log from a saved state; see [`crate::Node::restore_configuration`].
 pub(crate) fn start_log(
     saved: ClusterState,
     at: Position,

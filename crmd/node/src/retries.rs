@@ -46,17 +46,17 @@ impl Retry {
     }
 }
 
-/// When each was done last.
+/// When each periodic task last ran.
 #[derive(Default)]
 pub struct RetryTimers(BTreeMap<Retry, Moment>);
 
 impl RetryTimers {
-    /// Whether it was never done, or long enough ago.
+    /// Whether the task has never run, or its interval has passed.
     pub fn is_due(&self, retry: Retry, now: Moment) -> bool {
         self.0.get(&retry).is_none_or(|at| now.since(*at) >= retry.interval())
     }
 
-    /// Whether it is due; then it counts as done now.
+    /// Returns whether the task is due, and restarts its timer if so.
     pub fn restart_if_due(&mut self, retry: Retry, now: Moment) -> bool {
         let is_due = self.is_due(retry, now);
         if is_due {
@@ -65,7 +65,7 @@ impl RetryTimers {
         is_due
     }
 
-    /// Makes it due at once.
+    /// Makes the task due immediately.
     pub fn make_due(&mut self, retry: Retry) {
         self.0.remove(&retry);
     }

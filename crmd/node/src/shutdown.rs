@@ -24,9 +24,9 @@ pub(crate) struct Shutdown {
 enum Phase {
     #[default]
     Running,
-    /// This transition lets the node leave, but a fence device or an orphan is not done.
+    /// The given transition allows the shutdown, but a fence device or an orphaned resource still delays it.
     Deferred(FencingToken),
-    /// A later transition than the one that allowed the handover can still cancel it.
+    /// The node is handing over leadership before it exits. A transition later than `allowed_by` can cancel that.
     HandingOver {
         since: Moment,
         allowed_by: Option<FencingToken>,
@@ -48,13 +48,13 @@ pub(crate) fn answer_shutdown_requests(cx: &mut Context<impl LogStore>) {
 }
 
 impl Shutdown {
-    /// Takes a client's request. Returns the entry that asks the DC to drain this node.
+    /// Records a client's shutdown request. Returns the entry that asks the DC to drain this node.
     pub fn request(&mut self, cx: &Context<impl LogStore>) -> Entry {
         self.is_requested = true;
         Entry::Change(cib::request_shutdown(cx.config.me, cx.now.wall))
     }
 
-    /// Proposes the request again, if there is one. A join clears it, and without quorum it is never committed.
+    /// Proposes a pending shutdown request again, because a join clears it and it cannot be committed without quorum.
     pub fn repeat_request(&mut self, cx: &mut Context<impl LogStore>) {
         if self.is_requested {
             cx.propose(self.request(cx));
@@ -65,7 +65,7 @@ impl Shutdown {
         self.is_requested
     }
 
-    /// Whether the node begins no more operations.
+    /// Whether the node is about to exit, and so begins no more operations.
     pub const fn is_departing(&self) -> bool {
         matches!(self.phase, Phase::HandingOver { .. } | Phase::Done)
     }
@@ -86,7 +86,7 @@ impl Shutdown {
     pub fn state_changed(&mut self, change: &StateChange, cx: &Context<impl LogStore>) {
         let own = (cx.config.me, cx.config.life);
         match change {
-            // The node then leaves even if others leave first and quorum is lost.
+            // Remember a logged shutdown request, so that the node leaves even if quorum is lost first.
             StateChange::Status => {
                 self.is_requested |=
                     cx.is_member() && cib::has_shutdown_request(&cx.state.cib, own.0)
@@ -99,7 +99,7 @@ impl Shutdown {
         }
     }
 
-    /// A transition lets this node leave.
+    /// Records that a transition allows this node's shutdown, and begins the handover unless `must_wait`.
     pub fn allow(&mut self, transition: FencingToken, must_wait: bool, now: Moment) {
         if must_wait && !self.is_departing() {
             self.phase = Phase::Deferred(transition);
@@ -114,8 +114,12 @@ impl Shutdown {
         }
     }
 
-    /// Stays if a later transition has something to stop here, as when maintenance mode has just ended.
-    pub fn stay_for_action(&mut self, request: &ActionRequest, newest_token: FencingToken) {
+    /// Cancels the handover if a later transition stops something on this node, as when maintenance mode just ended.
+    pub fn cancel_handover_for_action(
+        &mut self,
+        request: &ActionRequest,
+        newest_token: FencingToken,
+    ) {
         if let Phase::HandingOver { allowed_by: Some(transition), .. } = self.phase
             && request.token > transition
             && request.token >= newest_token
@@ -125,7 +129,7 @@ impl Shutdown {
         }
     }
 
-    /// Exits. A leader transfers its leadership first, which saves the others an election timeout.
+    /// Completes the shutdown. A leader first transfers its leadership, which saves the others an election timeout.
     pub fn advance_handover(&mut self, successor: Option<NodeId>, cx: &mut Context<impl LogStore>) {
         debug_assert!(matches!(self.phase, Phase::HandingOver { .. }));
         let Some(successor) =

@@ -3,9 +3,9 @@
 //! [`ClusterState::apply`] is pure and deterministic. It makes no decisions about resources: it records decisions and
 //! observations, and reports what changed.
 //!
-//! The state consists of parts, one per module. The current rules change a field only through its part. Where the
-//! fields are public, the part borrows them: its own mutably, and those that it consults immutably. `rules` routes each
-//! entry to the parts.
+//! The state is divided into components, one per module, and the current rules change a field only through its
+//! component. Where the fields are public, the component borrows them: its own fields mutably, and the fields that it
+//! only reads immutably. `rules` routes each log entry to the components.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -68,15 +68,15 @@ use rota_executor::notifications::PostNotifications;
 
 /// Everything the cluster agrees on.
 ///
-/// Replicas of different releases compare digests of its encoding, so a new field must be left out
-/// of the encoding while it is empty.
+/// Replicas of different releases compare digests of the encoded state, so a new field must be left out of the encoding
+/// while it is empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClusterState {
     /// The cluster's name.
     pub name: Text,
-    /// Configuration and status.
+    /// The CIB, with its configuration and status sections.
     pub cib: Arc<Cib>,
-    /// The full nodes.
+    /// All full cluster nodes (not remote or guest nodes), whether online or not.
     pub roster: Roster,
     /// The highest node ID so far. IDs are never reused.
     pub highest_id: u32,
@@ -86,18 +86,19 @@ pub struct ClusterState {
     /// The remote and guest nodes.
     #[serde(default, skip_serializing_if = "remotes::RemoteNodes::is_unused")]
     remotes: Arc<remotes::RemoteNodes>,
-    /// The membership.
+    /// The current membership.
     pub view: View,
-    /// Node and power state, from feature level 31 on. The next six fields are then its projection.
+    /// Each node's lifecycle and power state, from feature level 31 on. The six fields from `unclean` to `left_off` are
+    /// then derived from these records.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     nodes: node_records::NodeRecords,
-    /// See [`Self::lost_nodes`].
+    /// The lost incarnation of each node that is not fenced yet; see [`Self::lost_nodes`].
     pub unclean: BTreeMap<NodeId, Incarnation>,
-    /// See [`Self::last_ended_incarnation`].
+    /// Each node's last incarnation that has left or was fenced; see [`Self::last_ended_incarnation`].
     pub ended: BTreeMap<NodeId, Incarnation>,
-    /// See [`Self::fence_requests`].
+    /// The pending manual fencing requests, by target; see [`Self::fence_requests`].
     pub fence_asked: BTreeMap<NodeName, ManualFenceRequest>,
-    /// Nodes that are owed a power-on; see [`Self::power_state`].
+    /// Nodes that were powered off for a reboot and still need a power-on; see [`Self::power_state`].
     #[serde(default)]
     pub owes_on: BTreeSet<NodeName>,
     /// Nodes that were powered on and have not joined, with the time; see [`Self::power_state`].
@@ -110,17 +111,18 @@ pub struct ClusterState {
     #[serde(default, skip_serializing_if = "FencingCosts::is_empty")]
     #[serde(rename = "costs")]
     pub(crate) fencing_costs: FencingCosts,
-    /// The same in the format of older releases.
+    /// `fencing_costs` in the format of older releases, which has only resource names.
     #[serde(default, skip_serializing)]
     #[serde(rename = "costly")]
     old_fencing_costs: BTreeSet<Text>,
-    /// Empty once the instance table is active.
+    /// The resource state that older feature levels keep outside the CIB; empty once the instance table is active.
     #[serde(flatten)]
     pub(crate) legacy: legacy::SideTables,
-    /// The instance table, from feature level 31 on. The CIB's operation history is its projection.
+    /// The instance table (the state of each resource on each node), from feature level 31 on. The CIB's operation
+    /// history is derived from it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) instances: Option<Arc<InstanceTable>>,
-    /// The post-notifications that are still to be delivered.
+    /// The clone post-notifications that have not been delivered yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<PostNotifications>,
     /// The private attributes, which are not in the CIB.
@@ -145,7 +147,7 @@ pub struct ClusterState {
     /// The first node removed since the last key rotation, and when. It still has valid keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_with_keys: Option<(NodeName, WallTime)>,
-    /// The newest change of the links.
+    /// The most recent change to the cluster links, and the state of its test.
     #[serde(default)]
     pub links: Option<LinkTrial>,
     /// The cluster-wide failure detection time, if set (see [`crate::protocol::timing`]).
@@ -163,20 +165,20 @@ pub struct ClusterState {
     /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
-    /// Set while the rules of release bbe5289 apply.
+    /// Set while log entries are applied by the rules of the first release (bbe5289).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "unversioned")]
     pub(crate) first_release_rules: Option<legacy::Unversioned>,
-    /// Proposals seen, so that none is applied twice.
+    /// The applied proposals of each node's latest incarnation, so that none is applied twice.
     #[serde(rename = "seen")]
     pub(crate) applied_proposals: BTreeMap<NodeId, AppliedProposals>,
-    /// The same for earlier incarnations, newest last, whose proposals may still arrive.
+    /// The applied proposals of each node's earlier incarnations (newest last), whose proposals may still arrive.
     #[serde(default)]
     #[serde(rename = "seen_before")]
     pub(crate) earlier_applied_proposals: BTreeMap<NodeId, VecDeque<AppliedProposals>>,
 }
 
-// Serde requires this signature.
+// A `skip_serializing_if` predicate for zero. Serde requires the argument to be a reference.
 #[allow(clippy::trivially_copy_pass_by_ref)]
 fn is_zero(number: &u32) -> bool {
     *number == 0
@@ -185,15 +187,15 @@ fn is_zero(number: &u32) -> bool {
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OperationOutcome {
-    /// With the expected result.
+    /// The operation ended with the expected result.
     Well,
-    /// With another result.
+    /// The operation failed or had an unexpected result.
     Unexpectedly,
-    /// It was cancelled, or never began.
+    /// The operation was cancelled, or never began.
     Cancelled,
 }
 
-/// A change that an entry has caused.
+/// A change to the cluster state that a log entry has caused.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StateChange {
     /// The configuration changed.
@@ -206,29 +208,29 @@ pub enum StateChange {
     Instances(Vec<rota_instance::Key>),
     /// An operation ended.
     Operation {
-        /// The request that it answers.
+        /// The ID of the action request that the result answers.
         order: Option<ActionRequestId>,
-        /// The node.
+        /// The node that ran the operation.
         node: NodeName,
-        /// Key such as `vip_start_0`.
+        /// The operation key, such as `vip_start_0`.
         key: Text,
-        /// The outcome.
+        /// How the operation ended.
         ended: OperationOutcome,
     },
     /// A new membership was installed.
     View(ViewChange),
-    /// An incarnation is confirmed to have ended.
+    /// A node's incarnation is confirmed to be down, by fencing or by a reboot.
     Ended {
-        /// The node.
+        /// The node whose incarnation has ended.
         node: NodeName,
-        /// The confirmation.
+        /// How the end of the incarnation was confirmed.
         proof: Proof,
     },
     /// A manual fencing request was recorded.
     FenceAsked(NodeName),
     /// A manual fencing request was withdrawn.
     FenceTakenBack,
-    /// Nodes came into the roster or left it.
+    /// Full nodes were added to or removed from the cluster, or their addresses changed.
     Roster,
     /// A configuration named these unknown nodes, which were dropped from it.
     LeftOut(Vec<Text>),
@@ -239,22 +241,22 @@ pub enum StateChange {
 /// The answer to a proposer.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ProposalOutcome {
-    /// Done; the Cib is at this version.
+    /// The entry was applied, and the CIB now has the given version.
     Done(Version),
-    /// The new node.
+    /// The given node was added to the cluster.
     Admitted(Member),
-    /// Not done; nothing was changed. The text says why and what to do.
+    /// The entry was refused and changed nothing. The text gives the reason and the remedy.
     Refused(Text),
 }
 
 /// The result of applying one entry.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AppliedEntry {
-    /// The proposal.
+    /// The ID of the applied proposal.
     pub id: ProposalId,
-    /// The answer for its proposer; none when it had been applied before.
+    /// The answer for the proposer; `None` if the proposal was a duplicate.
     pub answer: Option<ProposalOutcome>,
-    /// The changes.
+    /// The state changes that the entry caused.
     pub news: Vec<StateChange>,
 }
 
@@ -267,7 +269,7 @@ impl ClusterState {
         state
     }
 
-    /// [`Self::bootstrap`] at the founder's feature level, so that a new cluster needs no finalizing.
+    /// Like [`Self::bootstrap`], but at the first node's feature level, so that a new cluster needs no finalizing.
     pub fn bootstrap_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
         let reached = if level >= crate::protocol::level::LEADER_VALIDATION { level } else { 0 };
         let mut state = Self { reached, ..Self::bootstrap(entry, at) };
@@ -280,7 +282,7 @@ impl ClusterState {
         self.apply_with_error(proposal).0
     }
 
-    /// [`Self::apply`], with the error behind an [`ProposalOutcome::Refused`].
+    /// Like [`Self::apply`], but also returns the error behind a [`ProposalOutcome::Refused`].
     pub(crate) fn apply_with_error(
         &mut self,
         proposal: &Proposal,
@@ -304,7 +306,7 @@ impl ClusterState {
             Ok(None) => (ProposalOutcome::Done(self.cib.header.version), None),
             Err(error) => (ProposalOutcome::Refused(error.to_string().into()), Some(error)),
         };
-        rules::operations::project_changes(self, proposal.at, &mut state_changes);
+        rules::operations::write_changed_rows_to_cib(self, proposal.at, &mut state_changes);
         debug_assert!(!self.instance_table().is_some_and(InstanceTable::has_changes));
         (AppliedEntry { id, answer: Some(answer), news: state_changes }, error)
     }
@@ -312,7 +314,7 @@ impl ClusterState {
     /// The state as bytes, for a snapshot.
     ///
     /// # Errors
-    /// None in practice: all fields can be encoded.
+    /// Does not fail in practice, because all fields can be encoded.
     pub fn encode(&self) -> Result<Vec<u8>, CodecError> {
         Ok(rmp_serde::to_vec_named(self)?)
     }
@@ -320,7 +322,7 @@ impl ClusterState {
     /// Decodes a snapshot.
     ///
     /// # Errors
-    /// When the bytes are damaged or of a version that this one cannot read.
+    /// Fails if the snapshot is corrupt, or in a format that this release cannot read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut state: Self = rmp_serde::from_slice(bytes)?;
         state
@@ -330,7 +332,7 @@ impl ClusterState {
     }
 }
 
-/// Queries on instances, which the operation history answers until the instance table is active.
+/// Queries on resource instances. They use the instance table if it is active, and else the operation history.
 impl ClusterState {
     /// The services that may still run on nodes that have left the cluster.
     pub fn resources_left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
@@ -390,7 +392,7 @@ impl ClusterState {
     }
 }
 
-/// The steps of a recovery, which changes the state without log entries.
+/// The steps of a cluster recovery or restore, which change the state without log entries.
 impl ClusterState {
     fn install_membership(&mut self, view: &View, at: WallTime) -> Result<(), ApplyError> {
         match self.instances {

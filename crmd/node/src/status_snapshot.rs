@@ -1,4 +1,5 @@
-//! A snapshot of a node's view. It is cheap to take on the event loop; reports are built from it elsewhere.
+//! A snapshot of a node's state for status reports. It is cheap to take on the event loop; reports are built from it
+//! elsewhere.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use crate::state::ClusterState;
 
 pub use crate::compat::status_snapshot_aliases::*;
 
-/// A snapshot of a node's view.
+/// A snapshot of what one node knows about the cluster, from which status reports are built.
 #[derive(Clone, Debug)]
 pub struct StatusSnapshot {
     /// The replicated state. Its CIB is shared, not copied.
@@ -33,11 +34,11 @@ pub struct StatusSnapshot {
     pub term: Term,
     /// The Raft voters.
     pub voters: BTreeSet<NodeId>,
-    /// The reachability matrix.
+    /// The reachability matrix: which nodes receive which other nodes' heartbeats.
     pub hearing: Reachability,
-    /// Members that have announced their shutdown, which no membership records without quorum.
+    /// Members that have announced their shutdown. Without quorum, they remain in the committed membership.
     pub departed: BTreeSet<NodeId>,
-    /// The cluster's current activity.
+    /// The cluster's pending actions and fencing operations.
     pub doings: PendingActions,
     /// Why resources are stopped or blocked; known only to the DC.
     pub stuck: BTreeMap<Text, Text>,
@@ -49,7 +50,7 @@ pub struct StatusSnapshot {
     uncommitted_results: Vec<OperationResult>,
     /// Whether a two-node fence race is undecided.
     pub(crate) is_in_fence_race: bool,
-    /// Why this node, the only voter, does not elect itself.
+    /// The peer that keeps this node, the only voter, from electing itself, and the reason.
     pub(crate) awaited_peer: Option<AwaitedPeer>,
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
@@ -115,7 +116,8 @@ impl StatusSnapshot {
         cib
     }
 
-    /// Without quorum no membership records a loss, and clients would see an unclean node as online.
+    /// CIB changes that mark unreachable members as lost while there is no quorum to record the loss. Without them,
+    /// clients would see an unclean node as online.
     fn uncommitted_losses(&self) -> impl Iterator<Item = rota_cib::change::Change> {
         let is_lost = |node: &&NodeId| {
             !self.quorum && !self.hearing.rows.contains_key(node) && !self.departed.contains(node)

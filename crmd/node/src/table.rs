@@ -1,4 +1,4 @@
-//! The instance table: the state machine of every instance, with its operation records.
+//! The instance table: one row per resource instance and node, with its state machine and operation records.
 
 mod observed;
 mod projection;
@@ -20,13 +20,13 @@ pub use rota_instance::{Key, Role};
 
 pub(crate) type Event = rota_instance::Event<Arc<Definition>, Arc<ActionRequest>>;
 
-/// What the cluster knows about all instances.
+/// The replicated state of every resource instance on every node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct InstanceTable {
     resources: BTreeMap<Text, Arc<ResourceRows>>,
-    /// The hosts that are not known to have been powered off. Only these have rows.
+    /// The hosts that are not known to be powered off. Only these hosts have instances in the table.
     hosts: BTreeMap<NodeId, Host>,
-    /// The rows that the entry being applied has touched.
+    /// The keys of the instances that the log entry being applied has modified.
     #[serde(skip)]
     changed_rows: BTreeSet<Key>,
 }
@@ -40,7 +40,7 @@ struct ResourceRows {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct Host {
     boot: BootId,
-    /// The latest daemon that has registered.
+    /// The incarnation of the latest daemon that has registered as the host's executor.
     #[serde(rename = "executor")]
     registered_daemon: Option<Incarnation>,
     has_departed: bool,
@@ -80,14 +80,14 @@ impl InstanceTable {
         self.rows_on(node).filter(|(key, _)| self.may_run_service(key))
     }
 
-    /// Whether this daemon may run the node's intents.
+    /// Whether `daemon` is the node's registered executor, and so may run its logged operation requests.
     pub fn is_registered(&self, node: NodeId, daemon: Incarnation) -> bool {
         self.hosts
             .get(&node)
             .is_some_and(|it| it.registered_daemon == Some(daemon) && !it.has_departed)
     }
 
-    /// Whether this daemon speaks for the node: no later one has registered in its boot.
+    /// Whether reports from `daemon` are accepted for the node: no later daemon has registered in the same boot.
     pub(crate) fn accepts_reports_from(&self, node: NodeId, daemon: Incarnation) -> bool {
         self.hosts.get(&node).is_some_and(|host| {
             let is_latest = host.registered_daemon.is_none_or(|known| known.start <= daemon.start);
@@ -109,7 +109,7 @@ impl InstanceTable {
         self.hosts.get(&node).is_some_and(|host| host.has_departed)
     }
 
-    /// The rows that the entry being applied has touched so far.
+    /// The keys of the instances that the log entry being applied has modified so far.
     pub(crate) fn changed_rows(&self) -> impl Iterator<Item = &Key> {
         self.changed_rows.iter()
     }
@@ -154,7 +154,7 @@ impl InstanceTable {
         resource.instances.admit(key, op, limits)
     }
 
-    /// Adds an intent. A monitor replaces the one with the same name and interval.
+    /// Queues an operation request for an instance. A monitor replaces the monitor with the same name and interval.
     pub(crate) fn enqueue(&mut self, key: &Key, intent: Intent) {
         if let Some(call) = intent.payload.operation().filter(|call| call.interval > 0) {
             self.cancel_monitor(key, &call.key.operation, call.interval);
@@ -168,7 +168,7 @@ impl InstanceTable {
         }
     }
 
-    /// Applies the result of an intent. Returns false if it is a duplicate or a stale probe.
+    /// Applies the result of a queued operation request. Returns false for a duplicate result or a stale probe.
     pub(crate) fn complete_intent(
         &mut self,
         key: &Key,
@@ -191,7 +191,7 @@ impl InstanceTable {
         true
     }
 
-    /// Keeps the record of a result that the instance has taken.
+    /// Stores the operation record of a result that was already applied to the instance's state.
     pub(crate) fn record_result(
         &mut self,
         key: &Key,
@@ -205,7 +205,8 @@ impl InstanceTable {
         }
     }
 
-    /// Takes a record from a client (`crm_resource --fail`). It can only add possible roles.
+    /// Applies an operation record from a client (`crm_resource --fail`). It can only widen the instance's possible
+    /// roles.
     pub(crate) fn inject_record(
         &mut self,
         key: &Key,
@@ -220,7 +221,8 @@ impl InstanceTable {
         self.records_mut(key).inject_failure(resource, record, monitor.as_ref());
     }
 
-    /// Deletes the records and requests a probe. What may be running stays in the table.
+    /// Deletes an instance's operation records and requests a probe. An instance that may be running stays in the
+    /// table.
     pub(crate) fn reset(&mut self, key: &Key, cause: ProbeCause) {
         self.records_mut(key).clear();
         self.apply_event(key, Event::Invalidated(cause));
@@ -268,8 +270,8 @@ impl InstanceTable {
         }
     }
 
-    /// A host joins in a new boot. Nothing of the old boot runs. A migration addresses the host and
-    /// not its boot, so one that the target has not completed may deliver to the new boot.
+    /// Clears a host's instances when it joins in a new boot. A migration addresses the host and not its boot, so an
+    /// unfinished migration may still deliver an instance to the new boot.
     fn on_node_rebooted(&mut self, node: NodeId, boot: BootId) {
         let delivered: Vec<(Key, Vec<_>)> = self
             .rows_on(node)
@@ -295,7 +297,7 @@ impl InstanceTable {
         self.hosts.entry(node).and_modify(|host| host.registered_daemon = Some(daemon));
     }
 
-    /// The daemon has left. Only the services that may still run keep their rows.
+    /// Records that a node's daemon has left. Only the services that may still run there stay in the table.
     pub(crate) fn on_node_departed(&mut self, node: NodeId) {
         self.hosts.entry(node).and_modify(|host| host.has_departed = true);
         for key in self.keys_on(node) {
@@ -308,7 +310,7 @@ impl InstanceTable {
         }
     }
 
-    /// The node has become unreachable, so no migration to it may begin.
+    /// Cancels the migrations to a node that has become unreachable.
     pub(crate) fn on_node_lost(&mut self, node: NodeId) {
         let receiving = self.rows_on(node).filter(|(_, row)| row.is_receiving());
         for key in receiving.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
@@ -335,7 +337,7 @@ impl InstanceTable {
         !self.changed_rows.is_empty()
     }
 
-    /// The rows that have changed. Those that say no more than a missing row are removed.
+    /// Returns and clears the keys of the changed rows, and removes those rows that hold no information.
     pub(crate) fn take_changes(&mut self) -> Vec<Key> {
         let changed: Vec<Key> = self.changed_rows.iter().cloned().collect();
         for key in &changed {
@@ -392,7 +394,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_migration_delivered_before_a_reboot_was_noticed_stays_possible() {
+    fn a_migrated_instance_may_still_be_active_after_its_target_reboots() {
         let (source, target) = (NodeId(1), NodeId(2));
         let (received, started) =
             (Key { node: target, name: "vm".into() }, Key { node: target, name: "ip".into() });

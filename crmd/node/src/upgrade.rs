@@ -1,4 +1,4 @@
-//! This node's part in an upgrade: announcing its level, mixed clusters, and finalizing.
+//! This node's part in a rolling upgrade: announcing its feature level, mixed-release clusters, and finalizing.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use crate::replica_health::ReplicaHealth;
 use crate::request_error::{FinalizeError, RequestError};
 use crate::retries::Retry;
 
-/// A request to finalize must not outlive the command that made it.
+/// How long a request to finalize an upgrade may wait, so that it does not outlive the command that made it.
 const FINALIZE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The level that this node has yet to announce in the Raft log.
+/// The feature level that this node has yet to announce in the Raft log.
 pub(crate) fn unannounced_level(
     cx: &Context<impl LogStore>,
     health: &ReplicaHealth,
@@ -38,7 +38,7 @@ pub(crate) fn announce_level(cx: &mut Context<impl LogStore>, health: &ReplicaHe
     }
 }
 
-/// Checks that the cluster can be raised to `level` now.
+/// Checks that the cluster's feature level can be raised to `level` now.
 pub(crate) fn check_finalize(
     level: u32,
     cx: &Context<impl LogStore>,
@@ -51,7 +51,7 @@ pub(crate) fn check_finalize(
         return Err(FinalizeError::NoQuorum.into());
     }
     let (statuses, own_digest) = (health.statuses(cx), health.own_status().digest);
-    // That other node is reported instead.
+    // If a node is missing or diverged, report that node instead of a missing state comparison.
     let has_other_cause =
         statuses.len() < cx.state.roster.len() || statuses.values().any(|it| it.diverged);
     for node in cx.state.roster.values() {
@@ -84,7 +84,7 @@ pub(crate) fn finalize_upgrade(
     }
 }
 
-/// Rewrites or withdraws the proposals that the cluster's level does not allow.
+/// Rewrites or withdraws the proposals that the cluster's feature level does not allow.
 pub(crate) fn fit_proposals_to_level(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
     if cx.state.reached >= health.own_status().level {
         return;

@@ -32,7 +32,7 @@ pub(crate) struct Watchdog {
     fed_at: Moment,
     /// The device's last result: [`WatchdogReport::Armed`] or [`WatchdogReport::Unusable`].
     device_state: Option<WatchdogReport>,
-    /// Nothing runs here, and nothing may start before the next lease.
+    /// Whether the watchdog is fed without a lease because no resource runs here. Starts then wait for a lease.
     is_fed_without_lease: bool,
     /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
     held_requests: Vec<ActionRequest>,
@@ -66,8 +66,8 @@ impl Watchdog {
         })
     }
 
-    /// Whether starts must wait for a lease. Peers rely on the watchdog, but it was fed without a lease, or an earlier
-    /// incarnation may have disarmed it.
+    /// Whether starts must wait for a watchdog lease. They must if the watchdog was fed without a lease, or if peers
+    /// rely on it and an earlier incarnation may have disarmed it.
     pub fn waits_for_lease(&self, cx: &Context<impl LogStore>) -> bool {
         self.is_fed_without_lease
             || logged_watchdog(cx).is_some() && self.device_timeout_s().is_none()
@@ -88,7 +88,7 @@ impl Watchdog {
         std::mem::take(&mut self.held_requests)
     }
 
-    /// Takes the result of feeding the device.
+    /// Records the result of feeding the watchdog device: its timeout in seconds, or an error.
     pub fn device_replied(&mut self, result: Result<u32, Text>, cx: &mut Context<impl LogStore>) {
         self.device_state =
             Some(result.map_or_else(WatchdogReport::Unusable, WatchdogReport::Armed));
@@ -120,7 +120,8 @@ impl Watchdog {
         Some(Lease { boot: cx.config.life.boot, asked: cx.now.moment.elapsed() })
     }
 
-    /// The leader has confirmed that this node was a member after its request. Returns whether the lease is valid.
+    /// Feeds the watchdog under a lease, by which the leader confirms that this node was still a member after it asked.
+    /// Returns whether the lease is valid.
     pub fn accept_lease(
         &mut self,
         lease: Lease,
@@ -146,8 +147,9 @@ impl Watchdog {
         is_valid
     }
 
-    /// Returns whether a departing node may exit. Its shutdown notice may be lost and it may leave unmanaged resources
-    /// running, so unless it is alone and runs nothing, the disarming must be committed first.
+    /// Disarms the watchdog of a node that is shutting down, and returns whether the node may exit. The disarming must
+    /// be committed first, unless the node has no quorum and runs nothing: its shutdown notice may be lost, and it may
+    /// leave unmanaged resources running.
     pub fn disarm_for_exit(
         &mut self,
         is_alone: bool,
@@ -160,7 +162,7 @@ impl Watchdog {
             return true;
         }
         self.propose_state(cx, shutdown);
-        // The other nodes need this node's vote to disarm theirs.
+        // Stay for now: the other nodes need this node's vote to disarm their watchdogs.
         if is_any_armed
             && cx.is_quorate()
             && shutdown.has_handover_time(cx.now.moment)
@@ -170,7 +172,7 @@ impl Watchdog {
         }
         let may_exit = self.is_unneeded(cx) || is_alone && is_node_empty(cx, execution);
         if may_exit {
-            // An earlier incarnation armed it, and it must be opened to be disarmed.
+            // If an earlier incarnation armed the watchdog, feed it once: it must be open to be disarmed.
             if let Some(armed) = logged_watchdog(cx).filter(|_| self.fed_timeout_s.is_none()) {
                 self.feed(armed.timeout_s, cx.now.moment + lease_duration(armed.timeout_s), cx);
             }
@@ -187,7 +189,7 @@ impl Watchdog {
         }
     }
 
-    /// None if the watchdog should not be armed.
+    /// The timeout in seconds to arm the watchdog with, or `None` if it should not be armed.
     fn wanted_timeout_s(&self, cx: &Context<impl LogStore>, shutdown: &Shutdown) -> Option<u32> {
         let timeout = self.fencing_timeout?;
         let is_useful = !shutdown.is_departing()
@@ -264,12 +266,12 @@ fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<ArmedWatchdogRecord> {
     cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.life.boot)
 }
 
-/// If quorum does not, watchdogs are disarmed now, while that can still be committed.
+/// Whether quorum remains after all pending shutdowns. If not, watchdogs are disarmed while that can be committed.
 fn quorum_survives_shutdowns(cx: &Context<impl LogStore>) -> bool {
     cx.replica.members().is_quorum(|node| cx.is_staying_member(node))
 }
 
-/// Whether nothing can be running here.
+/// Whether no resource can be running on this node.
 fn is_node_empty(cx: &Context<impl LogStore>, execution: &Execution) -> bool {
     !execution.may_run_a_service()
         && !execution.needs_reprobe(cx)

@@ -49,7 +49,7 @@ fn encode_proposal(number: u64, change: Change) -> Vec<u8> {
 }
 
 #[test]
-fn the_same_value_again_is_answered_without_an_entry() {
+fn rewriting_an_unchanged_value_writes_no_log_entry() {
     let mut cluster = SingleNodeCluster::new();
     let (done, grown) = cluster.request_change(set_attribute_change("5"));
     assert!(done && grown >= 1, "it is new: {done} {grown}");

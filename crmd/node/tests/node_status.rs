@@ -22,7 +22,7 @@ const CIB: &str = "
       </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
 #[test]
-fn a_node_in_standby_for_a_failure_is_not_just_online() {
+fn a_node_in_standby_after_a_failure_is_reported_as_standby() {
     let cluster = SingleNodeCluster::new();
     let mut snapshot = StatusSnapshot::capture(&cluster.node);
     let condition = |snapshot: &StatusSnapshot| status(snapshot, &"n1".into(), NOW).nodes[0].state;

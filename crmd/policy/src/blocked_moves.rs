@@ -11,8 +11,8 @@ use crate::input::unpack_state;
 use crate::options::{LiveRule, Options};
 use crate::plan::{Plan, plan_from_state};
 
-/// Schedules again with such resources pinned. Returns that plan and its options if it leaves more resources active
-/// than `initial`.
+/// Schedules again with the resources whose move is blocked pinned in place. Returns that plan and its options if it
+/// leaves more resources active than `initial`.
 pub(crate) fn replan_with_pinned(
     initial: &Plan,
     previous_config: Option<&Config>,
@@ -31,7 +31,7 @@ pub(crate) fn replan_with_pinned(
     (net_starts(&staying) > net_starts(initial)).then_some((staying, options))
 }
 
-/// The options of the plan that is finally chosen, for explaining it.
+/// The scheduler options that produce the final plan, including pinned resources, so that it can be explained.
 pub(crate) fn effective_options(cib: &Cib, now: WallTime, options: Options) -> Options {
     let initial = options
         .applies(LiveRule::StayIfMoveBlocked)
@@ -66,7 +66,7 @@ fn unmovable_resources(plan: &Plan) -> BTreeSet<Text> {
 /// The number of starts and promotions in a plan, minus its stops and demotions.
 fn net_starts(plan: &Plan) -> i64 {
     let gains = resource_operations(plan).map(|(step, ..)| match step {
-        // The source of a migration is stopped, too.
+        // `migrate_from` counts as a start, to offset the stop on the migration's source.
         OpKind::Start | OpKind::Promote | OpKind::MigrateFrom => 1,
         OpKind::Stop | OpKind::Demote => -1,
         _ => 0,

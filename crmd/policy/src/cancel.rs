@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Shared by a scheduler run and its owner.
+/// A cancellation flag that is shared by a scheduler run and the thread that started it.
 #[derive(Clone, Debug, Default)]
 pub struct Cancellation(Arc<AtomicBool>);
 
-/// The payload with which a cancelled run unwinds. Its owner uses [`std::panic::catch_unwind`].
+/// The panic payload of a cancelled scheduler run. The caller catches it with [`std::panic::catch_unwind`].
 #[derive(Debug)]
 pub struct Cancelled;
 
 impl Cancellation {
-    /// Makes the run unwind at its next checkpoint.
+    /// Makes the scheduler run unwind at its next cancellation check.
     pub fn cancel(&self) {
         self.0.store(true, Ordering::Relaxed);
     }

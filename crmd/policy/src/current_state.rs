@@ -12,34 +12,34 @@ use crate::model::{NativeRemoteConnection, ResourceIdx, WorkingSet};
 use crate::options::Options;
 use crate::status_tree::text::pending_label;
 
-/// One primitive or instance as the history has it.
+/// The current state of a primitive or clone instance, according to the operation history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstanceStatus {
-    /// Its id, with the number of an instance.
+    /// The resource ID, including the instance number of a clone instance.
     pub id: Text,
-    /// `ocf:heartbeat:IPaddr2`.
+    /// The resource agent, such as `ocf:heartbeat:IPaddr2`.
     pub agent: Text,
-    /// Groups, clones and bundles around it, outermost first.
+    /// The groups, clones and bundles that contain the resource, outermost first.
     pub parents: Vec<Text>,
-    /// The role that it is in.
+    /// The resource's current role.
     pub role: Role,
-    /// Where it is active.
+    /// The nodes on which the resource is active.
     pub nodes: Vec<NodeName>,
     /// The pending state, such as "Starting" or "Stopping".
     pub doing: Option<Text>,
-    /// Whether it failed.
+    /// Whether the resource has failed.
     pub failed: bool,
-    /// Whether it may be promoted, whatever its role says.
+    /// Whether the instance's role is unknown, so that it might be running promoted although `role` is unpromoted.
     pub role_is_open: bool,
-    /// Whether the cluster manages it.
+    /// Whether the cluster manages the resource.
     pub managed: bool,
-    /// Whether it is blocked.
+    /// Whether the resource is blocked, so that the cluster takes no action on it.
     pub blocked: bool,
-    /// Whether it has `target-role=Stopped`.
+    /// Whether the resource has `target-role=Stopped`.
     pub disabled: bool,
-    /// Whether it is no longer configured.
+    /// Whether the resource is no longer configured.
     pub orphan: bool,
-    /// Whether it stands for a clone none of whose instances runs.
+    /// Whether this entry is a placeholder for a clone that has no active instance.
     pub spare: bool,
 }
 
@@ -56,7 +56,7 @@ pub fn unclean_nodes(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName
         .collect()
 }
 
-/// The nodes that are in standby because something failed there (`on-fail=standby`); by name.
+/// The names of the nodes that are in standby because an operation failed there (`on-fail=standby`).
 pub fn in_standby_by_failure(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName> {
     let options = Options { zone: zone.clone(), ..Options::default() };
     let world = unpack_state(cib, now, &options);
@@ -64,12 +64,12 @@ pub fn in_standby_by_failure(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<
     failed.map(|node| NodeName(node.name.clone())).collect()
 }
 
-/// Every primitive and instance, in configured order. `zone` applies to dates in rules.
+/// The status of every primitive and clone instance, in configured order. `zone` applies to dates in rules.
 pub fn instance_statuses(cib: &Cib, now: WallTime, zone: &Zone) -> Vec<InstanceStatus> {
     instance_statuses_with(cib, now, &Options { zone: zone.clone(), ..Options::default() })
 }
 
-/// Like [`instance_statuses`], under the given options. If they spare a node from fencing, the failures on it are reported.
+/// Like [`instance_statuses`], with the given options. Failures on a node that is exempt from fencing are reported.
 pub fn instance_statuses_with(cib: &Cib, now: WallTime, options: &Options) -> Vec<InstanceStatus> {
     let world = unpack_state(cib, now, options);
     let mut found = Vec::new();

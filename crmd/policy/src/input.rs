@@ -14,7 +14,8 @@ use crate::unpack::constraints;
 pub(crate) struct SchedulerInput<'a>(WorkingSet<'a>);
 
 impl<'a> SchedulerInput<'a> {
-    /// Adds the constraints to a [`unpack_state`]. They come last because they may refer to resources found in the history.
+    /// Adds the constraints to the result of [`unpack_state`]. They come last because they may refer to resources found
+    /// in the history.
     pub fn with_constraints(mut world: WorkingSet<'a>, options: &Options) -> Self {
         if options.needs_device && world.props.fencing_enabled && !world.has_fencer {
             for rsc in world.rscs.iter_mut() {

@@ -13,9 +13,9 @@ use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{Graph, ResourceOp, Task};
 
-/// Enables probes. The cluster deletes an uncertain history to have the resource probed, so
-/// `enable-startup-probes=false` would start it twice. `resource-discovery=never` applies only where its constraint
-/// also bans the resource.
+/// Removes the settings that disable probes. The cluster deletes an uncertain history to have the resource probed, so
+/// `enable-startup-probes=false` would start the resource twice. `resource-discovery=never` is kept only where its
+/// constraint also bans the resource.
 pub fn force_probes(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("enable-startup-probes"));
@@ -122,7 +122,7 @@ pub fn unmanage(cib: &mut Cib, is_selected: impl Fn(&Text) -> bool) {
     }
 }
 
-/// Whether a service is cloned without a limit, so that each node may have its instance.
+/// Whether a resource is an anonymous clone without `clone-max`, so that every node may run an instance.
 fn may_run_everywhere(config: &rota_cib::Config, resource: &str) -> bool {
     let Some(Resource::Clone(clone)) = config.top_level_resource(resource) else { return false };
     let is_limited = config.clone_meta_sets(clone).any(|set| set.get("clone-max").is_some());

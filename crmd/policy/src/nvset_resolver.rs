@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 /// Name-value pairs. The lists are short, so lookup is a linear scan.
 pub(crate) type NvPairs = Vec<(Text, Text)>;
 
-/// The value of a name.
+/// Looks up the value of `name` in a list of name-value pairs.
 pub(crate) fn get<'p>(pairs: &'p [(Text, Text)], name: &str) -> Option<&'p Text> {
     pairs.iter().find(|(n, _)| n == name).map(|(_, v)| v)
 }
@@ -54,11 +54,11 @@ pub(crate) struct RuleInputs<'c> {
     pub pattern_captures: &'c [Text],
 }
 
-/// Resolves sets of a Cib at one moment.
+/// Resolves a CIB's name-value sets and rules for one point in time.
 pub(crate) struct NvSetResolver<'a> {
-    /// Seconds since 1970.
+    /// The time at which rules are evaluated, in seconds since the Unix epoch.
     pub now: i64,
-    /// The time zone for hours and dates that name none.
+    /// The time zone for rule dates and hours that specify no zone.
     pub zone: Zone,
     /// Resolves `id-ref` references.
     pub index: Index<'a>,
@@ -67,7 +67,7 @@ pub(crate) struct NvSetResolver<'a> {
 }
 
 impl<'a> NvSetResolver<'a> {
-    /// Indexes all elements that can be referenced.
+    /// Creates a resolver, and indexes all elements that `id-ref` can refer to.
     pub fn new(cib: &'a Cib, now: i64, zone: &Zone) -> Self {
         Self {
             now,
@@ -177,7 +177,8 @@ pub(crate) fn depends_on_node<'a>(sets: &[&'a NvSet], index: &Index<'a>) -> bool
         .any(rule_uses_node_attributes)
 }
 
-/// References are not followed, because they can form cycles. Assuming that they match only costs time.
+/// Whether a rule may test node attributes. An `id-ref` is not followed, because references can form cycles; it counts
+/// as true, which costs only time.
 fn rule_uses_node_attributes(rule: &rota_cib::rule::Rule) -> bool {
     use rota_cib::rule::Condition;
     rule.id_ref.is_some()
@@ -188,7 +189,7 @@ fn rule_uses_node_attributes(rule: &rota_cib::rule::Rule) -> bool {
         })
 }
 
-/// Whether a rule may compare with parameters of the resource. Any referenced rule may.
+/// Whether a rule may compare against resource parameters. A rule with an `id-ref` is assumed to.
 pub(crate) fn rule_uses_params(rule: &rota_cib::rule::Rule) -> bool {
     use rota_cib::rule::Condition;
     rule.id_ref.is_some()

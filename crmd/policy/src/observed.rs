@@ -1,4 +1,4 @@
-//! The state of instances as a live cluster's instance table has it.
+//! Scheduler input: the state of resource instances from a live cluster's instance table.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::compat::observed_aliases::*;
 
-/// By node name, then by the id of the instance's history.
+/// The observed state of all instances, by node name and then by the instance's ID in the operation history.
 pub type Observations = BTreeMap<Text, BTreeMap<Text, ObservedInstance>>;
 
-/// Facts about one instance on one node. They take the place of what the history reader would infer;
-/// the records then only supply digests and the details of failures.
+/// The known state of one instance on one node. It replaces what the scheduler would infer from the operation history,
+/// whose records then supply only digests and failure details.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObservedInstance {
-    /// Its role.
+    /// The instance's role.
     pub role: ObservedRole,
-    /// When it has to be probed.
+    /// When the instance has to be probed.
     pub probe: ProbeNeed,
     /// The call ids of the failures that no later operation has recovered from.
     pub open_failures: Vec<i64>,
@@ -24,39 +24,39 @@ pub struct ObservedInstance {
     pub unfinished: Option<UnfinishedWork>,
 }
 
-/// The role to plan with.
+/// The role that the scheduler assumes for an instance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ObservedRole {
-    /// Known to be stopped.
+    /// The instance is known to be stopped.
     #[default]
     Stopped,
-    /// It may be running, but not promoted.
+    /// The instance may be running, but is not promoted.
     Started,
-    /// It is treated as unpromoted until it is stopped, but may be promoted.
+    /// The instance might be promoted, but is treated as unpromoted until it is stopped.
     Uncertain,
-    /// It is treated as promoted.
+    /// The instance is treated as promoted.
     Promoted,
 }
 
 /// When an instance has to be probed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProbeNeed {
-    /// Before anything else.
+    /// The instance must be probed before any other action.
     #[default]
     Now,
-    /// If its open failure expires before it is recovered.
+    /// The instance must be probed if its unresolved failure expires before it is recovered.
     IfFailureExpires,
-    /// Its state is known.
+    /// The instance's state is known, so it needs no probe.
     Never,
 }
 
 /// Work that an earlier transition left incomplete.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UnfinishedWork {
-    /// It was sent to this node, where `migrate_from` has yet to run.
+    /// The instance is migrating to the given node, where `migrate_from` has yet to run.
     MigrationTo(Text),
-    /// It has migrated away, and only the stop on this node is missing.
+    /// The instance has migrated away, and only the stop on the source node remains.
     SourceCleanup,
-    /// Only a stop gives it a defined state.
+    /// The instance's state is undefined, so it must be stopped before it starts again.
     Restart,
 }

@@ -13,10 +13,10 @@ use crate::observed::Observations;
 /// The set of rules that the scheduler applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Semantics {
-    /// Pacemaker's, as `crm_simulate` shows them.
+    /// Pacemaker's scheduling rules, as `crm_simulate` shows them.
     #[default]
     Pacemaker,
-    /// Those of a running cluster, which differ in five rules:
+    /// The rules of a running Rota cluster, which differ from Pacemaker's in five ways:
     ///
     /// 1. A node that was spared for the quorum is not fenced later for a failure that was recovered.
     /// 2. A healthy promoted instance keeps its role until a better one is running. An instance whose
@@ -29,7 +29,7 @@ pub enum Semantics {
     Live,
 }
 
-/// Rules 1 to 4 of [`Semantics::Live`], in that order.
+/// The individual scheduling rules in which [`Semantics::Live`] differs from Pacemaker: its rules 1 to 4, in order.
 #[derive(Clone, Copy)]
 pub(crate) enum LiveRule {
     NoLateFencing,
@@ -43,30 +43,33 @@ pub(crate) enum LiveRule {
 pub struct Options {
     /// The set of rules to apply.
     pub semantics: Semantics,
-    /// The instance table. Without it, the state is inferred from the operation history.
+    /// The instance states from a live cluster's instance table. If `None`, they are inferred from the operation
+    /// history.
     pub observed: Option<Arc<Observations>>,
     /// Lets another thread abort the run.
     pub cancellation: Cancellation,
-    /// Whether the table of scores is wanted.
+    /// Whether to output the table of allocation scores.
     pub scores: bool,
-    /// Whether a ledger of scores is wanted, for [`crate::explain`].
+    /// Whether to record each score change and explain the actions; see [`crate::explain`].
     pub explain: bool,
     /// Overrides the quorum state in the CIB.
     pub quorum: Option<bool>,
     /// Whether this is a single-node cluster that cannot fence, not even itself. Failed resources are then stopped,
     /// again if necessary, regardless of `on-fail`.
     pub alone: bool,
-    /// Primitive or instance ids that have already caused a node to be fenced, paired with other nodes. A failed stop
-    /// there blocks the resource, like `on-fail=block`, instead of fencing.
+    /// Pairs of a resource that has already caused a fencing and a node that is exempt from being fenced for it. A
+    /// failed stop on that node blocks the resource, like `on-fail=block`.
     pub spared: BTreeSet<(Text, NodeName)>,
     /// Online nodes that quorum depends on. Failures on them cause no fencing for now: a failed stop blocks the
     /// resource, and other failures are recovered.
     pub needed: BTreeSet<Text>,
-    /// Rule 1 of [`Semantics::Live`] alone. Kept for existing callers.
+    /// Whether a recovered failure no longer causes fencing (rule 1 of [`Semantics::Live`]). Kept for existing callers.
     pub forgives: bool,
-    /// Rule 2 of [`Semantics::Live`] alone. Kept for existing callers.
+    /// Whether a healthy promoted instance keeps its role until a better one runs (rule 2 of [`Semantics::Live`]). Kept
+    /// for existing callers.
     pub serves_on: bool,
-    /// Rule 3 of [`Semantics::Live`] alone. Kept for existing callers.
+    /// Whether a recovery must complete before its failure expires (rule 3 of [`Semantics::Live`]). Kept for existing
+    /// callers.
     pub awaits_recovery: bool,
     /// Resources that may be active on a node after a migration or loss of history. They are probed there regardless of
     /// `resource-discovery`.
@@ -77,7 +80,8 @@ pub struct Options {
     /// Resources that are stopped only while another one moves, with their nodes. Stickiness applies as if they were
     /// running.
     pub returning: BTreeSet<(Text, NodeName)>,
-    /// Rule 4 of [`Semantics::Live`] alone. Kept for existing callers.
+    /// Whether dependents keep running when a move is blocked (rule 4 of [`Semantics::Live`]). Kept for existing
+    /// callers.
     pub stays_if_held: bool,
     /// Resources that stay on their current nodes unless they are banned there.
     pub held: BTreeSet<Text>,

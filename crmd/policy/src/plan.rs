@@ -1,4 +1,4 @@
-//! The plan and the function that makes it.
+//! The scheduler's entry points and their result, the [`Plan`].
 
 use std::collections::BTreeSet;
 
@@ -19,28 +19,28 @@ use crate::{assign, blocked_moves, schedule};
 pub struct InstancePlacement {
     /// The primitive or instance.
     pub resource: Text,
-    /// Nodes where it is now.
+    /// The nodes on which the instance is currently active.
     pub from: Vec<NodeName>,
-    /// Its role now.
+    /// The instance's current role.
     pub role: Role,
-    /// Its node.
+    /// The node that the instance is assigned to, if any.
     pub node: Option<NodeName>,
-    /// Its role there.
+    /// The instance's role after the transition.
     pub next_role: Role,
 }
 
 /// The result of a scheduler run.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// The actions.
+    /// The transition graph.
     pub graph: Graph,
-    /// Every primitive with its place.
+    /// The current and next placement of every primitive.
     pub placements: Vec<InstancePlacement>,
     /// The table of scores, line by line, if it was asked for.
     pub scores: Vec<String>,
-    /// What will change, as `crm_simulate` says it: one line a resource or node.
+    /// The transition summary in `crm_simulate`'s format, with one line per resource or node.
     pub summary: Vec<String>,
-    /// Why each action is there, if it was asked for; `Action::note` is an index into this.
+    /// Why each action is scheduled, if explanations were requested. `Action::note` is an index into this list.
     pub explained: Vec<crate::explain::ActionExplanation>,
     /// The stopped, blocked and unmanaged resources with reasons, if explanations were requested.
     pub stuck: Vec<crate::explain::StuckResource>,

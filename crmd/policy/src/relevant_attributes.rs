@@ -1,9 +1,9 @@
 //! Determines which node attributes can affect scheduling.
 //!
-//! Agents may write attributes on every monitor, and scheduling for each would be wasteful. In doubt, an attribute
-//! counts: an extra run costs only time, while a missed one can cost a service.
+//! Agents may write attributes on every monitor, and scheduling after each write would be wasteful. If in doubt, an
+//! attribute counts as relevant: an extra scheduler run costs only time, but a missed one can cause an outage.
 //!
-//! The engine has its own copy, in `state/rules/scheduled_attributes.rs`. Add a new attribute to both.
+//! The node crate has its own copy of this logic in `state/rules/scheduled_attributes.rs`. Add a new attribute to both.
 
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;

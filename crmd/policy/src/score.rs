@@ -1,6 +1,6 @@
-//! Scores as plain numbers, for tables with millions of entries: saturating, -INFINITY wins.
+//! Score arithmetic on plain integers, for tables with millions of entries. Sums saturate, and -INFINITY wins.
 
-/// Plus infinity.
+/// The score INFINITY.
 pub(crate) const INF: i32 = 1_000_000;
 
 /// Sum of two scores ("Pacemaker Explained", "Scores").

@@ -102,7 +102,7 @@ fn pacemaker_parity_under_live_semantics_does_not_regress() {
 }
 
 #[test]
-fn a_cancelled_run_makes_no_transition() {
+fn a_cancelled_scheduler_run_produces_no_transition() {
     let xml = "<cib><configuration><crm_config/><nodes><node id='1' uname='n1'/></nodes><resources>\
         <primitive id='r' class='lsb' type='r'/></resources><constraints/></configuration><status/></cib>";
     let cib = rota_cib::xml::read(xml.as_bytes()).unwrap();
@@ -143,7 +143,7 @@ fn assert_parity(semantics: Semantics, floors: [(&str, usize); 3]) {
 }
 
 #[test]
-fn no_plan_for_a_recorded_case_is_refused_by_the_checker() {
+fn every_corpus_transition_passes_the_safety_check() {
     let Some(dir) = recorded_suite_dir() else { return };
     let mut refused = Vec::new();
     let random = dir.with_file_name("sched-fuzz");

@@ -90,7 +90,7 @@ fn preference_at_the_end_of_a_long_colocation_chain_applies() {
 
 /// Guards against walking the whole chain for each link.
 #[test]
-fn a_chain_of_three_thousand_is_planned() {
+fn a_colocation_chain_of_three_thousand_resources_is_scheduled() {
     let chain = (1..3_000).map(|n| (n, n - 1, 1_000_000));
     assert_eq!(resources_per_node(&cluster(3_000, "", chain)), [3_000, 0, 0]);
 }

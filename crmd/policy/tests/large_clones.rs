@@ -67,7 +67,7 @@ fn cluster(seed: u32) -> Cib {
 }
 
 #[test]
-fn the_ranking_gives_the_same_transition_as_comparing_every_node() {
+fn node_ranking_for_large_clones_gives_the_same_transition_as_comparing_every_node() {
     for seed in 0..150 {
         let cib = cluster(seed);
         let [ranked, compared] = [false, true].map(|scores| {

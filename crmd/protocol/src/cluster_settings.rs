@@ -1,4 +1,4 @@
-//! Cluster-wide daemon settings that take effect when they are applied, without a prior test.
+//! Cluster-wide daemon settings that take effect as soon as their log entry is applied, without being tested first.
 
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
@@ -13,29 +13,29 @@ pub enum ClusterSetting {
     /// Among equally healthy links, the one with the highest priority carries all traffic except heartbeats, like
     /// `knet_link_priority` in `corosync.conf(5)`.
     LinkPriority {
-        /// The link.
+        /// The link's number.
         link: u8,
-        /// The default is 0.
+        /// The link's priority; the default is 0.
         priority: u8,
     },
     /// How the links are used.
     LinkMode(LinkMode),
 }
 
-/// Which links carry all but the heartbeats, as with `link_mode` in `corosync.conf(5)`.
+/// Selects the links that carry traffic other than heartbeats, like `link_mode` in `corosync.conf(5)`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkMode {
-    /// The best one.
+    /// Only the best link carries messages.
     #[default]
     Passive,
-    /// Each one carries everything.
+    /// Every link carries every message.
     Active,
-    /// One after the other.
+    /// The links take turns to carry messages.
     RoundRobin,
 }
 
 impl LinkMode {
-    /// The name used in commands.
+    /// The mode's name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Passive => "passive",
@@ -44,7 +44,7 @@ impl LinkMode {
         }
     }
 
-    /// Parses a name; an empty one selects the default.
+    /// Parses a link mode's name; an empty name selects the default mode.
     pub fn from_name(name: &str) -> Option<Self> {
         let mut all = [Self::Passive, Self::Active, Self::RoundRobin].into_iter();
         if name.is_empty() { Some(Self::default()) } else { all.find(|mode| mode.name() == name) }

@@ -19,13 +19,14 @@ pub struct DiskReport {
     pub lost_log: Option<LostLog>,
 }
 
-/// A node without a Raft log. Its peers may have no cluster state in which to look up its name.
+/// The report of a node that has no Raft log. It includes the node's name, because its peers may have no cluster state
+/// in which to look that up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LostLog {
     /// The node's name.
     pub node: Text,
-    /// Its newest intact saved configuration.
+    /// The node's newest intact saved configuration.
     pub saved: Option<SavedConfiguration>,
 }
 
@@ -40,14 +41,14 @@ impl LostLog {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SavedConfiguration {
-    /// The last Raft log index that it includes.
+    /// The last Raft log index that the saved configuration includes.
     pub index: u64,
-    /// Its file.
+    /// The path of the saved configuration file.
     pub path: Text,
 }
 
 impl SavedConfiguration {
-    /// Describes a copy.
+    /// Describes the saved configuration at `path`, which covers the Raft log up to `index`.
     pub const fn new(index: u64, path: Text) -> Self {
         Self { index, path }
     }

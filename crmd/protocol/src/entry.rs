@@ -28,22 +28,22 @@ pub use rota_executor::{OperationResult, Report};
 pub struct ProposalId {
     /// The proposer.
     pub node: NodeId,
-    /// Its incarnation.
+    /// The proposing node's incarnation.
     pub life: Incarnation,
-    /// Numbers that incarnation's proposals from 1.
+    /// The proposal's sequence number within the proposer's incarnation, starting at 1.
     pub number: u64,
 }
 
-/// An entry on its way into the log.
+/// An entry that is proposed for the Raft log, with its ID and time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Proposal {
-    /// Its ID.
+    /// The proposal's unique ID.
     pub id: ProposalId,
-    /// This incarnation's proposals below this number are settled and will not be resent.
+    /// The proposer's proposals with a number below this are complete, and will not be resent.
     pub settled_below: u64,
-    /// When it was sent, by the leader's clock or one close to it. Used for display and expiry.
+    /// When the proposal was sent, by the leader's clock or one close to it. Used for display and expiry.
     pub at: WallTime,
-    /// The entry.
+    /// The proposed state change.
     pub entry: Entry,
 }
 
@@ -56,16 +56,16 @@ pub enum Entry {
         cluster: Text,
         /// The first node.
         member: Member,
-        /// Its incarnation.
+        /// The first node's incarnation.
         life: Incarnation,
     },
     /// A change of configuration or status.
     Change(Change),
     /// A write of a private attribute (`attrd_updater --private`).
     Private {
-        /// The node.
+        /// The node that the attribute belongs to.
         node: NodeName,
-        /// Its name.
+        /// The attribute's name.
         name: Text,
         /// The new value.
         value: NewValue,
@@ -74,28 +74,28 @@ pub enum Entry {
     Dampened(DampenedWrite),
     /// The pending values of a dampened attribute take effect.
     Released {
-        /// The attribute.
+        /// The dampened attribute's name.
         name: Text,
     },
     /// An operation ended on a node.
     Result(Box<OperationResult>),
     /// A recurring operation was cancelled.
     Cancelled {
-        /// The node.
+        /// The node on which the recurring operation ran.
         node: NodeName,
-        /// The request that it answers.
+        /// The ID of the action request that asked for the cancellation.
         order: ActionRequestId,
-        /// The resource.
+        /// The resource whose recurring operation was cancelled.
         resource: Text,
-        /// The operation.
+        /// The cancelled operation's name.
         operation: Text,
-        /// Its interval in milliseconds.
+        /// The cancelled operation's interval in milliseconds.
         interval: u32,
     },
     /// A resource is about to migrate: from now on it may be active on the target, whose own
     /// history does not say so.
     Migrating {
-        /// The resource.
+        /// The migrating resource.
         resource: Text,
         /// The source node.
         source: NodeName,
@@ -113,53 +113,53 @@ pub enum Entry {
     FencingNote(HistoryEntry),
     /// A manual fencing request.
     FenceAsked {
-        /// The node.
+        /// The node to fence.
         target: NodeName,
-        /// off, reboot or on.
+        /// The requested fencing action: off, reboot or on.
         wish: rota_fencing::FenceGoal,
-        /// The requester.
+        /// The user who requested the fencing.
         by: Text,
         /// The target's incarnation as the proposer knew it; none if the target is off.
         life: Option<Incarnation>,
     },
     /// A manual fencing request is withdrawn.
     FenceTakenBack {
-        /// The node.
+        /// The target of the cancelled fencing request.
         target: NodeName,
-        /// The requester.
+        /// The user who cancelled the request.
         by: Text,
     },
     /// The state of a node's watchdog.
     Watchdog {
-        /// The node.
+        /// The node that has the watchdog.
         node: NodeId,
-        /// Its boot.
+        /// The node's boot to which the watchdog state applies.
         boot: BootId,
-        /// The new state.
+        /// The watchdog's new state.
         word: WatchdogReport,
     },
     /// A join token was created.
     TokenMade {
-        /// Digest of its secret.
+        /// The digest of the join token's secret.
         digest: [u8; 32],
-        /// When it expires.
+        /// When the join token expires.
         expires: WallTime,
     },
     /// A new node is added. Refused unless its token is valid.
     Admitted {
-        /// Digest of its secret.
+        /// The digest of the join token's secret.
         digest: [u8; 32],
-        /// Its name.
+        /// The new node's name.
         name: NodeName,
-        /// Its addresses.
+        /// The new node's address on each link.
         links: Vec<SocketAddr>,
-        /// Whether it is a witness, which votes and runs no resources.
+        /// Whether the new node is a witness, which votes and runs no resources.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         witness: bool,
     },
     /// A node is removed permanently.
     Removed {
-        /// The node.
+        /// The node to remove.
         node: NodeId,
         /// New keys for the remaining nodes, because the removed one has the old keys.
         #[serde(default)]
@@ -169,22 +169,22 @@ pub enum Entry {
     KeysMade(Box<KeySet>),
     /// A node has completed a step of a key rotation.
     KeysFollowed {
-        /// The node.
+        /// The node that completed the step.
         node: NodeId,
-        /// Which change.
+        /// The key rotation's number.
         number: u64,
-        /// Which step.
+        /// The completed rotation step.
         step: RotationStep,
     },
     /// A link change is requested.
     LinksWanted(LinkChangeRequest),
     /// A member has tested a link change.
     LinksTried {
-        /// The member.
+        /// The member that ran the test.
         node: NodeId,
-        /// Which change.
+        /// The link change's number.
         number: u64,
-        /// Why the test failed.
+        /// Why the test failed; `None` if it passed.
         refused: Option<Text>,
     },
     /// Sets the failure detection time of all nodes; none selects each host's setting.
@@ -193,34 +193,34 @@ pub enum Entry {
     Agreed(crate::cluster_settings::ClusterSetting),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
-        /// The new level.
+        /// The new feature level.
         level: u32,
     },
     /// Logged in place of a proposal that failed validation. It uses up the proposal's id, so
     /// that a later leader cannot accept a resent copy.
     Rejected {
-        /// The reason, for the client.
+        /// Why validation failed, as a message for the client.
         why: Text,
     },
-    /// The DC requests an operation. It runs only if the admission check accepts it.
+    /// The DC requests a resource operation. It runs only if the instance table's admission check accepts it.
     Dispatch(Box<DispatchRequest>),
-    /// An executor reports an outcome.
+    /// A node's executor reports the outcome of a resource operation.
     Report(Box<Report>),
-    /// Something else changes a node's rows of the instance table.
+    /// An event other than an operation request or result changes a node's rows of the instance table.
     Executor {
-        /// The node.
+        /// The node whose resource instances are affected.
         node: NodeId,
-        /// What happened.
+        /// The event, such as a daemon's registration.
         event: ExecutorEvent,
     },
-    /// Something changes about remote and guest nodes.
+    /// A batch of events about remote and guest nodes.
     Remote(Vec<crate::remote::RemoteEvent>),
 }
 
-/// A write with a delay (`attrd_updater --delay`).
+/// A dampened attribute write (`attrd_updater --delay`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DampenedWrite {
-    /// The attribute.
+    /// The attribute's name.
     pub name: Text,
     /// How long changes are collected before they are written.
     pub delay: Duration,
@@ -233,15 +233,15 @@ pub struct DampenedWrite {
 /// A full node and how it is reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its ID.
+    /// The node's ID.
     pub id: NodeId,
-    /// Its name.
+    /// The node's name.
     pub name: NodeName,
-    /// Its address on each link; [`crate::links::NO_LINK`] where there is none any more.
+    /// The node's address on each link, by link number; [`crate::links::NO_LINK`] for a removed link.
     pub links: Vec<SocketAddr>,
 }
 
-/// Members by ID.
+/// All full cluster nodes, whether online or not, by ID.
 pub type Roster = BTreeMap<NodeId, Member>;
 
 /// An encoding or decoding failure.
@@ -256,7 +256,7 @@ pub enum CodecError {
 }
 
 impl Entry {
-    /// The operation result that it carries, if any.
+    /// The operation result that this entry carries, if any.
     pub fn result(&self) -> Option<&OperationResult> {
         match self {
             Self::Result(result) => Some(result),
@@ -265,7 +265,7 @@ impl Entry {
         }
     }
 
-    /// The request whose result it reports.
+    /// The ID of the action request whose result this entry reports.
     pub fn request_id(&self) -> Option<ActionRequestId> {
         match self {
             Self::Result(result) => result.order,
@@ -275,7 +275,7 @@ impl Entry {
         }
     }
 
-    /// Whether it writes a transient attribute.
+    /// Whether this entry writes a transient attribute.
     pub fn writes_transient_attribute(&self) -> bool {
         match self {
             Self::Change(Change::SetAttribute(change)) => change.lifetime == Lifetime::UntilReboot,
@@ -292,7 +292,7 @@ impl Entry {
 }
 
 impl Proposal {
-    /// The node and resource, if it reports a result or a cancellation.
+    /// The node and resource that this proposal reports a result or a cancellation for, if any.
     pub fn reported_instance(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
             Entry::Result(result) if result.recorded => Some((&result.node, &result.resource)),
@@ -302,17 +302,17 @@ impl Proposal {
         }
     }
 
-    /// The proposal as bytes.
+    /// Encodes the proposal as MessagePack.
     ///
     /// # Errors
-    /// None in practice: all fields can be encoded.
+    /// Does not fail in practice, because all fields can be encoded.
     pub fn encode(&self) -> Result<Vec<u8>, CodecError> {
         Ok(rmp_serde::to_vec_named(self)?)
     }
 
-    /// Shifts the times of a received proposal to the leader's clock, which the scheduler uses. With a slow clock, a
-    /// failure would already be expired, and the resource would be probed forever instead of recovered. Returns whether
-    /// anything changed.
+    /// Shifts the times of a received proposal to the leader's clock, which the scheduler uses. If the sender's clock
+    /// is behind, its failures would otherwise arrive expired, and the resource would be probed forever instead of
+    /// recovered. Returns whether anything changed.
     pub fn adjust_to_leader_clock(&mut self, now: WallTime) -> bool {
         let clock_lag_s = now.0.saturating_sub(self.at.0);
         if clock_lag_s.unsigned_abs() <= CLOCK_TOLERANCE_S {
@@ -335,7 +335,7 @@ impl Proposal {
     /// Decodes a proposal.
     ///
     /// # Errors
-    /// When the bytes are not a proposal that this version knows.
+    /// Fails if the bytes are not a proposal that this release can read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         Ok(rmp_serde::from_slice(bytes)?)
     }

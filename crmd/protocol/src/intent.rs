@@ -1,4 +1,4 @@
-//! Log entries about the instance table.
+//! Raft log entries that change the instance table (the state of each resource on each node).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,14 +10,14 @@ use rota_instance::{Key, Limits, OcfCode, Op, ProbeCause, Role};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-/// An operation that the DC wants to run.
+/// The DC's request to run a resource operation, which is logged before the operation runs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DispatchRequest {
-    /// The instance.
+    /// The node and resource instance that the operation runs on.
     pub key: Key,
-    /// The operation.
+    /// The requested operation, as it is queued in the instance table.
     pub intent: Intent,
-    /// What the admission check enforces.
+    /// The limits that the admission check enforces before the operation may run.
     pub limits: Limits,
 }
 
@@ -63,20 +63,20 @@ fn parse_op(call: &ResourceOp, resolve_node: impl Fn(&NodeName) -> Option<NodeId
     })
 }
 
-/// A change of one node's rows that is neither an intent nor its outcome.
+/// A change to one node's rows of the instance table that is neither an operation request nor a result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ExecutorEvent {
-    /// A daemon has started. It runs no intent before this is committed.
+    /// A daemon has started and registers as the node's executor. It runs no operation until this is committed.
     Registered {
-        /// The daemon.
+        /// The registering daemon's incarnation.
         incarnation: Incarnation,
-        /// Why all its instances have to be probed, if they do.
+        /// Why all resource instances on the node must be probed again; `None` if they need not be.
         reprobe: Option<ProbeCause>,
-        /// Running instances that the table lacks, after an upgrade or a restore.
+        /// The running instances that the instance table lacks after an upgrade or a restore, with their definitions.
         running: BTreeMap<Text, Vec<Arc<Definition>>>,
     },
-    /// This incarnation is lost and fencing is disabled, so its intents are abandoned.
+    /// The given incarnation is lost and fencing is disabled, so its pending operations are abandoned.
     AssumedDown(Incarnation),
-    /// The scheduler has no more use for the history of this resource.
+    /// The scheduler has deleted the given resource's operation history on the node.
     HistoryDeleted(Text),
 }

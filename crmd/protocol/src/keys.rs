@@ -1,8 +1,8 @@
 //! The cluster keys, and their rotation without interruption.
 //!
-//! There are three steps, each of which begins when every node has completed the previous one: accept the new keys, use
-//! them, and forget the old ones. The log records the progress ([`KeyRotation`]), and each node keeps a [`KeyRing`] on disk.
-//! Offline nodes are waited for, and the old keys stay valid until then.
+//! A key rotation has three steps, each of which begins when every node has completed the previous one: accept the new
+//! keys, use them, and discard the old keys. The Raft log records the progress ([`KeyRotation`]), and each node keeps a
+//! [`KeyRing`] on disk. A rotation waits for offline nodes, and the old keys stay valid meanwhile.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ pub use crate::compat::keys_aliases::*;
 /// The keys of a cluster.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeySet {
-    /// Encrypts datagrams.
+    /// The key that encrypts datagrams between nodes.
     pub link: [u8; 32],
     /// The certificate of the cluster's certificate authority, PEM.
     pub authority: Text,
@@ -35,14 +35,14 @@ pub enum RotationStep {
     Accept,
     /// Use the new keys, and keep accepting older ones.
     Use,
-    /// Discard all other keys.
+    /// Discard all keys except the new ones.
     Forget,
 }
 
 /// The latest key rotation and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct KeyRotation {
-    /// Numbers the rotations from 1; the initial keys have number 0.
+    /// The rotation's number, starting at 1. The initial keys have number 0.
     pub number: u64,
     /// The current step.
     pub step: RotationStep,
@@ -55,7 +55,7 @@ pub struct KeyRotation {
 }
 
 impl KeyRotation {
-    /// Whether nodes are still waited for.
+    /// Whether the rotation still waits for nodes to complete a step.
     pub fn is_in_progress(&self) -> bool {
         self.step != RotationStep::Forget
     }
@@ -64,7 +64,7 @@ impl KeyRotation {
 /// The keys of one node. `K` is the host's representation of a [`KeySet`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRing<K> {
-    /// The newest step that this node has done.
+    /// The rotation number and step that this node completed last.
     pub followed: Option<(u64, RotationStep)>,
     /// The keys in use.
     pub current: NumberedKeys<K>,
@@ -72,26 +72,26 @@ pub struct KeyRing<K> {
     pub others: Vec<NumberedKeys<K>>,
 }
 
-/// Keys and their number.
+/// A key set, with the number of the rotation that introduced it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NumberedKeys<K> {
-    /// As [`KeyRotation::number`] counts.
+    /// The number of the rotation that introduced the keys; see [`KeyRotation::number`].
     pub number: u64,
     /// The keys.
     pub keys: K,
 }
 
 impl<K: Clone> KeyRing<K> {
-    /// A node that knows these keys only.
+    /// Creates a key ring that holds only these keys.
     pub fn new(number: u64, keys: K) -> Self {
         Self { followed: None, current: NumberedKeys { number, keys }, others: Vec::new() }
     }
 
-    /// The ring after this step; none if the step is already done. A log replay contains old steps, and reverting to
-    /// them would disconnect the node.
+    /// The key ring after the rotation's current step; `None` if the node has already completed that step. A log replay
+    /// contains old steps, and reverting to them would disconnect the node.
     ///
     /// # Errors
-    /// Those of `convert_keys`, which converts new keys for the host.
+    /// Returns the error of `convert_keys`, which converts the new keys to the host's representation.
     pub fn after_step<E>(
         &self,
         rotation: &KeyRotation,

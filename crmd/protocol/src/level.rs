@@ -11,124 +11,132 @@ use crate::entry::Entry;
 
 pub use crate::compat::level_aliases::*;
 
-/// The highest level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever an
-/// existing kind is applied differently.
+/// The highest feature level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever
+/// an existing kind is applied differently.
 pub const LATEST: u32 = REMOTES;
 
-/// The cluster's keys can be rotated.
+/// From this feature level on, the cluster's keys can be rotated.
 pub const KEY_ROTATION: u32 = 1;
 
-/// A fence device's host list is discarded when the device is changed.
+/// From this feature level on, a fence device's host list is discarded when the device is changed.
 pub const HOST_LIST_RESET: u32 = 2;
 
-/// `shutdown-lock` keeps a resource locked to its node during a shutdown.
+/// From this feature level on, `shutdown-lock` keeps a resource locked to its node during a shutdown.
 pub const SHUTDOWN_LOCKS: u32 = 3;
 
-/// A fencing verdict on one incarnation does not affect a later one that was lost since.
+/// From this feature level on, confirmed fencing of one incarnation does not affect a later, lost incarnation.
 pub const FENCING_PER_INCARNATION: u32 = 4;
 
-/// Fencing can be confirmed manually for an unreachable member whose copy runs on another machine, and a key rotation
-/// can replace one that is waiting for a node.
+/// From this feature level on, fencing can be confirmed manually for an unreachable member whose copy runs on another
+/// machine, and a key rotation can replace a rotation that is waiting for a node.
 pub const CONFIRM_REPLACED_HOST: u32 = 5;
 
-/// A node can join as a witness.
+/// From this feature level on, a node can join as a witness.
 pub const WITNESSES: u32 = 6;
 
-/// An instance keeps its role after a failed stop.
+/// From this feature level on, an instance keeps its role after a failed stop.
 pub const ROLE_AFTER_FAILED_STOP: u32 = 7;
 
-/// An instance stays promoted across a reload, and a probe without an installed agent counts as "not running".
+/// From this feature level on, an instance stays promoted across a reload, and a probe without an installed agent
+/// counts as "not running".
 pub const ROLE_AFTER_RELOAD: u32 = 8;
 
-/// The level that all nodes have reached is kept across membership changes. An instance keeps its role after a failed
-/// stop only if no other instance has that role.
+/// From this feature level on, the cluster's level is kept across membership changes, and an instance keeps its role
+/// after a failed stop only if no other instance has that role.
 pub const PERSISTENT_LEVEL: u32 = 9;
 
-/// A promotion deletes the permanent promotion scores of offline nodes.
+/// From this feature level on, a promotion deletes the permanent promotion scores of offline nodes.
 pub const OFFLINE_SCORE_RESET: u32 = 10;
 
-/// A fencing verdict on one incarnation does not release resources that another left running. A host whose new boot has
-/// satisfied a reboot request is powered on if it does not join.
+/// From this feature level on, fencing one incarnation does not release the resources that another left running, and a
+/// host whose new boot has satisfied a reboot request is powered on if it does not join.
 pub const LEFT_RUNNING: u32 = 11;
 
-/// Watchdog fencing is available, and a fencing request can be withdrawn.
+/// From this feature level on, watchdog fencing is available, and a fencing request can be cancelled.
 pub const WATCHDOGS: u32 = 12;
 
-/// The end of one boot does not satisfy a request to fence another.
+/// From this feature level on, the end of one boot does not satisfy a request to fence another boot.
 pub const FENCE_REQUEST_PER_BOOT: u32 = 13;
 
-/// The failure detection time can be set for all nodes.
+/// From this feature level on, the failure detection time can be set for all nodes.
 pub const FAILURE_DETECTION_TIME: u32 = 14;
 
-/// The cluster can be renamed, and links have priorities.
+/// From this feature level on, the cluster can be renamed, and links have priorities.
 pub const CLUSTER_SETTINGS: u32 = 15;
 
-/// A resource that a migration target stops by itself is probed there again, a cleanup does not end a migration in
-/// progress, and a node that leaves during a migration has left its resource running.
+/// From this feature level on, a resource that a migration target stops by itself is probed there again, a cleanup does
+/// not end a migration in progress, and a node that leaves during a migration counts as having left its resource
+/// running.
 pub const MIGRATION_TARGET_PROBES: u32 = 16;
 
-/// A resource may be active where a monitor for the stopped role has failed, or where it is still migrating to. One
-/// migration's arrival is not mistaken for the next one's.
+/// From this feature level on, a resource counts as possibly active where a Stopped-role monitor has failed and on the
+/// target of an unfinished migration. One migration's `migrate_from` is not mistaken for the next one's.
 pub const POSSIBLY_ACTIVE_TRACKING: u32 = 17;
 
-/// Messages can use all links, in parallel or in turn.
+/// From this feature level on, messages can use all links, in parallel or in turn.
 pub const LINK_MODES: u32 = 18;
 
-/// A demotion does not revive a recovered failure. Without fencing, a migration target is probed when the source is
-/// lost.
+/// From this feature level on, a demotion does not revive a recovered failure, and without fencing a migration target
+/// is probed when the source is lost.
 pub const RECOVERED_FAILURES: u32 = 19;
 
-/// An ignored failure does not count as a resource left running when its node leaves.
+/// From this feature level on, an ignored failure does not count as a resource left running when its node leaves.
 pub const IGNORED_FAILURES: u32 = 20;
 
-/// A migration target knows the parameters of the arriving resource.
+/// From this feature level on, a migration target knows the parameters of the arriving resource.
 pub const MIGRATION_PARAMETERS: u32 = 21;
 
-/// The resources that a node leaves running include those whose history was cleaned up during its shutdown.
+/// From this feature level on, the resources that a node leaves running include those whose history was cleaned up
+/// during its shutdown.
 pub const CLEANUP_DURING_SHUTDOWN: u32 = 22;
 
-/// A resource that was active when its history was deleted counts as possibly active until it is probed.
+/// From this feature level on, a resource that was active when its history was deleted counts as possibly active until
+/// it is probed.
 pub const ACTIVE_UNTIL_PROBED: u32 = 23;
 
-/// A history is deleted entirely if clearing its failures would leave only monitors. A migration target is probed when
-/// the source's history is deleted, and a probe that may predate its request is repeated.
+/// From this feature level on, a history is deleted entirely if clearing its failures would leave only monitors, a
+/// migration target is probed when the source's history is deleted, and a probe that may predate its request is
+/// repeated.
 pub const MONITOR_HISTORY_CLEANUP: u32 = 24;
 
-/// A monitor's failure record says when the monitor was cancelled, and whether it had recovered before.
+/// From this feature level on, a monitor's failure record shows that the monitor was cancelled, and whether it had
+/// recovered before.
 pub const CANCELLED_MONITOR_MARKS: u32 = 25;
 
-/// Clone instances get the post-notification of a failed start, promotion or demotion.
+/// From this feature level on, clone instances get the post-notification of a failed start, promote or demote.
 pub const NOTIFY_AFTER_FAILURE: u32 = 26;
 
-/// A failed stop records whether the role was unknown, and a promotion whether its monitor was cancelled.
+/// From this feature level on, a failed stop records whether the role was unknown, and a promotion records whether its
+/// monitor was cancelled.
 pub const UNKNOWN_ROLE_MARKS: u32 = 27;
 
-/// Neither a reload nor a failed stop turns a possibly promoted instance into a replica, even if its history was
-/// deleted.
+/// From this feature level on, neither a reload nor a failed stop makes a possibly promoted instance count as
+/// unpromoted, even if its history was deleted.
 pub const PROMOTED_ROLE_RETENTION: u32 = 28;
 
-/// A migration target is probed as soon as no stop is pending on the source, for whatever reason.
+/// From this feature level on, a migration target is probed as soon as no stop is pending on the source.
 pub const PROMPT_MIGRATION_PROBES: u32 = 29;
 
-/// The leader alone validates configuration changes, and every probe that a refresh overtook is
-/// repeated.
+/// From this feature level on, only the leader validates configuration changes, and every probe that was in flight
+/// during a refresh is repeated.
 pub const LEADER_VALIDATION: u32 = 30;
 
-/// Actions are logged before they run, and the instance table replaces the operation history.
+/// From this feature level on, actions are logged before they run, and the instance table replaces the operation
+/// history.
 pub const INSTANCE_TABLE: u32 = 31;
 
-/// Remote nodes, guests and bundles with a resource inside can be configured.
+/// From this feature level on, remote nodes, guest nodes and bundles that contain a resource can be configured.
 pub const REMOTES: u32 = 32;
 
-/// The highest level that a cluster reaches without `rota upgrade finalize`.
+/// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 
-/// The private attribute in which a member announces its level, up to [`AUTOMATIC_MAX`]. Release
-/// deba5c04 adopts any level that all members announce, which would rule out a rollback.
+/// The private attribute in which a member announces its feature level. The value is capped at [`AUTOMATIC_MAX`],
+/// because release deba5c04 adopts any level that all members announce, which would rule out a rollback.
 pub const ATTRIBUTE: &str = "#rota-level";
 
 impl Entry {
-    /// Whether release bbe5289 can decode and apply it.
+    /// Whether release bbe5289, which has no feature levels, can decode and apply this entry.
     pub fn is_unversioned(&self) -> bool {
         match self {
             Self::Private { .. } | Self::Dampened(_) | Self::Released { .. } => false,

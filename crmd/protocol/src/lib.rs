@@ -1,4 +1,4 @@
-//! What nodes write to the Raft log and send to each other (pure).
+//! The types that nodes write to the Raft log and send to each other. This crate does no I/O.
 //!
 //! The codecs are not generic, so they are compiled once, in this crate.
 

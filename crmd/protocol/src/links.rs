@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::compat::links_aliases::*;
 
-/// The placeholder for a removed link, so that the others keep their numbers.
+/// The placeholder address of a removed link, so that the other links keep their numbers.
 pub const NO_LINK: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// The address on a link, if there is such a link.
@@ -27,26 +27,26 @@ pub enum LinkChangeRequest {
     Update(u8, BTreeMap<NodeName, SocketAddr>),
 }
 
-/// The newest change of the links.
+/// The most recent link change, and the progress of its test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTrial {
-    /// Counts the changes from 1.
+    /// The link change's sequence number, starting at 1.
     pub number: u64,
-    /// Which link.
+    /// The number of the link that is added, changed or removed.
     pub link: u8,
     /// The new addresses; empty if the link is removed.
     pub addresses: BTreeMap<NodeId, SocketAddr>,
     /// The members whose test succeeded.
     pub agreed: BTreeSet<NodeId>,
-    /// The outcome; none while it is being tested.
+    /// The outcome of the link change; `None` while it is being tested.
     pub outcome: Option<LinkOutcome>,
 }
 
 /// The outcome of a link change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkOutcome {
-    /// It is in effect on all nodes.
+    /// The link change is in effect on all nodes.
     Done,
-    /// Nothing was changed, and why.
+    /// The link change failed for the given reason, and nothing was changed.
     Refused(Text),
 }

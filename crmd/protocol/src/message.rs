@@ -18,22 +18,22 @@ pub use crate::compat::message_aliases::*;
 pub enum Message {
     /// To the leader: an encoded [`crate::entry::Proposal`].
     Propose(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// To the leader: a client's change, to be logged unless it is a no-op. It is resent as [`Message::Propose`].
+    /// To the leader: a client's change, to be logged unless it is a no-op. Retries use [`Message::Propose`].
     Ask(#[serde(with = "serde_bytes")] Vec<u8>),
     /// From the leader: this change is a no-op, and will not be logged.
     Unchanged {
         /// The proposal.
         id: ProposalId,
-        /// The leader's applied index at that time.
+        /// The leader's applied Raft log index when it found the change to be a no-op.
         applied: u64,
     },
     /// From the DC: an action request.
     Order(Box<ActionRequest>),
-    /// To the DC: acknowledges a request, or a duplicate of it.
+    /// To the DC: acknowledges receipt of an action request. Duplicate requests are acknowledged too.
     OrderTaken(ActionRequestId),
-    /// To the DC: the request is refused, because a newer token has been seen.
+    /// To the DC: the sender refuses an action request, because it has seen a newer fencing token.
     OrderRefused {
-        /// The request.
+        /// The ID of the refused action request.
         order: ActionRequestId,
         /// The newest token seen.
         newest: FencingToken,
@@ -43,9 +43,9 @@ pub enum Message {
         /// The oldest acceptable token.
         token: FencingToken,
     },
-    /// To the new DC.
+    /// To the new DC: the reply to [`Message::Sync`], with the sender's actions in flight.
     Synced {
-        /// The term that was asked.
+        /// The Raft term of the DC that sent the sync request.
         term: Term,
         /// Accepted requests without a committed result.
         in_flight: Vec<ActionRequest>,
@@ -54,12 +54,12 @@ pub enum Message {
     RunDevice(Box<FenceDeviceRequest>),
     /// From the DC: cancel a fence device operation.
     CancelDevice {
-        /// Which run.
+        /// The fence device operation to cancel.
         attempt: AttemptId,
     },
     /// To the DC: a fence device's reply.
     DeviceReplied {
-        /// Which run.
+        /// The fence device operation that the reply belongs to.
         attempt: AttemptId,
         /// The reply.
         reply: Reply,
@@ -71,12 +71,12 @@ pub enum Message {
     },
     /// From the leader: the cluster is idle.
     IdleNow {
-        /// The query.
+        /// The ID of the [`Message::TellWhenIdle`] query that this message answers.
         question: u64,
     },
-    /// From the DC: an activity report.
+    /// From the DC: the actions and fencing operations that are running or waiting.
     Doings(Box<PendingActions>),
-    /// From the DC: a transition, for the history.
+    /// From the DC: the summary of a new transition, for the event history.
     Planned(Box<TransitionSummary>),
     /// To the leader: the sender started with an empty store, and must catch up before it votes.
     StoreIsNew {
@@ -90,7 +90,7 @@ pub enum Message {
     },
     /// To the leader: requests a watchdog lease.
     AskLease(Lease),
-    /// From the leader: the receiver was a member at some time after its request.
+    /// From the leader: grants a watchdog lease, confirming that the receiver was a member after requesting it.
     Leased(Lease),
     /// To every peer: the sender's release and the health of its replica.
     ReplicaStatus {
@@ -106,16 +106,16 @@ pub enum Message {
     },
     /// From a sole voter that has just started: report the state of your Raft log.
     QueryLog,
-    /// The answer.
+    /// The reply to [`Message::QueryLog`]: the state of the sender's Raft log.
     LogState(LogState),
     /// To the DC, each second: the remote nodes that the sender cannot reach.
     Remotes(Box<crate::remote::RemoteReachability>),
 }
 
-/// A run of a fence device.
+/// A request to execute one action on a fence device.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FenceDeviceRequest {
-    /// For the answer.
+    /// The ID that matches the device's reply to this request.
     pub attempt: AttemptId,
     /// The requester's fencing token.
     pub token: FencingToken,
@@ -123,9 +123,9 @@ pub struct FenceDeviceRequest {
     pub device: Text,
     /// The fence agent.
     pub agent: Text,
-    /// Its parameters.
+    /// The fence agent's parameters.
     pub params: Vec<(Text, Text)>,
-    /// What to do.
+    /// The fencing action to execute.
     pub action: Action,
     /// The target node.
     pub target: NodeName,
@@ -133,13 +133,13 @@ pub struct FenceDeviceRequest {
     pub plug: Text,
     /// The timeout in milliseconds.
     pub timeout_ms: u64,
-    /// For "off": the node is to be switched on again afterwards.
+    /// Whether the target must be powered on again after this "off" action.
     #[serde(default)]
     pub then_on: bool,
 }
 
 impl Message {
-    /// Whether it is also sent to peers whose release may not know it.
+    /// Whether the message may be sent to peers whose release might not know it.
     pub const fn is_optional(&self) -> bool {
         matches!(self, Self::ReplicaStatus { .. } | Self::CompareState { .. } | Self::QueryLog)
     }
@@ -166,13 +166,13 @@ impl Message {
 pub struct TransitionSummary {
     /// The DC's term.
     pub term: Term,
-    /// Its number within the term.
+    /// The transition's sequence number within the Raft term.
     pub number: u64,
-    /// Why it was made.
+    /// The reason why the transition was calculated.
     pub why: Text,
-    /// Whether that is a change of the configuration.
+    /// Whether a configuration change caused the transition.
     pub by_people: bool,
-    /// Its actions with their reasons, truncated for a large transition.
+    /// The transition's actions with their reasons. A long list is truncated.
     pub actions: Vec<(Text, Option<Text>)>,
 }
 
@@ -182,25 +182,25 @@ pub struct TransitionSummary {
 pub struct ReplicaStatus {
     /// The daemon's incarnation.
     pub incarnation: Incarnation,
-    /// Orders the statuses of one incarnation.
+    /// A sequence number that orders the status messages of one daemon incarnation.
     pub serial: u64,
     /// The highest feature level that the daemon supports.
     pub level: u32,
-    /// Its release and commit.
+    /// The daemon's release version and Git commit.
     pub version: Text,
-    /// Its latest digest.
+    /// The daemon's latest checksum of the cluster state.
     pub digest: Option<StateDigest>,
-    /// Whether its state differs from the cluster's.
+    /// Whether the daemon's copy of the cluster state differs from the cluster's.
     pub diverged: bool,
-    /// Stores on that node with committed changes that the cluster has lost.
+    /// The sender's Raft stores that hold committed changes which the cluster has lost.
     pub forked_stores: Vec<Text>,
     /// See [`rota_replica::Replica::is_disk_stalled`].
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk_stalled: bool,
-    /// Whether stalled disks have held up one of its recovery steps for too long.
+    /// Whether stalled disks have delayed one of the sender's recovery steps for too long.
     #[serde(default, skip_serializing_if = "is_default")]
     pub recovery_overdue: bool,
-    /// The health of its disk.
+    /// The health of the sender's disk.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk: DiskReport,
 }

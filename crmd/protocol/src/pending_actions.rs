@@ -45,11 +45,11 @@ pub struct PendingFencing {
 /// An action request in flight.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PendingActionRequest {
-    /// Its ID.
+    /// The action request's ID.
     pub order: ActionRequestId,
-    /// Its description.
+    /// A description of the action, for display.
     pub what: Text,
-    /// The pending record shown in its node's status, if any.
+    /// The pending operation record to show in the executing node's status, if any.
     pub begun: Option<Box<PendingOperation>>,
 }
 
@@ -58,7 +58,7 @@ pub struct PendingActionRequest {
 pub struct PendingOperation {
     /// The node.
     pub node: NodeId,
-    /// The resource, in case it has no history on the node.
+    /// The history entry to add if the resource has no history on the node yet.
     pub resource: ResourceHistory,
     /// The record.
     pub record: OperationRecord,
@@ -106,7 +106,7 @@ impl PendingActions {
     }
 }
 
-/// The DC's last activity report.
+/// Rate-limits the DC's reports of pending actions, and remembers the last one sent.
 #[derive(Default)]
 pub struct ActivityPublisher {
     last_report: PendingActions,
@@ -161,7 +161,7 @@ impl ReceivedActivity {
         self.pending.orders.retain(|request| request.order != request_id);
     }
 
-    /// Expires the report. A busy DC repeats it, so a silent one has been deposed.
+    /// Clears a stale activity report. A busy DC resends its report, so a silent DC has been deposed.
     pub fn expire_if_stale(&mut self, now: Moment) {
         if self.pending != PendingActions::default()
             && now.since(self.received_at) >= ACTIVITY_EXPIRY
@@ -173,7 +173,7 @@ impl ReceivedActivity {
 
 /// The pending record of a request; none for notifications and recurring operations.
 ///
-/// It has no timestamp, because a record older than `failure-timeout` is ignored even while it is pending.
+/// The record has no timestamp, because one older than `failure-timeout` is ignored even while pending.
 pub fn pending_operation(
     request: &ActionRequest,
     node: NodeId,
@@ -196,7 +196,7 @@ pub fn pending_operation(
     let magic = format!("{}:{UNKNOWN};{key}", status::PENDING);
     let blank = record::blank_record(name, op, key);
     let record = OperationRecord {
-        // A separate ID keeps the record of the last completed operation.
+        // Use a separate ID, so that the record of the last completed operation is not replaced.
         id: blank.key.clone().unwrap_or_default(),
         rc: UNKNOWN,
         op_status: status::PENDING,

@@ -18,18 +18,18 @@ pub type Digest = [u8; 32];
 pub enum RemoteEvent {
     /// The configuration defines these nodes.
     Added(Vec<(NodeName, Kind)>),
-    /// It no longer defines these, and they run nothing.
+    /// These remote nodes were removed from the configuration and run no resources.
     Removed(Vec<NodeId>),
     /// A join token was made for a node.
     TokenMade {
         /// The node.
         node: NodeId,
-        /// The digest of its secret.
+        /// The digest of the join token's secret.
         digest: Digest,
-        /// How long it is valid.
+        /// The join token's lifetime in seconds.
         seconds: u64,
     },
-    /// A host has used the token. Only its key speaks for the node from now on.
+    /// A host has redeemed the join token. From now on, only that host's key authenticates the remote node.
     Admitted {
         /// The node.
         node: NodeId,
@@ -42,27 +42,27 @@ pub enum RemoteEvent {
     Connected {
         /// The node.
         node: NodeId,
-        /// The member that holds the stream.
+        /// The cluster member that the remote node is connected to.
         gateway: NodeId,
         /// The address that the node connects from.
         address: Option<IpAddr>,
-        /// Its request.
+        /// The remote node's session request.
         hello: Box<Hello>,
     },
-    /// The session with this epoch has failed, or the DC's response to that has changed.
+    /// A remote node's session has failed, or the DC has changed its response to the failure.
     Lost {
         /// The node.
         node: NodeId,
-        /// The session.
+        /// The epoch of the failed session.
         epoch: u64,
-        /// What is done about it.
+        /// The DC's response to the loss of the node.
         response: LossResponse,
     },
     /// A daemon has shut down gracefully.
     Left {
         /// The node.
         node: NodeId,
-        /// The daemon.
+        /// The incarnation of the daemon that shut down.
         incarnation: Incarnation,
     },
     /// The members agree on the state of a network.
@@ -71,24 +71,24 @@ pub enum RemoteEvent {
         node: NodeId,
         /// The network.
         name: Text,
-        /// Whether the node answers on it.
+        /// Whether the remote node answers checks on this network.
         is_up: bool,
     },
 }
 
-/// The DC's response to the loss of a remote node. The scheduler leaves the node and its resources
-/// alone until it is [`Self::Recover`], so nothing else can cause a fencing for a loss.
+/// The DC's response to the loss of a remote node. The scheduler takes no action on the node or its resources until the
+/// response is [`Self::Recover`], so only that response can get a lost node fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum LossResponse {
-    /// Its networks do not call for fencing, or no second member has confirmed that.
+    /// The node's network checks do not justify fencing, or no second member has confirmed the loss.
     Wait,
-    /// It, or the cluster, is in maintenance.
+    /// The node is not fenced, because it or the cluster is in maintenance mode.
     Maintenance,
-    /// More than `remote-max-lost` are lost.
+    /// Fencing is paused, because more than `remote-max-lost` remote nodes are lost.
     Pause,
-    /// It waits for `remote-fencing-rate`.
+    /// Fencing is queued, because the `remote-fencing-rate` limit has been reached.
     Queue,
-    /// It is fenced, if fencing is enabled, and its resources are recovered.
+    /// The node is fenced, if fencing is enabled, and its resources are recovered.
     Recover,
 }
 
@@ -97,14 +97,14 @@ pub enum LossResponse {
 pub struct RemoteLoss {
     /// When the response was decided.
     pub since: WallTime,
-    /// What is done about it.
+    /// The DC's response to the loss of the node.
     pub response: LossResponse,
 }
 
-/// What a member has observed in its latest round. Healthy nodes are not mentioned.
+/// The results of a member's latest reachability checks of remote nodes. Healthy nodes are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoteReachability {
-    /// The configuration that its checks follow: administrative epoch and last edit.
+    /// The configuration version that the checks were based on: administrative epoch and last edit.
     pub configuration: (u64, u64),
     /// The nodes that have this member as their gateway, and have no stream to it.
     pub disconnected: Vec<NodeId>,
@@ -115,9 +115,9 @@ pub struct RemoteReachability {
 /// Network checks without an answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnansweredChecks {
-    /// How many in a row.
+    /// The number of consecutive unanswered checks.
     pub rounds: u32,
-    /// Whether this member ever had an answer. It may have no route to that network.
+    /// Whether the node ever answered this member on the network. If not, the member may have no route.
     pub was_answered: bool,
 }
 

@@ -9,19 +9,19 @@ use rota_ids::{NodeId, Text};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StreamId(pub u64);
 
-/// What happens on such a stream.
+/// An event on the stream between a remote node and this member.
 #[derive(Clone, Debug)]
 pub enum StreamEvent {
-    /// An authenticated node has opened it.
+    /// An authenticated remote node has opened the stream.
     Opened {
         /// The node.
         node: NodeId,
-        /// Where it connects from; none for a replica's socket.
+        /// The remote node's source address; `None` for a bundle replica, which uses a Unix socket.
         address: Option<IpAddr>,
     },
     /// A message has arrived.
     Received(UpstreamMessage),
-    /// It has ended.
+    /// The stream has closed.
     Closed,
 }
 
@@ -32,6 +32,6 @@ pub struct CheckTarget {
     pub node: NodeId,
     /// The network's name.
     pub network: Text,
-    /// Where the node answers.
+    /// The address at which the remote node answers network checks.
     pub address: SocketAddr,
 }

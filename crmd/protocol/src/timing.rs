@@ -3,9 +3,9 @@
 //! The heartbeat interval is fixed, and four heartbeats fit into the shortest time. Nodes with different times
 //! therefore interoperate, and each can adopt a new time whenever it applies the entry.
 //!
-//! Safety does not depend on it: a device confirms a power-off whenever it is asked, and a watchdog timeout counts from
-//! the membership that excludes its node. Other timeouts that would declare a silent node lost, or make it stop its
-//! resources, are extended by the same amount.
+//! Safety does not depend on the detection time: a fence device confirms a power-off whenever it is asked, and a
+//! watchdog timeout counts from the membership that excludes its node. Other timeouts that would declare a silent node
+//! lost, or make it stop its resources, grow by as much as the detection time.
 
 use std::time::Duration;
 

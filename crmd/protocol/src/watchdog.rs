@@ -1,12 +1,12 @@
 //! Watchdog fencing: a host that the cluster has declared lost resets itself within a known time.
 //!
-//! A node logs that its watchdog is armed, and with which timeout ([`WatchdogReport::Armed`]). From then on it feeds it only
-//! right after a leader has confirmed its membership ([`Lease`]), or while it runs nothing. In that case it starts
-//! nothing before its next lease.
+//! A node records in the Raft log that its watchdog is armed, and with which timeout ([`WatchdogReport::Armed`]). It
+//! then feeds the watchdog only right after a leader has confirmed its membership ([`Lease`]), or while it runs no
+//! resources. In the latter case it starts none before its next lease.
 //!
-//! Once the log has a node as lost or doomed, it therefore runs nothing or is reset within [`reset_delay`] of its timeout,
-//! measured only by the waiting node's clock. This is a lease (Gray and Cheriton, 1989); the option is
-//! `stonith-watchdog-timeout` in "Pacemaker Explained".
+//! Once the Raft log marks a node as lost or due for watchdog fencing, the node runs no resources or is reset within
+//! the [`reset_delay`] for its timeout, measured only by the waiting node's clock. This is a lease (Gray and Cheriton,
+//! 1989); the option is `stonith-watchdog-timeout` in "Pacemaker Explained".
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,44 +20,44 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::compat::watchdog_aliases::*;
 
-/// The option that says how long a lost node is waited for.
+/// The names of the cluster option that sets how long to wait for a lost node's watchdog to fire.
 pub const TIMEOUT_PROPERTIES: [&str; 2] = ["fencing-watchdog-timeout", "stonith-watchdog-timeout"];
 
-/// The shortest wait. With less, an election or a daemon restart would reset a host.
+/// The shortest watchdog fencing timeout. With less, an election or a daemon restart would reset a host.
 pub const WAIT_MIN: Duration = Duration::from_secs(10);
 
-/// The wait that a negative option value selects.
+/// The watchdog fencing timeout used when `stonith-watchdog-timeout` is negative.
 pub const WAIT_AUTOMATIC: Duration = Duration::from_secs(30);
 
 /// Allows for clock drift and for the reset itself.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// With fewer voters the survivor has no quorum, and would reset itself too.
+/// The fewest voters for watchdog fencing. With fewer, the survivor loses quorum and resets itself too.
 pub const VOTERS_MIN: usize = 3;
 
 /// A logged change of a node's watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WatchdogReport {
-    /// It resets the host at most so many seconds after it was fed.
+    /// The watchdog is armed, and resets the host at most this many seconds after it was last fed.
     Armed(u32),
-    /// It is required but unusable, for this reason.
+    /// A watchdog is required but unusable, for the given reason.
     Unusable(Text),
-    /// It can no longer be relied on.
+    /// The cluster can no longer rely on the node's watchdog.
     Off,
-    /// By the DC: the node is to be fenced, and no device has done it. It gets no further lease.
+    /// From the DC: the node must be fenced and no device has fenced it, so it gets no further watchdog lease.
     Doomed,
 }
 
-/// An armed watchdog, as the log has it.
+/// An armed watchdog, as recorded in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArmedWatchdogRecord {
-    /// The boot that armed it.
+    /// The ID of the boot in which the watchdog was armed.
     pub boot: BootId,
-    /// Seconds from its last feeding to the reset, at most.
+    /// The maximum time from the last watchdog keepalive to the reset, in seconds.
     pub timeout_s: u32,
-    /// The membership since which the node gets no lease.
+    /// The ID of the first membership in which the node is denied watchdog leases.
     pub starves_since: Option<ViewId>,
-    /// Whether that is permanent; a node that is only lost may return.
+    /// Whether watchdog leases are denied permanently. A node that is merely lost may return.
     pub is_doomed: bool,
 }
 
@@ -66,28 +66,28 @@ pub struct ArmedWatchdogRecord {
 pub struct Lease {
     /// The requester's boot.
     pub boot: BootId,
-    /// The time of the request, by that boot's clock.
+    /// The time of the lease request, on the requester's clock for that boot.
     pub asked: Duration,
 }
 
-/// How long after its last lease a watchdog with this timeout has fired. The timeout counts twice, because the kernel
+/// The maximum time from a node's last lease until its watchdog resets it. The timeout counts twice, because the kernel
 /// feeds the watchdog once more when the process that holds it dies ("The Linux Watchdog driver API").
 pub fn reset_delay(timeout_s: u32) -> Duration {
     lease_duration(timeout_s) + 2 * Duration::from_secs(timeout_s.into()) + MARGIN
 }
 
-/// How long after its request a lease permits feeding a watchdog with this timeout.
+/// How long a lease permits feeding the watchdog, counted from the lease request.
 pub fn lease_duration(timeout_s: u32) -> Duration {
     Duration::from_secs(timeout_s.into()) / 4
 }
 
-/// The longest timeout, in seconds, that [`reset_delay`] no more than this wait.
+/// The longest watchdog timeout, in seconds, whose [`reset_delay`] does not exceed `wait`.
 pub fn timeout_for_wait(wait: Duration) -> u32 {
     let quarters = 4 * (wait.max(WAIT_MIN) - MARGIN).as_secs().min(u32::MAX.into());
     u32::try_from(quarters / 9).unwrap_or(u32::MAX)
 }
 
-/// The wait that a value of the option stands for; none if it switches watchdogs off.
+/// Parses a `stonith-watchdog-timeout` value. Returns `None` if the value disables watchdog fencing.
 pub fn parse_fencing_wait(value: &str) -> Option<Duration> {
     if value.trim_start().starts_with('-') {
         return Some(WAIT_AUTOMATIC);
@@ -96,7 +96,7 @@ pub fn parse_fencing_wait(value: &str) -> Option<Duration> {
     Some(wait.max(WAIT_MIN))
 }
 
-/// The cluster's watchdog fencing timeout; none if watchdogs are not used. They are not in maintenance mode, so that no
+/// The cluster's watchdog fencing timeout; `None` if watchdog fencing is off. Maintenance mode turns it off, so that no
 /// host is reset while administrators work on it.
 pub fn fencing_wait(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let wait =

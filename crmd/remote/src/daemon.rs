@@ -46,17 +46,17 @@ struct Daemon {
     agents: Agents,
     link: GatewayTransport,
     session: Option<Session>,
-    /// For the relay.
+    /// Publishes the current gateway to the task that relays connections from agents' tools.
     gateway: watch::Sender<Option<Gateway>>,
     run_dir: PathBuf,
-    /// Set once the node is shutting down: when it last had a gateway.
+    /// During shutdown, the last time that the node was connected to a gateway.
     shutdown_last_contact: Option<Moment>,
     logged_warnings: BTreeSet<String>,
 }
 
 pub fn run(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
     rota_host::logging::init(settings.log);
-    // A core dump would contain the key and resource parameters. The hard limit stays, for services.
+    // Disable core dumps, which would expose the key and resource parameters. Services keep the hard limit.
     let hard = nix::sys::resource::getrlimit(Resource::RLIMIT_CORE)?.1;
     setrlimit(Resource::RLIMIT_CORE, 0, hard)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -71,7 +71,7 @@ async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode>
         signal(SignalKind::interrupt())?,
         signal(SignalKind::hangup())?,
     );
-    // The supervisor has blocked them, and agents would inherit that.
+    // Unblock the signals that the supervisor blocked, or agents would inherit the mask.
     SigSet::all().thread_unblock()?;
     permissions::prepare_run_dir(&settings.run_dir)?;
     permissions::prepare_state_dir(&settings.state_dir)?;
@@ -84,7 +84,7 @@ async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode>
         watchdog.ping(moment);
         let sleep = daemon.node.next_wake().since(moment).min(Duration::from_secs(1));
         tokio::select! {
-            // After a stall, the messages that have arrived count before the timeout.
+            // Poll in order, so that after a stall queued messages are handled before the timeout.
             biased;
             _ = restart.recv() => return Ok(ExitCode::from(RESTART_EXIT_CODE)),
             _ = terminate.recv() => daemon.shut_down(),
@@ -171,7 +171,7 @@ impl Daemon {
         let agents = Agents::open(options, move |run, outcome| {
             drop(results.send(Input::CallEnded(run, outcome)))
         })?;
-        // State that cannot be read causes probes.
+        // If the saved state cannot be decoded, the resources are probed again.
         let saved = runtime::load_executor(run_dir)?
             .and_then(|bytes| RemoteSavedState::decode(&bytes).ok());
         let mut node = RemoteNode::new(
@@ -229,7 +229,7 @@ impl Daemon {
         }
     }
 
-    /// Returns whether the daemon keeps running.
+    /// Advances the state machine and executes its effects. Returns `false` when the daemon must exit.
     fn advance(&mut self) -> bool {
         let now = now();
         match &mut self.shutdown_last_contact {

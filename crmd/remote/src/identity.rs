@@ -7,18 +7,19 @@ use rota_executor::remote::Gateway;
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// One file, so that the certificate and its CAs are replaced together.
+/// A remote node's credentials and gateways. They share one file, so that the certificate and its CAs are replaced
+/// together.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Identity {
     pub cluster: String,
     pub node: String,
     pub node_id: NodeId,
-    /// PEM, as are the next two.
+    /// The private key. It is PEM-encoded, like the certificates.
     pub key: String,
     pub certificate: String,
     #[serde(rename = "authorities")]
     pub ca_certificates: String,
-    /// None until a gateway has named it.
+    /// The UDP port for network checks; `None` until a gateway has announced it.
     pub check_port: Option<u16>,
     pub gateways: Vec<Gateway>,
 }
@@ -37,7 +38,7 @@ impl Identity {
         );
         let text = std::fs::read_to_string(&path)
             .with_context(|| format!("could not read {}", path.display()))?;
-        // The parser's error may quote the key.
+        // Discard the parser's error, which may quote the private key.
         toml::from_str(&text).map_err(|_| {
             anyhow!(
                 "this remote node's identity file {} is damaged; get a new join token, and run \

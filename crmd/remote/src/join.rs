@@ -16,7 +16,7 @@ use crate::identity::Identity;
 use crate::link::request_certificate;
 use crate::settings::Settings;
 
-/// Longer than a member waits for its commit.
+/// The timeout of a join request to one member. It exceeds the member's own Raft commit timeout.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(12);
 
 pub struct JoinOptions {
@@ -41,7 +41,7 @@ pub fn run(settings: &Settings, token: &str, options: JoinOptions) -> Result<Exi
             .context("could not read the join token from standard input")?;
     }
     let join_token: JoinToken = token.parse()?;
-    // The token is used up even if the result cannot be stored.
+    // Test the directory first: joining consumes the token even if the identity cannot be saved.
     let test_file = dir.join("remote-identity-trial");
     std::fs::create_dir_all(dir).with_context(|| format!("could not create {}", dir.display()))?;
     rota_host::files::replace_durably(&test_file, &[0; 8_192])?;

@@ -27,7 +27,7 @@ use crate::identity::Identity;
 /// Each of a member's addresses is tried this long before the next one is tried too.
 const CONNECT_STAGGER: Duration = Duration::from_millis(200);
 
-/// The rows of all instances on one node.
+/// The maximum gRPC message size. It must fit the state of all resource instances on one node.
 const MESSAGE_MAX: usize = 64 << 20;
 
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -44,7 +44,7 @@ pub enum GatewayTransport {
 }
 
 impl GatewayTransport {
-    /// An authenticated connection.
+    /// Opens an authenticated connection to the gateway.
     pub async fn open(&self, gateway: &Gateway) -> io::Result<Box<dyn Connection>> {
         match self {
             Self::Socket(path) => Ok(Box::new(UnixStream::connect(path).await?)),
@@ -58,7 +58,7 @@ impl GatewayTransport {
         }
     }
 
-    /// A client for a session. A certificate that the member rejects is renewed first.
+    /// Connects a gRPC client to the gateway. Renews this node's certificate if the gateway rejects it.
     pub async fn client(&self, gateway: &Gateway) -> Result<GatewayClient<Channel>> {
         let connection = match (self.open(gateway).await, self) {
             (Err(error), Self::Network(identity, source)) if is_tls_rejection(&error) => {
@@ -71,7 +71,8 @@ impl GatewayTransport {
     }
 }
 
-/// Requests a certificate from a member whose own is signed by one of `authorities` and has this name.
+/// Requests a certificate from a member. The member's certificate must match `name` and be signed by one of
+/// `authorities`.
 pub async fn request_certificate(
     (authorities, name): (&str, &str),
     (addresses, source): (&[SocketAddr], Option<IpAddr>),
@@ -82,7 +83,7 @@ pub async fn request_certificate(
     Ok(gateway_client(connection).await?.certify(request).await?.into_inner())
 }
 
-/// After a key rotation, the member proves the new CA with a certificate from the old one.
+/// Renews this node's certificate after a key rotation. A certificate from the old CA vouches for the new CA.
 async fn renew_certificate(
     identity: &watch::Sender<Identity>,
     gateway: &Gateway,

@@ -12,7 +12,7 @@ use crate::identity::Identity;
 
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// Follows the port that the cluster names.
+/// Answers network checks over UDP, and rebinds whenever the cluster announces a different port.
 pub async fn serve(mut identity: watch::Receiver<Identity>, address: Option<IpAddr>) {
     let mut failed_port = None;
     loop {
@@ -52,7 +52,7 @@ async fn bind(address: Option<IpAddr>, port: u16) -> io::Result<UdpSocket> {
         [(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()];
     match address {
         Some(address) => UdpSocket::bind((address, port)).await,
-        // The first serves both families, unless IPv6 is disabled.
+        // The IPv6 wildcard serves both address families; IPv4 is the fallback if IPv6 is disabled.
         None => UdpSocket::bind(&any[..]).await,
     }
 }

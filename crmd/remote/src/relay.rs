@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use crate::link::GatewayTransport;
 
-/// A tool waits this long for a gateway, so that a monitor does not fail while the node changes it.
+/// How long an agent's tool waits for a gateway, so that a monitor survives a gateway change.
 const GATEWAY_TIMEOUT: Duration = Duration::from_secs(9);
 
 const RETRY_DELAY: Duration = Duration::from_millis(100);
@@ -41,7 +41,7 @@ async fn relay(mut tool: UnixStream, link: GatewayTransport, mut current: Curren
     let Ok(Some(mut gateway)) = tokio::time::timeout(GATEWAY_TIMEOUT, connect).await else {
         return;
     };
-    // Tools repeat a read whose connection breaks, but would wait for a frozen gateway.
+    // Close on a gateway change: tools retry a broken read, but would hang on a frozen gateway.
     tokio::select! {
         _ = tokio::io::copy_bidirectional(&mut tool, &mut gateway) => {}
         _ = current.changed() => {}

@@ -14,11 +14,11 @@ use crate::link::GatewayTransport;
 pub enum SessionEvent {
     Connected,
     Received(DownstreamMessage),
-    /// With the error, if it has failed.
+    /// The stream has ended. Holds the error message if it failed.
     Ended(Option<String>),
 }
 
-/// Dropping it closes the stream, and discards the events that were not read.
+/// A stream to one gateway. Dropping the session closes the stream and discards unread events.
 pub struct Session {
     pub gateway: Gateway,
     outgoing: mpsc::UnboundedSender<Frame>,
@@ -48,7 +48,7 @@ impl Session {
         Self { gateway, outgoing, events, _task: task }
     }
 
-    /// A message that is lost is repeated in the next session.
+    /// Queues a message for the gateway. A lost message is resent in the next session.
     pub fn send(&self, message: &UpstreamMessage) {
         if let Ok(message) = message.encode() {
             let _ = self.outgoing.send(Frame { message });

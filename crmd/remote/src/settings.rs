@@ -27,7 +27,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// A replica has no file, and keeps everything in the container's `/run`.
+    /// Reads the settings file. A bundle replica has none, and keeps everything in the container's `/run`.
     pub fn read(config_dir: &Path, is_replica: bool) -> Result<Self> {
         if is_replica {
             let (config_dir, state_dir) = ("/run/rota".into(), "/run/rota/state".into());
@@ -64,7 +64,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Whether these are the files of the daemon that systemd runs.
+    /// Whether the configuration directory is the default one, which the systemd unit uses.
     pub fn uses_default_dir(&self) -> bool {
         self.config_dir == Path::new(CONFIG_DIR)
     }

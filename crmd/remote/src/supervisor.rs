@@ -16,7 +16,7 @@ const START_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs the daemon until it exits successfully, or after it was told to stop.
 pub fn run(settings: &Settings) -> Result<ExitCode> {
-    // Read now: after an upgrade the link in /proc names a deleted file.
+    // Resolve the path at startup: after an upgrade, the link in /proc names a deleted file.
     let program = std::env::current_exe().context("could not locate rota-remoted")?;
     let signals =
         SigSet::from_iter([Signal::SIGCHLD, Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP]);
@@ -38,7 +38,7 @@ fn run_once(program: &Path, settings: &Settings, signals: &SigSet) -> Result<Opt
         let signal = signals.wait()?;
         if signal != Signal::SIGCHLD {
             is_stopping |= signal != Signal::SIGHUP;
-            // It may have exited just now.
+            // Ignore errors: the daemon may have just exited.
             let _ = kill(daemon, signal);
         }
         while let Ok(status) = waitpid(None, Some(WaitPidFlag::WNOHANG))

@@ -1,4 +1,4 @@
-//! A Raft log that is served from memory, while something else writes it to disk.
+//! A Raft log that is served from memory while its owner writes it to disk in the background.
 //!
 //! After a failed `fsync`, Linux marks the unwritten pages as clean and keeps them readable. Reads
 //! and later syncs of that file succeed, although the disk lacks the data. A file is therefore
@@ -9,10 +9,10 @@ use crate::log_image::{LogImage, WriteOp};
 use crate::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use crate::{Bounds, LogStore, StoreError, StoreId, SyncProgress};
 
-/// A longer backlog is dropped in favour of a rewrite, which bounds memory use during a stall.
+/// The size limit of unwritten data. Above it the file is rewritten, which bounds memory use in a disk stall.
 const BACKLOG_BYTES_MAX: usize = 32 << 20;
 
-/// The log in memory, and what the disk still lacks of it.
+/// The in-memory Raft log, with the writes that have not reached the disk yet.
 #[derive(Clone, Debug)]
 pub struct WriteBuffer {
     image: LogImage,
@@ -22,7 +22,7 @@ pub struct WriteBuffer {
 
 #[derive(Clone, Debug)]
 enum Backlog {
-    /// The file lacks these steps.
+    /// Write operations that have not been applied to the log file yet.
     Incremental { steps: Vec<WriteOp>, bytes: usize },
     /// The file must be replaced.
     FullRewrite,
@@ -46,7 +46,7 @@ impl WriteJob {
     /// Writes the data, without syncing it.
     ///
     /// # Errors
-    /// The store's.
+    /// Returns the store's error if a write fails.
     pub fn write_to(&self, store: &mut impl LogStore) -> Result<(), StoreError> {
         self.steps.iter().try_for_each(|step| step.write_to(store))
     }
@@ -57,13 +57,13 @@ impl WriteBuffer {
     /// as durable until the first job has succeeded.
     ///
     /// # Errors
-    /// The store's.
+    /// Returns the store's error if a read fails.
     pub fn load(store: &impl LogStore) -> Result<Self, StoreError> {
         let progress = SyncProgress { requested: 1, completed: 0 };
         Ok(Self { image: LogImage::read(store)?, backlog: Backlog::FullRewrite, progress })
     }
 
-    /// Takes all that awaits a sync. Report the result with [`Self::complete`] or
+    /// Takes all writes that await a sync as one job. Report the result with [`Self::complete`] or
     /// [`Self::require_rewrite`] before taking the next job.
     pub fn next_job(&mut self) -> Option<WriteJob> {
         if !self.progress.is_pending() {

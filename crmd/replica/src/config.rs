@@ -1,4 +1,4 @@
-//! What goes into a replica and what comes out.
+//! The configuration, inputs and effects of a Raft replica.
 
 use rota_ids::{NodeId, Term};
 
@@ -14,13 +14,13 @@ impl std::fmt::Display for LogIndex {
     }
 }
 
-/// Where a proposal was put. It is committed if and only if an entry with this index *and* this
-/// term is: another term at that index means that it was lost.
+/// A proposal's term and index in the Raft log. The proposal is committed if and only if an entry with this index *and*
+/// this term is: another term at that index means that it was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
-    /// Term of the leader that took it.
+    /// The term of the leader that accepted the proposal.
     pub term: Term,
-    /// Its log index.
+    /// The entry's Raft log index.
     pub index: LogIndex,
 }
 
@@ -35,7 +35,7 @@ pub struct Config {
     pub election_ticks: u32,
     /// See [`limits::HEARTBEAT_TICKS`].
     pub heartbeat_ticks: u32,
-    /// How long one contact counts for [`crate::Replica::is_quorate`].
+    /// For how many ticks a peer's message counts as contact in [`crate::Replica::is_quorate`].
     pub lease_ticks: u32,
     /// See [`limits::SNAPSHOT_RETRY_TICKS`].
     pub snapshot_retry_ticks: u32,
@@ -95,7 +95,7 @@ pub enum Role {
     Follower,
     /// In the pre-vote or the election.
     Candidate,
-    /// Leads, but has committed nothing of its term yet: it may not act.
+    /// Has won the election, but may not act as leader until it commits an entry of its own term.
     Elected,
     /// Leads and knows everything that was committed before.
     Leader,
@@ -108,20 +108,20 @@ pub enum Effect {
     Send {
         /// The recipient.
         to: NodeId,
-        /// [`Input::Received`] there.
+        /// The encoded message, to be passed to the recipient as [`Input::Received`].
         message: Vec<u8>,
     },
-    /// Replace the state. This is the first effect after an open, unless the store is empty.
+    /// Replace the application state with a snapshot. This is the first effect after opening a non-empty store.
     Restore {
         /// The last entry that the state includes.
         at: Position,
-        /// What was given to [`crate::Replica::compact`] or [`crate::Replica::bootstrap`].
+        /// The serialized state that was passed to [`crate::Replica::compact`] or [`crate::Replica::bootstrap`].
         snapshot: Vec<u8>,
     },
-    /// Apply this entry. Each comes once per open, in order of index; indexes have gaps where the
-    /// log holds raft's own entries.
+    /// Apply this committed entry. An open replica delivers each entry once, in index order; Raft's internal entries
+    /// are skipped.
     Committed {
-        /// Its position.
+        /// The entry's term and index.
         at: Position,
         /// What was proposed.
         data: Vec<u8>,
@@ -140,12 +140,12 @@ pub enum Effect {
     },
     /// The membership that is now in force.
     Members(Members),
-    /// All entries up to `index` have been handed out and none later was committed before the
-    /// barrier was asked for.
+    /// A read barrier has completed: all entries up to `index` were delivered, and no later entry was committed before
+    /// the barrier was requested.
     ReadReady {
         /// As given to [`crate::Replica::read_barrier`].
         token: u64,
-        /// The commit index at that time.
+        /// The commit index when the read barrier was requested.
         index: LogIndex,
     },
     /// The barrier will not be answered: this replica no longer leads. Ask the new leader.

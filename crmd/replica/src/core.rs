@@ -1,4 +1,4 @@
-//! The replica: raft, its store, and the order in which things happen.
+//! The Raft replica: drives raft-rs and orders its disk writes, messages and commits.
 //!
 //! One round of [`Replica::flush`] (Raft §5.2, raft-rs `RawNode`):
 //! 1. a leader's messages may leave before its own disk has the entries, since its own copy counts
@@ -37,7 +37,7 @@ mod receive;
 mod sole_voter;
 mod timing;
 
-/// One copy of the log. See the crate's page for the loop.
+/// One replica of the Raft log. The crate documentation describes how to drive it.
 pub struct Replica<S: LogStore> {
     config: Config,
     me: u64,
@@ -47,11 +47,11 @@ pub struct Replica<S: LogStore> {
     quarantine: Option<quarantine::Quarantine>,
     timeout_extension: timing::TimeoutExtension,
     may_elect_itself: bool,
-    /// The membership in force, and as it was at each index that a snapshot may still name.
+    /// The current Raft configuration, and the earlier ones that a snapshot may still need, by log index.
     configs_by_index: BTreeMap<u64, MemberConfig>,
-    /// The latest of them in its public form, cached because callers read it in every round.
+    /// The current Raft configuration in its public form, cached because callers read it often.
     members: Arc<Members>,
-    /// The newest store that was seen of each peer, in the log or on a message.
+    /// The highest store ID seen for each peer, in the Raft log or in a message.
     peer_store_ids: BTreeMap<u64, StoreId>,
     /// Tick of the last message of each peer in the current term.
     last_contact_tick: BTreeMap<u64, u64>,
@@ -59,13 +59,13 @@ pub struct Replica<S: LogStore> {
     /// The present term, and the tick at which it was noticed.
     term_and_start_tick: (u64, u64),
     applied_index: u64,
-    /// What the store has; raft's own may be ahead by the commit index.
+    /// The hard state last written to the store. The commit index in raft-rs may be ahead of it.
     saved_hard_state: HardState,
     must_save_commit: bool,
     unsynced: SyncTracker,
     /// The term and index of what each follower has received but not yet synced.
     follower_received: BTreeMap<u64, (u64, u64)>,
-    /// Bytes handed out since the last snapshot.
+    /// The total size of the entries applied since the last snapshot.
     bytes_since_snapshot: u64,
     requested_changes: BTreeMap<u64, MemberRequest>,
     /// A voter's removal that has no log entry yet; see [`Replica::become_sole_voter`].
@@ -77,7 +77,7 @@ pub struct Replica<S: LogStore> {
     last_reported_role: Option<(Option<NodeId>, Term, Role)>,
     queued_effects: Vec<Effect>,
     refused_messages: u64,
-    /// A round that was begun with `send_before_persist` and waits for its writes.
+    /// The raft-rs `Ready` that `send_before_persist` took and that has not been persisted yet.
     pending_ready: Option<Ready>,
 }
 
@@ -104,8 +104,8 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Puts `data` into the log, if this replica leads. Committed when [`Effect::Committed`] comes
-    /// with the position returned here.
+    /// Appends `data` to the Raft log if this replica is the leader. The entry is committed once [`Effect::Committed`]
+    /// reports the returned position.
     ///
     /// # Errors
     /// See [`ProposeError`]. The proposal is then not in the log.
@@ -122,15 +122,14 @@ impl<S: LogStore> Replica<S> {
         Ok(Position { term: self.term(), index })
     }
 
-    /// Hands out what a leader may send before its own disk has it, so that the followers' disks work
-    /// at the same time as ours. Optional; carry it out and call [`Replica::flush`] next, with no
-    /// input in between.
+    /// Emits the messages that a leader may send before persisting, so that followers write in parallel with it. The
+    /// call is optional. Execute its effects, then call [`Replica::flush`] with no input in between.
     pub fn send_before_persist(&mut self, out: &mut Vec<Effect>) {
         self.poll_disk(out);
         self.propose_next_conf_change();
         if self.pending_ready.is_none() && self.raw_node.has_ready() {
             let mut ready = self.raw_node.ready();
-            // A sole voter elects itself in memory. After a crash it would use that term again for
+            // A sole voter persists first: it elects itself in memory, so after a crash it would reuse the term for
             // other entries, and its learner would hold a newer log than its own.
             if !self.is_sole_voter() {
                 self.send_or_hold(types::messages_from_raft(ready.take_messages()), out);
@@ -171,8 +170,8 @@ impl<S: LogStore> Replica<S> {
         messages.extend(ready.take_persisted_messages());
         let reads = ready.take_read_states();
         let mut committed = ready.take_committed_entries();
-        // raft-rs then hands out committed entries without waiting for this disk, and leaves it to
-        // `poll_disk` to count the leader's own copy.
+        // Mark the log as persisted, so that raft-rs delivers committed entries without waiting for this disk.
+        // `poll_disk` counts the leader's own copy.
         self.raw_node.raft.raft_log.persisted = self.raw_node.raft.raft_log.last_index();
         let mut light = self.raw_node.advance_append(ready);
         committed.extend(light.take_committed_entries());
@@ -265,7 +264,7 @@ impl<S: LogStore> Replica<S> {
                 }
                 self.set_config(entry.index, membership);
             }
-            // Every replica rejects it, because all have the same configuration at this index.
+            // Every replica rejects this change, because all have the same configuration at this index.
             Err(error) => tracing::error!(index = entry.index, %error, "impossible change"),
         }
         Ok(())
@@ -312,7 +311,7 @@ impl<S: LogStore> Replica<S> {
             return;
         }
         if message.msg_type() == MessageType::HeartbeatResponse {
-            // Raft and earlier releases ignore this field here; see `record_follower_receipt`.
+            // Report unsynced entries in a field that Raft and older releases ignore; see `record_follower_receipt`.
             message.index = self.unsynced.highest_held_ack(message.term).unwrap_or(0);
         }
         let known = self.current_config().store_id(message.to);
@@ -374,7 +373,7 @@ impl<S: LogStore> Replica<S> {
         LogIndex(self.raw_node.raft.raft_log.committed)
     }
 
-    /// The last entry that was handed out.
+    /// The index of the last committed entry delivered to the caller.
     #[must_use]
     pub fn applied_index(&self) -> LogIndex {
         LogIndex(self.applied_index)

@@ -12,7 +12,7 @@ pub(crate) struct ElectionTimer {
     rng_state: u64,
     timeout_ticks: u32,
     fast_election: Option<FastElection>,
-    /// Ticks for which this replica does not campaign.
+    /// The remaining ticks during which this replica does not campaign.
     suspended_ticks: u32,
     /// Consecutive candidacies that timed out without answers.
     unanswered_campaigns: u32,
@@ -28,7 +28,7 @@ struct FastElection {
     attempts_left: u32,
 }
 
-/// What the elector must know about raft.
+/// The Raft state that the election timer needs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ElectionState {
     /// This replica is the only voter.
@@ -38,11 +38,11 @@ pub(crate) struct ElectionState {
     pub may_campaign: bool,
     /// Ticks since the last message from a leader, or the last vote granted.
     pub election_elapsed: u32,
-    /// It is a candidate, has not been rejected, and votes may be in transit.
+    /// This replica is a candidate that no peer has rejected, so votes may be in transit.
     pub waits_for_votes: bool,
-    /// Ticks by which slow disks may delay those votes.
+    /// The extra ticks to wait for votes, which slow disks may delay.
     pub vote_delay_ticks: u32,
-    /// It has voted for another node in this term; pre-votes do not count.
+    /// This replica has voted for another node in this term; pre-votes do not count.
     pub voted_for_other: bool,
     pub term: u64,
 }
@@ -61,7 +61,7 @@ impl ElectionTimer {
         elector
     }
 
-    /// Others are to campaign first: this replica waits for two of their extended election timeouts.
+    /// Suspends campaigns for two extended election timeouts, so that other replicas campaign first.
     pub fn suspend_after_step_down(&mut self, extension: u64) {
         self.fast_election = None;
         self.suspended_ticks = limits::STEP_DOWN_PAUSE_TICKS
@@ -73,7 +73,7 @@ impl ElectionTimer {
         self.suspended_ticks = self.suspended_ticks.max(limits::CAMPAIGN_PAUSE_TICKS);
     }
 
-    /// The detector has lost the leader `lost_leader` of `term`.
+    /// Schedules a fast election, because the failure detector has declared the leader of `term` lost.
     pub fn on_leader_lost(&mut self, lost_leader: u64, term: u64, rank: u32) {
         let wait_ticks = rank.saturating_mul(limits::STAGGER_TICKS);
         let attempts_left = limits::FAST_CAMPAIGN_ATTEMPTS;
@@ -81,7 +81,7 @@ impl ElectionTimer {
             Some(FastElection { lost_leader, lost_term: term, rank, wait_ticks, attempts_left });
     }
 
-    /// Whether a message is from the lost leader's term. It would only renew that leader's lease.
+    /// Whether a message is from the lost leader's term. Accepting such a message would renew that leader's lease.
     pub fn is_from_lost_leader(&self, from: u64, term: u64) -> bool {
         self.fast_election
             .is_some_and(|election| election.lost_leader == from && term <= election.lost_term)
@@ -104,7 +104,7 @@ impl ElectionTimer {
             self.fast_election = None;
             self.unanswered_campaigns = 0;
         }
-        // A new candidacy discards the votes in transit, so with slow disks no election would finish.
+        // Keep waiting: a new campaign discards votes in transit, so with slow disks no election would finish.
         if state.waits_for_votes {
             let timeout = limits::CANDIDACY_TICKS
                 << self.unanswered_campaigns.min(limits::CANDIDACY_DOUBLINGS);

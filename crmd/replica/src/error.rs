@@ -37,10 +37,10 @@ pub struct NotLeader {
 /// Why a proposal was refused. It will never be in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Ask the leader.
+    /// This replica is not the leader; send the proposal to the leader.
     #[error(transparent)]
     NotLeader(#[from] NotLeader),
-    /// Too much is waiting for commitment, or leadership is being handed over. Try again.
+    /// Too many entries are uncommitted, or a leadership transfer is in progress. Try again.
     #[error("the Raft leader is busy with pending changes or a leadership transfer; try again")]
     Busy,
     /// Larger than [`crate::limits::PROPOSAL_BYTES_MAX`], or empty.
@@ -53,11 +53,11 @@ pub enum ProposeError {
 /// Why a configuration change was refused. Nothing was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfChangeError {
-    /// Ask the leader.
+    /// This replica is not the leader; request the change from the leader.
     #[error(transparent)]
     NotLeader(#[from] NotLeader),
-    /// A store with this number or a newer one was seen under that node id: a node that was removed
-    /// or lost its disk comes back with an empty, newer store.
+    /// The node has already used this store ID or a higher one. A node that was removed or lost its disk must return
+    /// with a newer, empty store.
     #[error(
         "the node cannot rejoin with its outdated Raft log; stop the node, run 'rota cluster \
          resync' there, and start it again"
@@ -68,7 +68,7 @@ pub enum ConfChangeError {
         "the node cannot be removed from the cluster while it is the DC; stop the cluster on that node first"
     )]
     LeaderItself,
-    /// Without that node the voters that answer are no majority.
+    /// Without the removed node, the reachable voters would not form a majority.
     #[error("the node cannot be removed: the remaining reachable nodes would not have quorum")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].

@@ -1,13 +1,13 @@
-//! One replicated log: how raft is used (pure but for raft's own crates).
+//! A replicated log built on raft-rs. The crate performs no I/O of its own.
 //!
 //! The payload is opaque bytes; the state machine that they feed is the caller's. A [`Replica`]
 //! owns raft and a [`LogStore`]. It has no clock: a tick is [`limits::TICK_MS`] of the caller's time.
 //!
-//! The loop: hand in what happened with [`Replica::step`] and [`Replica::propose`], as much of it as
-//! is at hand, then call [`Replica::flush`] once: it writes once and begins a sync. Messages that
-//! depend on the sync are returned by the first flush after it has completed.
+//! To drive a replica, pass all available inputs to [`Replica::step`] and [`Replica::propose`], then call
+//! [`Replica::flush`] once: it writes once and begins a sync. Messages that depend on the sync are returned by the
+//! first flush after it has completed.
 //!
-//! What raft-rs does not promise and this crate adds:
+//! This crate adds these guarantees to those of raft-rs:
 //! - a replica whose store is empty never votes, and messages meant for the store that was lost
 //!   never reach the one that took its place ([`StoreId`]);
 //! - nothing is sent under a new configuration until the commit index that makes it valid is on disk;

@@ -16,7 +16,7 @@ pub(crate) struct LogImage {
     entries: VecDeque<Entry>,
 }
 
-/// One writing call of [`LogStore`].
+/// One atomic write to a [`LogStore`].
 #[derive(Clone, Debug)]
 pub(crate) enum WriteOp {
     SetStoreId(StoreId),
@@ -67,7 +67,7 @@ impl LogImage {
     /// The steps that turn an empty store into this image. Only their combined result is valid.
     pub fn to_write_ops(&self) -> Vec<WriteOp> {
         let (index, term) = self.last_compacted;
-        // Only an installed snapshot makes a log begin above index 1. The last step replaces it.
+        // Install a placeholder snapshot, so that the log can begin above index 1. `Compact` replaces it.
         let metadata = Some(SnapshotMeta { conf_state: None, index, term });
         let placeholder = Snapshot { data: Vec::new(), metadata };
         let ops = [

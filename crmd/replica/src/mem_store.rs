@@ -1,11 +1,10 @@
-//! A store in memory whose power can be cut.
+//! An in-memory Raft store that can simulate power loss.
 
 use crate::log_image::{LogImage, WriteOp};
 use crate::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use crate::{Bounds, LogStore, StoreError, StoreId};
 
-/// A store in memory, for tests and the simulator. Knows which steps were synced, and can forget
-/// the others.
+/// An in-memory store for tests and the simulator. It tracks which writes were synced, and can discard the rest.
 #[derive(Clone, Debug)]
 pub struct MemStore {
     current: LogImage,
@@ -26,7 +25,7 @@ impl MemStore {
         }
     }
 
-    /// How many steps a power-cut could undo now.
+    /// The number of unsynced writes, which a power cut could lose.
     #[must_use]
     pub fn unsynced_count(&self) -> usize {
         self.unsynced.len()

@@ -22,15 +22,15 @@ pub enum MemberRole {
 /// A Raft configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// The voters (the incoming half while joint).
+    /// The voters; during joint consensus, those of the new configuration.
     pub voters: BTreeSet<NodeId>,
     /// The learners.
     pub learners: BTreeSet<NodeId>,
-    /// The outgoing half; empty unless a change of several nodes is under way.
+    /// The old configuration's voters during joint consensus; otherwise empty.
     pub outgoing: BTreeSet<NodeId>,
     /// The newest store of every current or former member.
     pub stores: BTreeMap<NodeId, StoreId>,
-    /// Members whose seat is [`MemberRole::Voter`], caught up or not.
+    /// The members whose intended role is [`MemberRole::Voter`], whether or not they have caught up.
     pub meant_to_vote: BTreeSet<NodeId>,
 }
 
@@ -49,7 +49,7 @@ impl Members {
         !self.outgoing.is_empty()
     }
 
-    /// Whether `is_present` is a majority (of both halves while joint).
+    /// Whether the voters that satisfy `is_present` form a majority (of both sets during joint consensus).
     #[must_use]
     pub fn is_quorum(&self, is_present: impl Fn(NodeId) -> bool) -> bool {
         let has_majority =
@@ -58,7 +58,7 @@ impl Members {
     }
 }
 
-/// Whether more than half are there.
+/// Whether more than half of the values are `true`.
 fn is_majority(presence: impl ExactSizeIterator<Item = bool>) -> bool {
     let all = presence.len();
     presence.filter(|present| *present).count() > all / 2
@@ -69,11 +69,11 @@ fn is_majority(presence: impl ExactSizeIterator<Item = bool>) -> bool {
 pub struct Follower {
     /// The node.
     pub node: NodeId,
-    /// The last index that it has acknowledged; 0 before its first response in this term.
+    /// The last index that the follower has acknowledged; 0 before its first response in this term.
     pub has: LogIndex,
-    /// The leader's tick at its last response.
+    /// The leader's tick count when the follower last responded.
     pub answered: Option<u64>,
-    /// A snapshot is in transit, so it can acknowledge nothing yet.
+    /// Whether a snapshot is in transit to the follower, which can acknowledge nothing until it arrives.
     pub takes_snapshot: bool,
 }
 
@@ -101,7 +101,7 @@ impl MemberConfig {
         [&conf.voters, &conf.learners, &conf.voters_outgoing].iter().any(|set| set.contains(&node))
     }
 
-    /// [`Members::is_quorum`] without the conversion, for frequent calls.
+    /// Like [`Members::is_quorum`], but on raw node IDs, which is cheaper for frequent calls.
     pub fn is_quorum(&self, is_present: impl Fn(u64) -> bool) -> bool {
         let has_majority = |half: &[u64]| is_majority(half.iter().map(|node| is_present(*node)));
         has_majority(&self.conf.voters)
@@ -220,7 +220,7 @@ impl ConfChangeBuilder {
             MemberRequest::AddOrUpdate { store, .. }
                 if config.contains(node) && config.store_id(node) != Some(store) =>
             {
-                // Not one joint change: raft would keep the progress of the lost store.
+                // Remove now and re-add later: in one joint change, raft-rs would keep the lost store's progress.
                 self.push(ChangeType::Remove, node);
             }
             MemberRequest::AddOrUpdate { store, role } => {

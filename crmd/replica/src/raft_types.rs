@@ -1,8 +1,7 @@
-//! The only file that names raft's protobuf types.
+//! Conversions to and from the protobuf types of raft-rs, which no other file uses.
 //!
-//! Records are converted field by field, so that protobuf 2.x never parses foreign bytes. The one
-//! exception is the change of membership inside an entry, which raft parses itself: `check` has
-//! decoded it with prost before.
+//! Records are converted field by field, so that protobuf 2.x never parses untrusted bytes. The exception is a
+//! membership change inside an entry, which raft-rs parses itself after `validate` has decoded it with prost.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,8 +18,7 @@ use crate::{LogStore, StoreError, limits};
 /// the next flush fails with it.
 pub(crate) struct StorageAdapter<S> {
     pub store: S,
-    /// At which entry a node joined with the store it has now; missing for those that did before
-    /// the snapshot.
+    /// The log index at which each node joined with its current store; absent if that precedes the snapshot.
     pub join_indexes: BTreeMap<u64, u64>,
     read_error: RefCell<Option<StoreError>>,
     awaiting_snapshot: RefCell<BTreeSet<u64>>,
@@ -120,7 +118,7 @@ fn hard_to_raft(hard: HardState) -> pb::HardState {
 pub(crate) fn conf_from_raft(conf: &pb::ConfState) -> ConfState {
     let sorted = |ids: &[u64]| {
         let mut ids = ids.to_vec();
-        // raft keeps sets in hash order; ours must be the same on every replica.
+        // raft-rs keeps sets in hash order; sort them so that every replica has the same order.
         ids.sort_unstable();
         ids
     };
@@ -172,7 +170,7 @@ pub(crate) fn entry_from_raft(mut entry: pb::Entry) -> Entry {
 
 fn entry_to_raft(entry: Entry) -> pb::Entry {
     let mut out = pb::Entry::default();
-    // Only these two pass `check`, and only they are written.
+    // Only these two entry types pass validation or are ever written.
     out.set_entry_type(match entry.entry_type {
         2 => pb::EntryType::EntryConfChangeV2,
         _ => pb::EntryType::EntryNormal,
@@ -231,7 +229,7 @@ fn message_from_raft(mut message: pb::Message) -> Option<Message> {
     })
 }
 
-/// `None` for a kind that raft does not have.
+/// Converts a message for raft-rs. Returns `None` for an unknown message type.
 pub(crate) fn message_to_raft(message: Message) -> Option<pb::Message> {
     let mut out = pb::Message::default();
     out.set_msg_type(<pb::MessageType as protobuf::ProtobufEnum>::from_i32(message.msg_type)?);

@@ -9,9 +9,9 @@ pub use crate::compat::record_aliases::*;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum EntryType {
-    /// Data of the caller, or empty: the first entry of a term.
+    /// Application data, or the empty entry that starts a term.
     Normal = 0,
-    /// A membership change of the old kind. Never written by us, refused from others.
+    /// A legacy (V1) membership change. Rota never writes it and rejects it from peers.
     ConfChange = 1,
     /// A [`ConfChange`].
     ConfChangeV2 = 2,
@@ -23,10 +23,10 @@ pub struct Entry {
     /// An [`EntryType`].
     #[prost(enumeration = "EntryType", tag = "1")]
     pub entry_type: i32,
-    /// Term of the leader that made it.
+    /// The term of the leader that created the entry.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// Its index.
+    /// The entry's Raft log index.
     #[prost(uint64, tag = "3")]
     pub index: u64,
     /// The proposal.
@@ -43,7 +43,7 @@ pub struct HardState {
     /// The newest term seen.
     #[prost(uint64, tag = "1")]
     pub term: u64,
-    /// The node voted for in that term; 0 for none.
+    /// The node that this replica voted for in `term`; 0 for none.
     #[prost(uint64, tag = "2")]
     pub vote: u64,
     /// The last index known to be committed; may lag behind.
@@ -54,13 +54,13 @@ pub struct HardState {
 /// The Raft configuration.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ConfState {
-    /// Voters (of the incoming half while joint).
+    /// The voters; during joint consensus, those of the new configuration.
     #[prost(uint64, repeated, tag = "1")]
     pub voters: Vec<u64>,
     /// Members without a vote.
     #[prost(uint64, repeated, tag = "2")]
     pub learners: Vec<u64>,
-    /// Voters of the outgoing half; not empty means joint.
+    /// The old configuration's voters. The list is non-empty only during joint consensus.
     #[prost(uint64, repeated, tag = "3")]
     pub voters_outgoing: Vec<u64>,
     /// Outgoing voters that will be learners.
@@ -71,7 +71,7 @@ pub struct ConfState {
     pub auto_leave: bool,
 }
 
-/// Which entries a snapshot stands for.
+/// The log position and Raft configuration at which a snapshot was taken.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct SnapshotMeta {
     /// The membership at `index`.
@@ -80,7 +80,7 @@ pub struct SnapshotMeta {
     /// The last entry included.
     #[prost(uint64, tag = "2")]
     pub index: u64,
-    /// Its term.
+    /// The term of the last entry that the snapshot includes.
     #[prost(uint64, tag = "3")]
     pub term: u64,
 }
@@ -91,7 +91,7 @@ pub struct Snapshot {
     /// An encoded [`SnapshotBody`].
     #[prost(bytes = "vec", tag = "1")]
     pub data: Vec<u8>,
-    /// What it stands for.
+    /// The log position and Raft configuration at which the snapshot was taken.
     #[prost(message, optional, tag = "2")]
     pub metadata: Option<SnapshotMeta>,
 }
@@ -110,27 +110,27 @@ pub struct SnapshotBody {
     pub crc: u32,
 }
 
-/// What the log knows about one node beyond raft's membership.
+/// Rota's record of one member, which supplements the Raft configuration.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct MemberRecord {
     /// The node.
     #[prost(uint64, tag = "1")]
     pub node: u64,
-    /// The newest store it took part with.
+    /// The ID of the newest store that the node has used as a member.
     #[prost(uint64, tag = "2")]
     pub store: u64,
-    /// It shall vote once it has caught up.
+    /// Whether the node becomes a voter once it has caught up.
     #[prost(bool, tag = "3")]
     pub votes: bool,
 }
 
-/// How one node changes.
+/// The kind of membership change for one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum ChangeType {
     /// Becomes a voter.
     AddVoter = 0,
-    /// Leaves.
+    /// The node is removed from the Raft configuration.
     Remove = 1,
     /// Becomes a learner.
     AddLearner = 2,
@@ -153,7 +153,7 @@ pub struct ConfChange {
     /// 0 is raft's "auto": simple when one node changes, joint when several do.
     #[prost(int32, tag = "1")]
     pub transition: i32,
-    /// The parts; none of them means: leave the joint state.
+    /// The per-node changes. An empty list means: leave joint consensus.
     #[prost(message, repeated, tag = "2")]
     pub changes: Vec<ChangeSingle>,
     /// An encoded [`ChangeContext`].
@@ -161,10 +161,10 @@ pub struct ConfChange {
     pub context: Vec<u8>,
 }
 
-/// What a change says beyond raft's part.
+/// Rota's own data, attached to a Raft configuration change.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ChangeContext {
-    /// New or changed records.
+    /// The member records that the configuration change adds or updates.
     #[prost(message, repeated, tag = "1")]
     pub people: Vec<MemberRecord>,
 }
@@ -182,19 +182,19 @@ pub enum MessageType {
     AppendResponse = 4,
     /// A candidate asks for a vote.
     RequestVote = 5,
-    /// The answer.
+    /// The response to `RequestVote`.
     RequestVoteResponse = 6,
-    /// A state instead of entries.
+    /// A snapshot, which the leader sends instead of log entries.
     Snapshot = 7,
     /// The leader's heartbeat.
     Heartbeat = 8,
-    /// The answer.
+    /// The response to `Heartbeat`.
     HeartbeatResponse = 9,
     /// Leadership is handed over: campaign now.
     TimeoutNow = 14,
     /// A pre-vote request.
     RequestPreVote = 17,
-    /// The answer.
+    /// The response to `RequestPreVote`.
     RequestPreVoteResponse = 18,
 }
 
@@ -234,7 +234,7 @@ pub struct Message {
     pub priority: i64,
 }
 
-/// A message with the stores between which it travels.
+/// A Raft message with the store IDs of its sender and receiver.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Envelope {
     /// The message.

@@ -6,12 +6,12 @@ use crate::core::decode_snapshot;
 use crate::record::EntryType;
 use crate::{Effect, Error, LogIndex, LogStore};
 
-/// The snapshot and the later entries, as the caller's bytes.
+/// The application data recovered from a Raft store: the last snapshot and the later entries.
 #[derive(Debug)]
 pub struct SalvagedLog {
     /// The last snapshot.
     pub snapshot: Vec<u8>,
-    /// The entries after it, in order.
+    /// The entries after the snapshot, in order.
     pub entries: Vec<Vec<u8>>,
     /// The last index.
     pub last: LogIndex,
@@ -23,7 +23,7 @@ pub struct SalvagedLog {
 /// cannot be told from committed ones.
 ///
 /// # Errors
-/// [`Error::Inconsistent`] when the store never held a state; the disk's.
+/// [`Error::Inconsistent`] if the store has no snapshot, or a disk error.
 pub fn salvage<S: LogStore>(store: &S) -> Result<SalvagedLog, Error> {
     let meta = store.snapshot_meta();
     if meta.index == 0 {

@@ -15,7 +15,7 @@ pub(crate) struct SnapshotTransfers(BTreeMap<u64, SnapshotTransfer>);
 #[derive(Default)]
 struct SnapshotTransfer {
     index: u64,
-    /// Ticks during which the peer has answered; none between two attempts.
+    /// The ticks since the snapshot was sent in which the peer was responsive; `None` between attempts.
     waited_ticks: Option<u64>,
     retries: u32,
 }
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_is_resent_only_to_a_peer_that_answers_and_ever_more_slowly() {
+    fn a_snapshot_is_resent_with_backoff_and_only_to_a_responsive_peer() {
         let mut transfers = SnapshotTransfers::default();
         for expected in [10, 20, 40] {
             transfers.record_sent(2, 7);

@@ -1,4 +1,4 @@
-//! What a replica needs from a disk.
+//! The storage interface of a Raft replica.
 
 use std::fmt;
 
@@ -26,7 +26,7 @@ pub struct Bounds {
     pub last: u64,
 }
 
-/// Why a store did not do what it was asked.
+/// Why a store operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The operating system or the database under it failed. What was written since the last
@@ -36,16 +36,16 @@ pub enum StoreError {
     /// A record does not verify. The store must not be used any more.
     #[error("a Raft log record is damaged: {0}")]
     Damaged(String),
-    /// Asked for what is not there. A bug of the caller; nothing was changed.
+    /// The requested entry or snapshot does not exist. This is a bug in the caller; nothing was changed.
     #[error("the Raft log has no such entry: {0}")]
     Missing(u64),
 }
 
 /// Hard state, log and snapshot of one replica.
 ///
-/// Each writing call is one atomic step. Readers see it at once; a power-cut may undo it until
-/// `sync` has returned, together with everything after it: **what survives is a prefix of the steps
-/// that includes all synced ones**. `store_contract::check` holds every implementation to this page.
+/// Each write is atomic and visible to readers at once. Until `sync` returns, a power cut may undo a write and all
+/// later ones: **what survives is a prefix of the writes that includes all synced ones**. `store_contract::check` tests
+/// an implementation against this contract.
 pub trait LogStore {
     /// The store's ID.
     fn id(&self) -> StoreId;
@@ -68,7 +68,7 @@ pub trait LogStore {
     /// [`StoreError::Missing`] when there is none.
     fn snapshot(&self) -> Result<Snapshot, StoreError>;
 
-    /// Which entries are here.
+    /// The first and last index of the stored entries.
     fn bounds(&self) -> Bounds;
 
     /// Entries `low..high`, at least one, then as many as fit into `bytes_max` of data.
@@ -80,7 +80,7 @@ pub trait LogStore {
     /// The term of an entry, from `first - 1` to `last`; 0 for index 0.
     ///
     /// # Errors
-    /// [`StoreError::Missing`] outside of that.
+    /// [`StoreError::Missing`] if `index` is outside `first - 1..=last`.
     fn term(&self, index: u64) -> Result<u64, StoreError>;
 
     /// Writes entries, dropping all old ones from the first new index on, and the hard state.
@@ -90,15 +90,14 @@ pub trait LogStore {
     /// [`StoreError::Missing`] for entries that would leave a gap.
     fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError>;
 
-    /// Replaces everything by a snapshot from elsewhere: afterwards the log is empty and begins
-    /// behind the snapshot.
+    /// Replaces the store's content with a snapshot. The log is then empty and starts after the snapshot.
     ///
     /// # Errors
-    /// Only of the disk.
+    /// Fails only on a disk error.
     fn install(&mut self, snapshot: &Snapshot, hard: HardState) -> Result<(), StoreError>;
 
-    /// Replaces the snapshot by one of an entry held here, and drops entries below `first`, which is
-    /// at most one above the snapshot's index.
+    /// Stores a snapshot taken at an entry of this log, and drops the entries below `first`, which is at most one above
+    /// the snapshot's index.
     ///
     /// # Errors
     /// [`StoreError::Missing`] when the snapshot's entry or `first` is not held.
@@ -107,7 +106,7 @@ pub trait LogStore {
     /// Returns when everything written so far survives a power-cut.
     ///
     /// # Errors
-    /// Only of the disk; then nothing is known about what was written since the last one.
+    /// Fails only on a disk error. Writes since the last successful sync may then be lost.
     fn sync(&mut self) -> Result<(), StoreError>;
 
     /// Requests a sync. A store that writes in the background returns at once, retries until it
@@ -119,7 +118,7 @@ pub trait LogStore {
         self.sync()
     }
 
-    /// How far the background syncs are.
+    /// The progress of the background syncs.
     fn sync_progress(&self) -> SyncProgress {
         SyncProgress::default()
     }
@@ -129,9 +128,9 @@ pub trait LogStore {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SyncProgress {
-    /// The number of the latest request.
+    /// The sequence number of the latest sync request.
     pub requested: u64,
-    /// All that was written before this request is durable.
+    /// The sequence number of the latest completed sync. All writes before its request are durable.
     pub completed: u64,
 }
 
@@ -151,13 +150,13 @@ pub struct ByteBudget {
 }
 
 impl ByteBudget {
-    /// For `bytes_max` bytes of data.
+    /// Creates a budget for `bytes_max` bytes of entry data.
     #[must_use]
     pub fn new(bytes_max: u64) -> Self {
         ByteBudget { remaining_bytes: bytes_max, is_first_entry: true }
     }
 
-    /// Whether this entry still fits.
+    /// Deducts the entry's size from the budget, and returns whether the entry fits.
     pub fn try_consume(&mut self, entry: &Entry) -> bool {
         let size = entry.data.len() as u64;
         let fits = self.is_first_entry || size <= self.remaining_bytes;

@@ -10,11 +10,11 @@ use crate::{Bounds, LogStore, StoreError, StoreId};
 
 pub use crate::compat::store_contract_aliases::*;
 
-/// Runs the laws with `seeds` seeds of 60 steps. `create` makes an empty store; `reopen` closes one
-/// (or cuts its power, if it can) and opens it again.
+/// Tests the [`LogStore`] contract with `seeds` random runs of 60 steps. `create` makes an empty store; `reopen` closes
+/// a store (or cuts its power, if it can) and opens it again.
 ///
 /// # Panics
-/// When a law is broken, with the seed and the step.
+/// If the store violates the contract. The message names the seed and the step.
 pub fn check_contract<S: LogStore>(
     seeds: u64,
     mut create: impl FnMut(StoreId) -> S,
@@ -53,7 +53,7 @@ pub struct StoreModel {
 /// Reads everything that a store holds, through every one of its reading methods.
 ///
 /// # Errors
-/// The store's.
+/// Returns the store's error if a read fails.
 ///
 /// # Panics
 /// When two readings contradict each other.
@@ -87,7 +87,7 @@ struct ContractRun<S> {
     random: Random,
     store: S,
     model: StoreModel,
-    /// The model after each step since the last sync, that of the sync first.
+    /// The model at the last sync, followed by the model after each later write.
     states_since_sync: Vec<StoreModel>,
 }
 

@@ -1,4 +1,4 @@
-//! What waits for the disk: messages that promise durability, and the leader's own copy.
+//! Tracks what must wait for a disk sync: messages that promise durability, and the leader's own entries.
 //!
 //! Raft runs on the log in memory. To its peers, a replica with a slow disk looks like one with a
 //! fast disk whose votes and acknowledgements are delayed by the network, which Raft tolerates.
@@ -10,14 +10,14 @@ use rota_ids::Term;
 use crate::record::{Message, MessageType};
 use crate::{LogIndex, Position, SyncProgress};
 
-/// Beyond this, a new element of a queue replaces its latest predecessor. The oldest stay, so that
-/// a slow disk still makes progress.
+/// The queue length above which a new element replaces the newest one of its kind. The oldest elements stay, so that a
+/// slow disk still makes progress.
 const QUEUE_MAX: usize = 128;
 
 /// A disk that completes no sync for this long is stalled: 3 s.
 const STALL_TICKS: u64 = 60;
 
-/// Syncs are identified by their number in [`SyncProgress`].
+/// Holds messages and writes until their sync completes. Syncs are numbered as in [`SyncProgress`].
 #[derive(Default)]
 pub(crate) struct SyncTracker {
     progress: SyncProgress,
@@ -26,7 +26,7 @@ pub(crate) struct SyncTracker {
     /// The replica's term and last index at each sync.
     pending_writes: VecDeque<(u64, Position)>,
     held_messages: VecDeque<(u64, Message)>,
-    /// Until this sync, even a leader sends neither entries nor its commit index.
+    /// The number of the sync that must complete before even a leader sends entries or its commit index.
     barrier_sync: u64,
 }
 
@@ -52,14 +52,14 @@ impl SyncTracker {
         u32::try_from(2 * self.last_sync_ticks.min(STALL_TICKS)).unwrap_or(u32::MAX)
     }
 
-    /// Whether a vote or a vote request is held. The election timeout begins when it is sent.
+    /// Whether a vote or vote request is waiting for a sync. The election timeout starts only once it is sent.
     pub fn has_held_vote(&self) -> bool {
         self.held_messages.iter().any(|(_, it)| {
             matches!(it.msg_type(), MessageType::RequestVote | MessageType::RequestVoteResponse)
         })
     }
 
-    /// Records what the latest sync covers.
+    /// Records the term and last log index that the latest requested sync will make durable.
     pub fn record_write(&mut self, term: u64, last: u64) {
         self.pending_writes.truncate(QUEUE_MAX);
         let end = Position { term: Term(term), index: LogIndex(last) };
@@ -77,7 +77,7 @@ impl SyncTracker {
     /// Returns the message if it may be sent now, and holds it otherwise.
     pub fn pass_or_hold(&mut self, mut message: Message) -> Option<Message> {
         let sync = match message.msg_type() {
-            // These show only that the sender knows no later term, which a crash cannot falsify.
+            // Heartbeats need no sync: they only claim that no later term is known, which a crash cannot falsify.
             MessageType::Heartbeat | MessageType::HeartbeatResponse => {
                 if self.has_barrier() {
                     message.commit = 0;

@@ -120,7 +120,7 @@ fn check_message(message: &Message) -> Result<(), ValidationError> {
 
 fn check_entries(message: &Message) -> Result<(), ValidationError> {
     let (mut index, mut term) = (message.index, message.log_term);
-    // raft-rs reports term 0 for missing entries, and would consider these a match.
+    // Only index 0 has term 0. raft-rs reports term 0 for missing entries, and would see a false match.
     if (index == 0) != (term == 0) {
         return Err(ValidationError::MissingLogPosition);
     }

@@ -47,7 +47,7 @@ fn one_node_creates_a_cluster_and_commits_alone() {
 }
 
 #[test]
-fn three_nodes_commit_what_the_leader_is_given() {
+fn three_nodes_commit_the_leaders_proposals() {
     let mut cluster = SimCluster::with_voters(2, 3);
     for n in 0..20 {
         cluster.commit(&format!("change {n}"));
@@ -86,7 +86,7 @@ fn many_proposals_before_one_flush_share_one_sync() {
 }
 
 #[test]
-fn a_leader_sends_before_its_own_disk_has_the_entry_but_a_follower_answers_after() {
+fn a_leader_sends_before_syncing_but_a_follower_acknowledges_only_after_syncing() {
     let mut cluster = SimCluster::with_voters(5, 3);
     cluster.run(10);
     let leader = cluster.leader().unwrap();
@@ -163,7 +163,7 @@ fn an_election_succeeds_when_the_second_survivor_detects_the_loss_later() {
 }
 
 #[test]
-fn without_a_detector_the_slow_timer_elects() {
+fn the_election_timeout_elects_a_leader_without_the_failure_detector() {
     for seed in 0..20 {
         let mut cluster = SimCluster::with_voters(seed, 3);
         let old = cluster.leader().unwrap();
@@ -544,7 +544,7 @@ fn a_follower_that_lags_a_little_needs_no_snapshot() {
 }
 
 #[test]
-fn a_barrier_is_answered_only_by_a_leader_that_still_leads() {
+fn only_the_current_leader_answers_a_read_barrier() {
     let mut cluster = SimCluster::with_voters(22, 3);
     let leader = cluster.leader().unwrap();
     let at = cluster.commit("before");

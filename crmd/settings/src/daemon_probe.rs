@@ -13,12 +13,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// while a daemon waits for a request.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// The result of the check.
+/// The result of probing another host's daemon over TCP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DaemonLiveness {
     /// The daemon is listening.
     Runs,
-    /// The connection was refused or closed at once.
+    /// The daemon is not running: the connection was refused or closed at once.
     Ended,
     /// The host does not answer.
     Silent,
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn open_connection_means_running_and_closed_means_ended() {
+    fn a_daemon_counts_as_running_only_if_the_probe_connection_stays_open() {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let links =
             vec![SocketAddr::from(([0; 4], 0)), listener.local_addr().expect("its address")];

@@ -14,7 +14,7 @@ use crate::settings::{LogLevel, Settings, Timing};
 const GENERATED_KEYS: [&str; 8] =
     ["cluster", "node", "node_id", "links", "founder", "key_number", "state_dir", "run_dir"];
 
-/// The content of one file. See [`Settings`] for the keys.
+/// The content of one file in `rotad.toml.d`. See [`Settings`] for the keys.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DropIn {
@@ -70,12 +70,12 @@ impl ConfigDir {
         Ok(self.drop_in_entries()?.into_iter().filter(|path| is_toml(path)).collect())
     }
 
-    /// The other files there, which are not read.
+    /// The files in `rotad.toml.d` that are ignored because their names do not end in `.toml`.
     pub fn ignored_drop_ins(&self) -> Vec<PathBuf> {
         self.drop_in_entries().into_iter().flatten().filter(|path| !is_toml(path)).collect()
     }
 
-    /// Omits hidden files, such as those that editors and Ansible write temporarily.
+    /// Lists `rotad.toml.d` in name order, without hidden files such as those of editors and Ansible.
     fn drop_in_entries(&self) -> Result<Vec<PathBuf>, Error> {
         let directory = self.path().join("rotad.toml.d");
         let entries = match fs::read_dir(&directory).and_then(Iterator::collect) {

@@ -18,7 +18,7 @@ pub enum Error {
     /// A file operation failed. Nothing was changed.
     #[error("{doing} {}", path.display())]
     File {
-        /// The operation.
+        /// The operation that failed, such as "reading".
         doing: &'static str,
         /// The file.
         path: PathBuf,
@@ -30,7 +30,7 @@ pub enum Error {
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// Why the file's content is invalid.
         why: String,
     },
     /// A certificate or key could not be made or read.
@@ -45,7 +45,7 @@ pub enum Error {
     /// The join token is invalid.
     #[error("the join token is invalid: {why}; copy all of it from 'rota cluster token'")]
     JoinLine {
-        /// What is wrong with it.
+        /// Why the join token is invalid.
         why: String,
     },
 }
@@ -73,13 +73,13 @@ const STORE_KEY: &str = "store.key";
 const OPTIONAL_KEYS: [&str; 7] =
     ["bind", "log", "metrics", "ocf_root", "tools_dir", "watchdog", "web"];
 
-/// Checks what the parser cannot. `path` is the file that was read last.
+/// Checks the constraints that the TOML parser cannot. Errors name `path`, the file that was read last.
 fn validate(settings: &Settings, path: &Path) -> Result<(), Error> {
     let invalid = |why: String| Err(Error::Damaged { path: path.to_owned(), why });
     if !settings.bind.is_empty() && settings.bind.len() != settings.links.len() {
         return invalid("'bind' needs one address for each of 'links'".to_owned());
     }
-    // Appended to a file that ends with this table, a setting would become an environment variable.
+    // A setting appended after `[agent_env]` would silently become an environment variable, so reject it.
     match OPTIONAL_KEYS.iter().find(|name| settings.agent_env.contains_key(**name)) {
         Some(name) => {
             invalid(format!("'{name}' is inside the table [agent_env]: move it above all tables"))
@@ -94,7 +94,7 @@ impl ConfigDir {
         Self(path.into())
     }
 
-    /// Its path.
+    /// The configuration directory's path.
     pub fn path(&self) -> &Path {
         &self.0
     }
@@ -122,7 +122,7 @@ impl ConfigDir {
         Ok(settings)
     }
 
-    /// Reads `rotad.toml` alone. Edit these to write them back, so that no drop-in is copied into that file.
+    /// Reads `rotad.toml` without the drop-ins. Use it to edit that file, so that no drop-in is copied into it.
     ///
     /// # Errors
     /// When the file cannot be read or has a field that is unknown or wrong.
@@ -206,7 +206,7 @@ impl ConfigDir {
     /// Reads this node's certificate.
     ///
     /// # Errors
-    /// When its files cannot be read.
+    /// If `node.pem` or `node.key` cannot be read.
     pub fn identity(&self) -> Result<Identity, Error> {
         Ok(Identity { certificate: self.read("node.pem")?, key: self.read("node.key")? })
     }

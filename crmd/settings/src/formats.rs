@@ -11,19 +11,19 @@ use std::{fs, io};
 
 pub use crate::compat::formats_aliases::*;
 
-/// The name of the list in each directory.
+/// The name of the file that lists the format versions in each directory.
 pub const FILE: &str = "formats.toml";
 
 /// The newest version of each format that this release reads and writes in one directory.
 #[derive(Clone, Copy, Debug)]
 pub struct Formats(&'static [(&'static str, u32)]);
 
-/// The configuration directory.
+/// The format versions of the configuration directory.
 pub const CONFIG: Formats = Formats(&[("settings", 1), ("keys", 1), ("roster", 1), ("markers", 1)]);
-/// The state directory.
+/// The format versions of the state directory.
 pub const STATE: Formats =
     Formats(&[("store", 2), ("history", 1), ("plan-inputs", 1), ("level", 1), ("markers", 1)]);
-/// The run directory.
+/// The format versions of the run directory.
 pub const RUN: Formats = Formats(&[("memory", 1), ("journal", 1), ("markers", 1)]);
 
 /// A directory holds data of a later release.
@@ -56,7 +56,7 @@ impl Formats {
         })
     }
 
-    /// Adds the formats that the directory's list lacks.
+    /// Adds any missing formats to the directory's `formats.toml`.
     ///
     /// # Errors
     /// When the list cannot be written.

@@ -16,7 +16,7 @@ pub fn server_name(node: NodeId) -> String {
 /// A name in every node's certificate, for joining nodes that do not know the node IDs yet.
 pub const ANY_MEMBER: &str = "member.rota";
 
-/// The node that a DER certificate names, or `None` if it is not a node certificate from an [`CertificateAuthority`].
+/// The node that a DER certificate names, or `None` if it is not a node certificate from a [`CertificateAuthority`].
 ///
 /// The caller must have verified the signature.
 pub fn node_of_certificate(der: &[u8]) -> Option<NodeId> {

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use crate::files::Error;
 
-/// Bytes of the one-time secret.
+/// The length of a join token's one-time secret, in bytes.
 pub const SECRET_LEN: usize = 16;
 
 const PREFIX: &str = "rota1-";

@@ -24,7 +24,7 @@ pub fn is_host_idle(run_dir: &Path) -> bool {
     !has_begun || run_dir.join(SHUTDOWN_MARKER).exists() || is_from_earlier_boot(run_dir)
 }
 
-/// A run directory on a disk outlives a boot.
+/// Whether the run directory is left over from an earlier boot, which can happen if it is on a disk.
 fn is_from_earlier_boot(run_dir: &Path) -> bool {
     // If the boot ID is unavailable, assume the same boot, in which resources may be running.
     let present = fs::read_to_string(KERNEL_BOOT_ID_PATH).unwrap_or_default();

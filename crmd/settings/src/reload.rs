@@ -1,10 +1,10 @@
-//! File locks that keep client writes and a reload of the daemon apart.
+//! File locks that make client writes and a daemon reload mutually exclusive.
 //!
 //! A client that loses its connection cannot tell whether its write was applied. So each write holds a shared lock
 //! until the reply is read, and the daemon is replaced only under the exclusive lock. The kernel releases the locks
 //! on `exec` and on exit, so a crash leaves nothing to clean up.
 //!
-//! These are open file description locks on single bytes of one file. An exclusive lock needs write access, so a
+//! The locks are open file description locks on single bytes of one file. An exclusive lock needs write access, so a
 //! user who may only read the configuration cannot block writes.
 
 use std::fs::{File, Permissions};
@@ -37,9 +37,9 @@ pub enum Lock {
     Turnstile = 1,
     /// Held by `rotad reload`.
     Command = 2,
-    /// Held by a re-executed daemon until it serves.
+    /// Held by a re-executed daemon until it accepts requests.
     Starting = 3,
-    /// Held by a running daemon that pauses writes itself. Early releases do not.
+    /// Held by a running daemon to show that it pauses writes itself during a reload. Early releases do not.
     Daemon = 4,
 }
 
@@ -106,7 +106,7 @@ impl Locks {
             && libc::c_int::from(found.l_type) != libc::F_UNLCK
     }
 
-    /// Whether a reload is in progress, so that a daemon that does not answer is about to.
+    /// Whether a reload is in progress, in which case an unresponsive daemon will answer again soon.
     pub fn is_reloading(&self) -> bool {
         [Lock::Command, Lock::Writes, Lock::Starting].into_iter().any(|lock| self.is_held(lock))
     }
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pause_needs_all_writes_finished_and_a_failed_one_blocks_nothing() {
+    fn pausing_waits_for_writes_in_flight_and_a_failed_pause_blocks_no_writes() {
         let dir = tempfile::tempdir().unwrap();
         let locks = Locks::for_socket(&dir.path().join("rota.sock"));
         let _daemon = locks.acquire(&[Lock::Daemon], Duration::ZERO).unwrap();

@@ -23,7 +23,7 @@ impl CertificateRequest {
             .map_err(Error::certificate)
     }
 
-    /// A request, DER, for an existing PEM key.
+    /// Creates a DER certificate signing request for an existing PEM key.
     pub fn for_key(key: &str) -> Result<Vec<u8>, Error> {
         let key = KeyPair::from_pem(key).map_err(Error::certificate)?;
         let request =
@@ -31,7 +31,7 @@ impl CertificateRequest {
         Ok(request.der().to_vec())
     }
 
-    /// The digest of its public key.
+    /// The SHA-256 digest of the request's public key.
     pub fn key_digest(&self) -> [u8; 32] {
         Sha256::digest(self.0.public_key.der_bytes()).into()
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The port for datagrams (UDP) and peers (TCP) where none is given.
+/// The default port for datagrams (UDP) and peer connections (TCP).
 pub const DEFAULT_PORT: u16 = 7610;
 
 /// The content of `rotad.toml`. Unknown fields are rejected, so that typos are reported.
@@ -104,7 +104,7 @@ pub enum LogLevel {
     Warn,
     /// Actions taken.
     Info,
-    /// Details of those actions.
+    /// Details of the daemon's actions, for debugging.
     Debug,
     /// Everything.
     Trace,
@@ -165,8 +165,8 @@ pub struct Roster {
 pub struct Member {
     /// The node ID.
     pub node_id: NodeId,
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// Its address on each link.
+    /// The node's address on each link.
     pub links: Vec<SocketAddr>,
 }

@@ -1,7 +1,7 @@
 //! The lock that allows only one supervisor per daemon.
 //!
-//! It is taken on the settings directory, which is not emptied while the daemon runs. Child processes do not inherit
-//! it.
+//! The lock is taken on the settings directory, which is not emptied while the daemon runs. Child processes do not
+//! inherit it.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;

@@ -12,7 +12,7 @@ pub fn system_zone() -> Zone {
     TimeZone::try_system().map(|zone| offset_table(&zone)).unwrap_or_default()
 }
 
-/// Offsets since 1970.
+/// Converts a time zone into a table of its UTC offsets since 1970.
 fn offset_table(zone: &TimeZone) -> Zone {
     let changes = zone
         .following(Timestamp::UNIX_EPOCH)
@@ -32,7 +32,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_with_summer_time_is_a_table() {
+    fn a_zone_with_daylight_saving_time_has_a_table_of_offsets() {
         let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let zone = offset_table(&berlin);
         // 2026-03-29 and 2026-10-25, 01:00 UTC.

@@ -117,7 +117,7 @@ fn setting_inside_agent_env_is_rejected() {
 }
 
 #[test]
-fn secrets_are_for_their_owner_only() {
+fn secret_files_are_readable_only_by_their_owner() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
     let authority = CertificateAuthority::generate("lab").unwrap();

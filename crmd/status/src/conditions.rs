@@ -1,11 +1,11 @@
-//! The facts behind a report's messages, for the code that acts on them.
+//! Machine-readable forms of the conditions that a status report describes in text.
 
 use std::collections::BTreeSet;
 
 use rota_ids::NodeName;
 use serde::{Deserialize, Serialize};
 
-/// What a [`crate::StatusReport`], which cannot gain fields, states only as text.
+/// Structured data that [`crate::StatusReport`] holds only as text, because that type cannot gain fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -14,7 +14,7 @@ pub struct Conditions {
     pub maintenance_mode: bool,
     /// Whether fencing is enabled without any fence device or armed watchdog.
     pub lacks_fence_device: bool,
-    /// The peer that the reporting node, a restarted sole voter, waits for and knows to have power.
+    /// The peer that this restarted sole voter is waiting for, if that peer is known to be powered on.
     pub powered_peer: Option<NodeName>,
     /// The members that are the subject of a warning.
     pub warned_nodes: BTreeSet<NodeName>,
@@ -23,6 +23,6 @@ pub struct Conditions {
 }
 
 impl Conditions {
-    /// The gRPC metadata key under which a status reply carries them, as JSON.
+    /// The gRPC metadata key under which a status reply carries the conditions, as JSON.
     pub const METADATA_KEY: &str = "rota-conditions-bin";
 }

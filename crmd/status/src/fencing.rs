@@ -11,10 +11,10 @@ pub struct FencingReport {
     /// `off`, `reboot` or `on`. Empty from an older daemon.
     #[serde(default)]
     pub action: Text,
-    /// When it ended.
+    /// When the fencing attempt ended.
     pub at: WallTime,
     /// The result, as text.
     pub outcome: Text,
-    /// Whether it confirmed that the target is fenced.
+    /// Whether the attempt confirmed that the target is fenced.
     pub proven: bool,
 }

@@ -1,4 +1,4 @@
-//! The definition of a resource's health, shared by all views.
+//! The definition of a resource's health, shared by all status displays.
 
 use rota_ids::NodeName;
 use serde::Serialize;
@@ -9,27 +9,27 @@ use crate::{NodeCondition, NodeReport, ResourceReport};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Health {
-    /// It was active on a node that is lost and not yet fenced.
+    /// The instance was active on a node that is lost and not yet fenced.
     Unclean,
-    /// The cluster cannot recover it.
+    /// The cluster cannot recover the instance.
     Blocked,
     /// An operation has failed.
     Failed,
-    /// It was active on a node that has left or is rejoining.
+    /// The instance was active on a node that has left or is rejoining.
     Unknown,
     /// An action is in progress.
     Changing,
-    /// It is enabled, and something prevents its start.
+    /// The instance is enabled, but something prevents it from starting.
     Down,
-    /// The cluster does not manage it.
+    /// The cluster does not manage the instance.
     Unmanaged,
-    /// It is disabled, or has not been scheduled yet.
+    /// The instance is disabled, or has not been scheduled yet.
     Stopped,
-    /// It runs on a member.
+    /// The instance is running on a cluster member.
     Active,
 }
 
-/// How prominently a view shows a [`Health`].
+/// How prominently a status display shows a [`Health`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
@@ -42,7 +42,7 @@ pub enum Severity {
 }
 
 impl Health {
-    /// How prominently to show it.
+    /// How prominently to display this health state.
     pub const fn severity(self) -> Severity {
         match self {
             Self::Unclean | Self::Blocked | Self::Failed | Self::Down => Severity::Critical,
@@ -51,14 +51,14 @@ impl Health {
         }
     }
 
-    /// Whether the "needs attention" filters show it.
+    /// Whether the "needs attention" filters include resources in this state.
     pub const fn needs_attention(self) -> bool {
         matches!(self.severity(), Severity::Critical)
     }
 }
 
 impl ResourceReport {
-    /// Its health, given the nodes of the same report.
+    /// The instance's health, given the nodes of the same status report.
     pub fn health(&self, nodes: &[NodeReport]) -> Health {
         if self.nodes.iter().any(|name| state_of(name, nodes) == Some(NodeCondition::Unclean)) {
             Health::Unclean
@@ -81,12 +81,12 @@ impl ResourceReport {
         }
     }
 
-    /// The nodes on which it counts as active: those recorded, except any that is no longer a member.
+    /// The nodes on which the instance is recorded as active, except those that are no longer members.
     pub fn active_nodes(&self, nodes: &[NodeReport]) -> impl Iterator<Item = &NodeName> {
         self.nodes.iter().filter(|name| state_of(name, nodes).is_none_or(NodeCondition::is_member))
     }
 
-    /// Whether it counts as active on any node.
+    /// Whether the instance counts as active on any node.
     pub fn is_active(&self, nodes: &[NodeReport]) -> bool {
         self.active_nodes(nodes).next().is_some()
     }

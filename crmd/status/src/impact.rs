@@ -12,24 +12,24 @@ use crate::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport,
 /// What a failure affects, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FailureImpact {
-    /// Those without a healthy instance come first. Fence devices are not services.
+    /// The affected resources, those without a healthy instance first. Fence devices are excluded.
     pub services: Vec<AffectedService>,
     /// What has happened, most important first.
     pub causes: Vec<String>,
     /// What the operator should do.
     pub next_step: String,
-    /// The command for that step, if it has one.
+    /// The command that performs `next_step`, if there is one.
     pub command: Option<String>,
 }
 
 /// A resource with instances that are unavailable, or whose state is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AffectedService {
-    /// Its id, without an instance number.
+    /// The resource's ID, without an instance number.
     pub id: Text,
     /// How many instances are affected.
     pub affected: usize,
-    /// How many others are active.
+    /// The number of unaffected instances that are active.
     pub active: usize,
 }
 
@@ -141,7 +141,7 @@ fn advice_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String
             None,
         );
     };
-    // One of two voters regains quorum by a confirmation; a larger cluster refuses one without quorum.
+    // With two voters, a manual fencing confirmation restores quorum; a larger cluster needs quorum for it.
     if !report.quorum && report.nodes.iter().filter(|node| node.votes).count() > 2 {
         let step = "restore the lost nodes or their links. Only if they are permanently lost, run";
         return (step.to_owned(), Some("rota cluster recover".to_owned()));
@@ -151,7 +151,7 @@ fn advice_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String
     (step, Some(format!("rota stonith confirm {name}")))
 }
 
-/// The cause, the next step and its command.
+/// Returns the cause of a resource's problem, the operator's next step, and the command for that step.
 fn advice_for_resource(
     report: &StatusReport,
     resource: &ResourceReport,

@@ -15,7 +15,7 @@ pub struct LinkReport {
     pub link: u8,
     /// Whether heartbeats pass in both directions.
     pub up: bool,
-    /// `untried`, `heard`, `late` or `lost`.
+    /// The link's heartbeat state: `untried`, `heard` (heartbeats are received), `late` or `lost`.
     pub state: Text,
     /// Whether this link carries the messages to the peer.
     pub used: bool,
@@ -33,9 +33,9 @@ pub struct LinkReport {
 /// Heartbeat datagrams since the daemon started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DatagramReport {
-    /// Sent.
+    /// The number of datagrams sent.
     pub sent: u64,
-    /// Received, including those dropped.
+    /// The number of datagrams received, including those dropped.
     pub received: u64,
     /// Dropped: too short or too long.
     pub rejected_size: u64,

@@ -1,31 +1,31 @@
-//! Nodes.
+//! The nodes in a status report.
 
 use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-/// One node.
+/// The status of one node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeReport {
     /// The node id.
     pub id: u32,
     /// The node name.
     pub name: NodeName,
-    /// Its state.
+    /// The node's state, such as online, standby or unclean.
     pub state: NodeCondition,
-    /// Whether it is a Raft voter.
+    /// Whether the node is a Raft voter.
     pub votes: bool,
-    /// The incarnation that is a member.
+    /// The node's incarnation (boot ID and daemon start number) in the current membership.
     pub life: Option<Text>,
-    /// Whether it only votes and never runs resources.
+    /// Whether the node is a witness, which votes but never runs resources.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub witness: bool,
-    /// The timeout of its watchdog, if that is armed.
+    /// The node's watchdog timeout in seconds, if the watchdog is armed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watchdog_s: Option<u32>,
 }
 
 impl NodeReport {
-    /// Whether it is online, or is a witness in its permanent standby.
+    /// Whether the node is online, or is a witness in its permanent standby.
     pub fn is_healthy(&self) -> bool {
         self.state == NodeCondition::Online || self.witness && self.state == NodeCondition::Standby
     }

@@ -16,7 +16,7 @@ use crate::{
 pub struct StatusProblem {
     /// The description.
     pub what: Text,
-    /// The command that fixes it, if known.
+    /// The command that fixes the problem, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Text>,
 }
@@ -31,7 +31,7 @@ impl StatusProblem {
     }
 }
 
-/// All problems, with times in this zone.
+/// Lists all problems in the status report, with times formatted in `zone`.
 pub fn list_problems(
     report: &StatusReport,
     conditions: &Conditions,
@@ -79,7 +79,7 @@ pub fn is_disabled(resource: &ResourceReport) -> bool {
     resource.disabled
 }
 
-/// Whether it needs attention regardless of its nodes, whose problems are listed separately. To display a
+/// Whether the resource needs attention regardless of its nodes, whose problems are listed separately. To display a
 /// resource, use [`ResourceReport::health`].
 pub fn needs_attention(resource: &ResourceReport) -> bool {
     resource.health(&[]).needs_attention()
@@ -95,7 +95,7 @@ fn resource_problem(resource: &ResourceReport, context: &SchedulerContext) -> St
     let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
     let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
     let is_spared = resource.failed && context.spared_node(&resource.id, &resource.nodes).is_some();
-    // Being disabled does not explain why it has not stopped.
+    // Omit the reason "disabled", which does not explain why the resource has not stopped.
     let reason =
         resource.why.as_deref().filter(|_| !is_disabled(resource) || is_spared).unwrap_or_default();
     let (reason, command) = split_remedy(reason);

@@ -10,25 +10,25 @@ use crate::NodeReport;
 /// A node that runs resources and has no vote.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RemoteReport {
-    /// The fields that it shares with a member.
+    /// The status fields that remote nodes share with cluster members.
     #[serde(flatten)]
     pub node: NodeReport,
-    /// What it runs on.
+    /// Whether the node is a separate host, a virtual machine or a bundle container.
     pub kind: RemoteKind,
     /// The resource that a guest or replica runs in.
     pub parent: Option<Text>,
-    /// The member that it is connected to.
+    /// The cluster member that the remote node is connected to.
     pub gateway: Option<NodeName>,
-    /// Whether its host has used a join token. A replica needs none.
+    /// Whether the node's host has redeemed a join token. A bundle replica needs none.
     pub joined: bool,
-    /// The release of its daemon; empty if it has never connected.
+    /// The version of the node's daemon; empty if it has never connected.
     pub version: Text,
-    /// Whether each of its checked networks is up.
+    /// Whether each of the node's checked networks is up, by network name.
     pub networks: BTreeMap<Text, bool>,
-    /// While it is fenced, the incarnation that was fenced.
+    /// The incarnation that was fenced, for as long as the node remains fenced.
     #[serde(default)]
     pub fenced: Option<Text>,
-    /// Why it is not fenced although it is unreachable.
+    /// Why the node is not being fenced although it is unreachable.
     pub fencing_withheld: Option<Text>,
 }
 

@@ -13,7 +13,7 @@ pub const NO_FENCE_DEVICE_WARNING: &str = "fencing is enabled, but there is no f
      lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
      stonith-watchdog-timeout=30s'";
 
-/// The whole report. Programs read it as JSON; fields are only ever added.
+/// The cluster status as one node reports it. Programs read it as JSON, so fields are only ever added.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct StatusReport {
     /// The cluster's name.
@@ -37,7 +37,7 @@ pub struct StatusReport {
     pub remotes: Vec<RemoteReport>,
     /// All resource instances, in configured order.
     pub resources: Vec<ResourceReport>,
-    /// Operations whose failure still counts.
+    /// The failed operations that have not expired or been cleaned up.
     pub failures: Vec<FailureReport>,
     /// The fencing history, oldest first.
     pub fencing_history: Vec<FencingReport>,
@@ -53,13 +53,13 @@ pub struct StatusReport {
     /// The links between this node and its peers; empty if the heartbeat layer reports none.
     #[serde(default)]
     pub links: Vec<LinkReport>,
-    /// Datagrams of this node's heartbeats.
+    /// This node's heartbeat datagram counters.
     #[serde(default)]
     pub datagrams: DatagramReport,
-    /// The cluster's keys.
+    /// The state of the cluster's key rotation.
     #[serde(default)]
     pub keys: KeysReport,
-    /// The nodes that are not fenced for resource failures.
+    /// The scheduler's input outside the CIB, such as the nodes that are not fenced for resource failures.
     #[serde(default)]
     pub restraint: SchedulerContext,
 }
@@ -70,8 +70,8 @@ impl StatusReport {
         self.nodes.iter().chain(self.remotes.iter().map(|remote| &remote.node))
     }
 
-    /// The nodes that decide a resource's [`ResourceReport::health`]: a node that is not listed counts as
-    /// online.
+    /// The nodes that are not current members. [`ResourceReport::health`] needs only these, because it treats unlisted
+    /// nodes as online.
     pub fn absent_nodes(&self) -> Vec<NodeReport> {
         self.all_nodes().filter(|node| !node.state.is_member()).cloned().collect()
     }

@@ -3,10 +3,10 @@
 use rota_ids::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-/// One resource instance. Views judge it by [`ResourceReport::health`].
+/// The status of one resource instance. Status displays classify it with [`ResourceReport::health`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ResourceReport {
-    /// Its id, with the instance number in a clone.
+    /// The resource's ID, with the instance number for a clone instance.
     pub id: Text,
     /// The agent, such as `ocf:heartbeat:IPaddr2`.
     pub agent: Text,
@@ -14,21 +14,21 @@ pub struct ResourceReport {
     pub parents: Vec<Text>,
     /// `Started`, `Stopped`, `Promoted` or `Unpromoted`.
     pub role: Text,
-    /// Where it was last recorded as active. See [`ResourceReport::active_nodes`].
+    /// The nodes on which the instance was last recorded as active. See [`ResourceReport::active_nodes`].
     pub nodes: Vec<NodeName>,
     /// The pending action, such as `Starting`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub doing: Option<Text>,
-    /// Whether it has failed.
+    /// Whether the instance has failed.
     pub failed: bool,
-    /// Whether the cluster manages it.
+    /// Whether the cluster manages the instance.
     pub managed: bool,
     /// Whether an unclean node or a failed stop prevents recovery.
     pub blocked: bool,
-    /// Whether its target role is `Stopped`.
+    /// Whether the resource's target role is `Stopped`.
     #[serde(default)]
     pub disabled: bool,
-    /// Why it is stopped, blocked or unmanaged, and the remedy.
+    /// Why the instance is stopped, blocked or unmanaged, and the remedy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<Text>,
 }
@@ -46,6 +46,6 @@ pub struct FailureReport {
     pub rc: i32,
     /// The agent's exit reason.
     pub reason: Text,
-    /// When it failed.
+    /// When the operation failed.
     pub at: WallTime,
 }

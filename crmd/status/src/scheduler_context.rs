@@ -22,28 +22,30 @@ pub trait SchedulerContextSource {
 /// Limits on fencing, and other scheduler input outside the CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SchedulerContext {
-    /// See [`Options::spared`].
+    /// The (resource, node) pairs for which a failed stop blocks instead of fencing, because the resource has already
+    /// caused another node to be fenced. See [`Options::spared`].
     pub spared: BTreeSet<(Text, NodeName)>,
-    /// See [`Options::needed`].
+    /// The online nodes that quorum depends on, which are not fenced for failures. See [`Options::needed`].
     pub needed: BTreeSet<Text>,
     /// The unmanaged resources that nodes left running at their shutdown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// See [`Options::doubted`].
+    /// The resources that may be active on a node and must be probed there. See [`Options::doubted`].
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub doubted: BTreeSet<(Text, NodeName)>,
-    /// See [`Options::observed`]; only in the saved input of a transition.
+    /// The recorded state of all instances ([`Options::observed`]); set only in a transition's saved input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed: Option<Arc<Observations>>,
 }
 
 impl SchedulerContext {
-    /// Derives it from a node's view.
+    /// Derives the scheduler context from a node's snapshot of the cluster state.
     pub fn from_snapshot(source: &impl SchedulerContextSource) -> Self {
         source.scheduler_context()
     }
 
-    /// The one of `nodes` that is not fenced for this instance, because its failed stop has already caused a fencing.
+    /// Finds the node in `nodes` that is exempt from fencing, because this instance's failed stop has already caused
+    /// fencing.
     pub fn spared_node(&self, instance: &str, nodes: &[NodeName]) -> Option<&NodeName> {
         let is_match = |(resource, node): &&(Text, NodeName)| {
             (resource == instance || resource == strip_instance_suffix(instance))

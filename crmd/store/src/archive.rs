@@ -81,11 +81,11 @@ impl Archive {
         (key.to_vec(), cipher.map_or_else(|| event.to_vec(), open))
     }
 
-    /// Adds an event, and drops the oldest while there is more than `bytes_max` of them. It may be lost
+    /// Adds an event, and drops the oldest events while the total size exceeds `bytes_max`. The event is not durable
     /// until the next [`Archive::flush`].
     ///
     /// # Errors
-    /// The database's; the event may be missing then.
+    /// Fails on a database error, in which case the event may not have been stored.
     pub fn add(&mut self, key: &[u8], event: &[u8], bytes_max: u64) -> Result<(), Error> {
         let encrypted = self.key.as_ref().map(|cipher| cipher.encrypt(key, event)).transpose()?;
         let event = encrypted.as_deref().unwrap_or(event);
@@ -101,10 +101,10 @@ impl Archive {
         })
     }
 
-    /// Drops the events with a lower key.
+    /// Removes all events whose key is lower than `key`.
     ///
     /// # Errors
-    /// The database's.
+    /// Fails on a database error.
     pub fn remove_before(&mut self, key: &[u8]) -> Result<(), Error> {
         catch_panic(|| {
             for item in self.db.range(..key) {
@@ -116,10 +116,10 @@ impl Archive {
         })
     }
 
-    /// Writes what was added to the disk.
+    /// Flushes the added events to disk.
     ///
     /// # Errors
-    /// The database's.
+    /// Fails on a database error.
     pub fn flush(&self) -> Result<(), Error> {
         catch_panic(|| self.db.flush().map_err(map_sled_error).map(drop))
     }
@@ -127,7 +127,7 @@ impl Archive {
     /// The newest event.
     ///
     /// # Errors
-    /// The database's.
+    /// Fails on a database error.
     pub fn last(&self) -> Result<Option<Event>, Error> {
         catch_panic(|| {
             Ok(self.db.last().map_err(map_sled_error)?.map(|found| self.decrypt_event(found)))
@@ -144,8 +144,8 @@ impl Archive {
     }
 }
 
-/// sled writes `snap.<n>.generating` whenever it opens a database. If it is killed meanwhile, its next start
-/// takes that file for the newest snapshot and reports corruption.
+/// Deletes the `snap.<n>.generating` files that sled leaves if it is killed while opening a database. sled would take
+/// such a file for the newest snapshot and report corruption.
 pub(crate) fn remove_incomplete_snapshots(dir: &Path) -> Result<(), Error> {
     for item in fs::read_dir(dir)? {
         let path = item?.path();
@@ -160,7 +160,7 @@ fn event_size(key: &[u8], event: &[u8]) -> u64 {
     (key.len() + event.len()) as u64
 }
 
-/// sled panics on some damage.
+/// Runs a database operation and converts a panic into an error, because sled panics on some corruption.
 fn catch_panic<T>(operation: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     let done = catch_unwind(AssertUnwindSafe(operation));
     done.unwrap_or_else(|_| Err(Error::damaged("the history database panicked")))

@@ -15,10 +15,10 @@ use crate::{Error, Key, OpenOutcome, RedbKv};
 /// The pause after a failed write.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// How long closing waits for the disk. What is still unwritten then was never acknowledged.
+/// How long closing the log waits for the disk. Data that remains unwritten was never acknowledged.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What the disk has done.
+/// The result of a background write or verification of the Raft log.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum DiskEvent<'a> {
@@ -57,7 +57,7 @@ impl LoadedLog {
         Writer::load(dir, key).map(|(writer, buffer)| Self { writer, buffer })
     }
 
-    /// The content.
+    /// The loaded Raft log, in memory.
     pub const fn content(&self) -> &WriteBuffer {
         &self.buffer
     }
@@ -97,10 +97,10 @@ pub struct BackgroundLog {
 pub struct Scrubber(Arc<SharedLog>);
 
 struct SharedLog {
-    /// Never held during I/O.
+    /// The in-memory log and its write status. This lock is never held during I/O.
     state: Mutex<State>,
     changed: Condvar,
-    /// None once the log is closed.
+    /// The writer of the log file; `None` once the log is closed.
     writer: Mutex<Option<Writer>>,
     listener: Listener,
 }
@@ -253,7 +253,7 @@ impl LogStore for BackgroundLog {
         self.state().buffer.compact(snapshot, first)
     }
 
-    /// Fails at once while writes are failing. They are still retried in the background.
+    /// Waits for a sync. Fails at once while writes are failing, although they are retried in the background.
     fn sync(&mut self) -> Result<(), StoreError> {
         self.begin_sync()?;
         let has_ended =

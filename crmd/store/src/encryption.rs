@@ -49,7 +49,7 @@ impl Key {
     /// Decrypts a value.
     ///
     /// # Errors
-    /// When it is damaged, or was encrypted with another key or for another place.
+    /// If the value is damaged, or was encrypted with another key or for another `record_key`.
     pub fn decrypt(&self, record_key: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
         let (payload, _) = record_format::strip_header(ENCRYPTED_VERSION, 0, value)?;
         let (nonce, ciphertext) = payload
@@ -70,7 +70,7 @@ impl Key {
     }
 }
 
-/// A map that encrypts its values if it has a key.
+/// A key-value store that encrypts its values if it has an encryption key.
 pub(crate) struct EncryptedKv<K> {
     kv: K,
     key: Option<Key>,

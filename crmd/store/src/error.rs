@@ -6,19 +6,19 @@ pub enum Error {
     /// An I/O error, which says nothing about the data. It is never a reason to set a store aside.
     #[error("disk I/O failed: {0}")]
     Disk(#[from] std::io::Error),
-    /// Another process has it open.
+    /// Another process has the store open.
     #[error("the Raft log is in use by another process")]
     InUse,
     /// The content is corrupt.
     #[error("store is damaged: {0}")]
     Damaged(String),
-    /// Another version of Rota wrote it, and this one cannot read it. It was left as it is.
+    /// The store was written by a Rota version whose format this one cannot read. It was left unchanged.
     #[error(
         "the Raft log was written by another version of Rota ({0}) and is left unchanged; \
          install that version or a later one"
     )]
     OtherFormat(String),
-    /// It is intact, but encrypted with another key. It was left unchanged.
+    /// The store is intact, but encrypted with another key. It was left unchanged.
     #[error(
         "the Raft log is encrypted with a key that this host does not have, and is left \
          unchanged. Restore the file store.key in the directory of rotad.toml. Alternatively, if \

@@ -12,7 +12,7 @@ use nix::unistd::geteuid;
 
 use crate::Error;
 
-/// Space for one file. The log is compacted at 8 MiB, and redb doubles its file when it grows.
+/// The disk space reserved per file. The log is compacted at 8 MiB, and redb doubles its file when it grows.
 const RESERVE_BYTES: u64 = 32 << 20;
 
 /// On a small file system, one file reserves at most this fraction.
@@ -25,7 +25,7 @@ const ALIGNMENT: usize = 4_096;
 pub fn lock_exclusive(file: File) -> Result<File, Error> {
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => Err(Error::InUse),
-        // NFS cannot lock a file that is open for reading, or a directory.
+        // Ignore other errors: NFS cannot lock a directory, or a file that is open for reading.
         Ok(()) | Err(TryLockError::Error(_)) => Ok(file),
     }
 }
@@ -42,7 +42,7 @@ pub fn open_reserved(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Reserves as much as possible. Without a reservation the log works until the disk is full.
+/// Preallocates disk space for the file, as far as possible. Without it, writes fail once the disk is full.
 pub fn reserve(file: &File) {
     let reserve = || -> io::Result<()> {
         let (disk, allocated) = (fstatvfs(file)?, file.metadata()?.blocks() * 512);
@@ -60,7 +60,7 @@ pub fn reserve(file: &File) {
     }
 }
 
-/// Reads what the device holds, whatever the page cache has.
+/// Reads a file from the device, bypassing the page cache.
 pub fn read_uncached(path: &Path) -> io::Result<Vec<u8>> {
     match read_direct(path) {
         // The file system has no direct I/O.

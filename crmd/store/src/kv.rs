@@ -8,19 +8,19 @@ use crate::Error;
 /// Puts (`Some`) and deletions (`None`), done together or not at all.
 pub type Batch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
-/// Sees key and value of each record, and says whether to go on.
+/// A scan callback that receives each record's key and value, and returns whether to continue.
 pub type ScanVisitor<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
-/// An ordered map on disk. After a crash it is as it was after some prefix of the batches, which
-/// includes all that were written before the last `sync`.
+/// An ordered key-value store on disk. A crash preserves a prefix of the written batches, which includes all batches
+/// before the last `sync`.
 pub trait Kv: Sized {
-    /// Makes an empty one in a directory that exists and is empty.
+    /// Creates an empty database in an existing, empty directory.
     fn create(dir: &Path) -> Result<Self, Error>;
 
-    /// Opens an existing one; never makes one.
+    /// Opens an existing database, and never creates one.
     fn open(dir: &Path) -> Result<Self, Error>;
 
-    /// One value.
+    /// Reads the value stored under `key`.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 
     /// Visits `low..high` in order, until told to stop.

@@ -1,20 +1,19 @@
-//! Every bound of this crate, with its reason.
+//! The store's size limits, each with its rationale.
 
 pub use crate::compat::limits_aliases::*;
 pub use crate::compat::{ARCHIVE_EVENT_BYTES_MAX, ARCHIVE_EVENTS_MAX};
 
-/// Memory for the database's cache. The log is written far more than read, and the whole daemon
-/// has 40 MB.
+/// The database's cache size. It is small because the log is rarely read and the daemon's budget is 40 MB.
 pub const CACHE_BYTES: usize = 4 << 20;
 
-/// A larger file is compacted when the store is opened.
+/// The file size above which the database is compacted when the store is opened.
 pub const SHRINK_OVER_BYTES: u64 = 32 << 20;
 
 /// Snapshots are stored in chunks of this size, so that no value needs many contiguous pages and damage can be located.
 pub const CHUNK_BYTES: usize = 64 << 10;
 
-/// How many damaged stores are kept before no more are set aside. The disk is then faulty, and must not be filled.
+/// The maximum number of damaged stores kept for inspection, so that a faulty disk does not fill up.
 pub const DAMAGED_STORES_MAX: u32 = 100;
 
-/// The archive's cache size. It is read only on request.
+/// The cache size of the event archive, which is read only on request.
 pub const ARCHIVE_CACHE_BYTES: u64 = 512 << 10;

@@ -1,4 +1,4 @@
-//! The log on a map: one batch per step, everything verified when it is opened.
+//! The Raft log on a key-value store. Each write is one batch, and all records are verified on open.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;

@@ -1,4 +1,4 @@
-//! Opening a store, making one, and setting a damaged one aside.
+//! Opens or creates a store, and moves a damaged store aside.
 
 use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
@@ -15,23 +15,23 @@ use crate::{Error, Key, RedbKv, limits};
 
 /// The result of an open. Except for `Ready`, the store is new and empty, and the node must rejoin as a learner.
 pub enum OpenOutcome<S> {
-    /// The store as it was left, verified.
+    /// The existing store passed verification.
     Ready(S),
-    /// There was none.
+    /// No store existed, so an empty one was created.
     Fresh(S),
     /// The store failed verification, and is kept for inspection.
     Damaged {
-        /// The empty store in its place.
+        /// The empty store that replaces the damaged one.
         store: S,
-        /// What is wrong with the old one.
+        /// Why the old store failed verification.
         why: String,
-        /// Where it is now.
+        /// The path that the damaged store was moved to.
         moved_to: PathBuf,
     },
 }
 
 impl<S> OpenOutcome<S> {
-    /// The store, whatever was found.
+    /// Returns the store, whether it already existed or is new.
     pub fn into_store(self) -> S {
         match self {
             OpenOutcome::Ready(store)
@@ -110,7 +110,7 @@ fn open_verified<K: Kv>(dir: &Path, key: Option<&Key>) -> Result<KvLog<K>, Error
     catch_db_panic(|| KvLog::verify(K::open(dir)?, key))
 }
 
-/// The databases panic on some kinds of damage.
+/// Runs a database operation and converts a panic into an error, because some corruption causes panics.
 pub(crate) fn catch_db_panic<T, E: From<Error>>(
     run: impl FnOnce() -> Result<T, E>,
 ) -> Result<T, E> {
@@ -145,28 +145,28 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error
 /// Renames an unusable store to `<dir>.damaged-<n>`, and returns that name.
 ///
 /// # Errors
-/// When there are too many already, or the rename fails.
+/// If too many damaged stores are already kept, or the rename fails.
 pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
     set_aside_as(dir, "damaged")
 }
 
-/// Renames a store to `<dir>.<why>-<n>`, and returns that name.
+/// Renames a store to `<dir>.<label>-<n>`, and returns that name.
 ///
 /// # Errors
 /// As [`set_aside`].
 pub fn set_aside_as(dir: &Path, label: &str) -> Result<PathBuf, Error> {
     let path = next_backup_path(dir, label)?;
     fs::rename(dir, &path)?;
-    // The next store needs the reserved space. Not every store has a spare file.
+    // Delete the spare file, if there is one: the next store needs its reserved space.
     let _ = fs::remove_file(path.join(crate::writer::SPARE_FILE));
     File::open(parent_of(dir))?.sync_all()?;
     Ok(path)
 }
 
-/// The next free name of the form `<dir>.<why>-<n>`.
+/// The next free name of the form `<dir>.<label>-<n>`.
 ///
 /// # Errors
-/// When there are too many already, or the disk cannot be read.
+/// If too many stores with this label are already kept, or the disk cannot be read.
 pub fn next_backup_path(dir: &Path, label: &str) -> Result<PathBuf, Error> {
     for n in 1..=limits::DAMAGED_STORES_MAX {
         let path = with_suffix(dir, &format!(".{label}-{n}"));

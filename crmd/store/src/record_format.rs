@@ -1,4 +1,4 @@
-//! The bytes of keys and values.
+//! The on-disk encoding of the Raft log's keys and values.
 //!
 //! | key | value |
 //! |---|---|
@@ -10,21 +10,21 @@
 //! entry before it, and the meta record holds the last one: an entry that is missing, old or from
 //! elsewhere breaks the chain.
 //!
-//! Every later format keeps this head, and its CRC covers the version byte too: so a record of a newer
-//! Rota is told from a damaged one.
+//! Every later format keeps this header, and the CRC covers the version byte, so a record from a newer Rota can be
+//! distinguished from a damaged one.
 
 use prost::Message as _;
 use rota_replica::record::{Entry, HardState, SnapshotMeta};
 
 use crate::Error;
 
-/// The format of what is described above.
+/// The format version of an unencrypted record.
 const VERSION: u8 = 1;
-/// The format of [`crate::encryption`], which wraps such a value.
+/// The format version of a record that [`crate::encryption`] has encrypted.
 pub(crate) const ENCRYPTED_VERSION: u8 = 2;
 const HEADER_LEN: usize = 5;
 
-/// Everything but the entries and the snapshot's data.
+/// The store's header record: its ID, hard state, log bounds and snapshot metadata.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Meta {
     #[prost(uint64, tag = "1")]
@@ -33,19 +33,19 @@ pub(crate) struct Meta {
     pub hard: HardState,
     #[prost(message, required, tag = "3")]
     pub snapshot: SnapshotMeta,
-    /// Generation, number of pieces and length of the snapshot's data.
+    /// The snapshot's generation, which is part of its chunks' keys. `pieces` is the number of chunks.
     #[prost(uint64, tag = "4")]
     pub generation: u64,
     #[prost(uint32, tag = "5")]
     pub pieces: u32,
-    /// The index, term and chained checksum of the last dropped entry.
+    /// The index of the last compacted entry. The next two fields hold its term and chained checksum.
     #[prost(uint64, tag = "6")]
     pub before_index: u64,
     #[prost(uint64, tag = "7")]
     pub before_term: u64,
     #[prost(fixed32, tag = "8")]
     pub before_link: u32,
-    /// The index and chained checksum of the last entry.
+    /// The index of the last entry. `last_link` holds its chained checksum.
     #[prost(uint64, tag = "9")]
     pub last_index: u64,
     #[prost(fixed32, tag = "10")]

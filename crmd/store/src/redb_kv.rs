@@ -1,4 +1,4 @@
-//! The map on redb.
+//! The Raft log's key-value store, implemented on redb.
 
 use std::fs::OpenOptions;
 use std::io::ErrorKind;
@@ -13,12 +13,12 @@ use crate::kv::{Batch, Kv, ScanVisitor};
 use crate::{Error, limits};
 
 pub(crate) const FILE: &str = "log.redb";
-/// What redb says of a file that a newer redb wrote.
+/// The text in redb's error message that identifies a file written by a newer redb.
 const NEWER_FORMAT_MESSAGE: &str = "file format version";
 const TABLE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("log");
 
-/// redb in `<dir>/log.redb`. Batches between two syncs share one transaction, so that a sync is one
-/// commit, whatever was written.
+/// A key-value store in `<dir>/log.redb`. All batches between two syncs share one transaction, so each sync is one
+/// commit.
 pub struct RedbKv {
     db: Database,
     write_txn: Option<WriteTransaction>,
@@ -76,7 +76,7 @@ impl Kv for RedbKv {
             return Err(Error::damaged("its file is missing"));
         }
         let mut db = builder().open(&path).map_err(map_open_error)?;
-        // The file never shrinks by itself, so one large configuration would occupy the space forever.
+        // Compact a large file: it never shrinks by itself, so one large configuration would hold the space forever.
         if std::fs::metadata(&path)?.len() > limits::SHRINK_OVER_BYTES
             && let Err(error) = db.compact()
         {
@@ -130,7 +130,7 @@ impl Kv for RedbKv {
     }
 }
 
-/// Reading is the same in both kinds of transaction, but their tables have no common type.
+/// Common read access to the tables of redb's read and write transactions, which have different types.
 trait TableReader {
     fn value(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 

@@ -89,7 +89,8 @@ impl SalvagedRecords {
     }
 }
 
-/// The pairs of a leaf: a count, the end offsets of all keys and then of all values, and the data.
+/// Parses the key-value pairs of a redb leaf page. Its layout is a count, the end offsets of all keys and then of all
+/// values, and the data.
 fn parse_leaf_page(page: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
     let [LEAF, _, low, high, rest @ ..] = page else { return None };
     let count = usize::from(u16::from_le_bytes([*low, *high]));

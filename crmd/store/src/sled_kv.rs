@@ -1,7 +1,7 @@
-//! The map on sled 0.34, only for the tests that show why sled does not hold the log.
+//! A key-value store on sled 0.34, used only by the tests that show why sled cannot hold the Raft log.
 //!
-//! It uses the safest known setup: `fdatasync` after each flush, no half-written summaries, and the default segment
-//! size. docs/decisions/0002-storage.md lists the remaining problems.
+//! The store uses sled's safest known setup: `fdatasync` after each flush, no incomplete snapshot files, and the
+//! default segment size. docs/decisions/0002-storage.md lists the remaining problems.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -12,8 +12,8 @@ use sled::{Config, Db, Mode};
 use crate::kv::{Batch, Kv, ScanVisitor};
 use crate::{Error, limits};
 
-/// sled in `<dir>`. Its own `flush` leaves the data in caches that a power-cut empties: it uses
-/// `sync_file_range`. So `sync` goes on to `fdatasync` of its file.
+/// A sled database in `<dir>`. sled's `flush` uses `sync_file_range`, which does not survive a power cut, so `sync`
+/// also calls `fdatasync`.
 pub struct SledKv {
     db: Db,
     file: File,
@@ -23,11 +23,11 @@ pub struct SledKv {
 /// sled's default. With smaller segments it moves more pages to blob files, which are never synced.
 const SEGMENT_BYTES: usize = 512 << 10;
 
-/// Times 10 ms: how long to wait for the lock of a store that was just closed.
+/// The number of attempts, 10 ms apart, to lock a store that was just closed.
 const LOCK_ATTEMPTS: u32 = 100;
 
 impl SledKv {
-    /// sled gives its lock back only some time after the last handle is gone.
+    /// Opens the database, retrying while it is locked: sled releases its lock some time after it is dropped.
     fn open_with_retry(dir: &Path, create_new: bool) -> Result<Self, Error> {
         for _ in 0..LOCK_ATTEMPTS {
             match Self::try_open(dir, create_new) {
@@ -57,7 +57,7 @@ impl SledKv {
 
 impl Kv for SledKv {
     fn create(dir: &Path) -> Result<Self, Error> {
-        // sled wants to make the directory itself if it is to be new.
+        // Remove the empty directory, because sled must create it for a new database.
         std::fs::remove_dir(dir)?;
         let mut kv = Self::open_with_retry(dir, true)?;
         kv.sync()?;

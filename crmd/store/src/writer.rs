@@ -13,23 +13,23 @@ use crate::record_format::Meta;
 use crate::redb_kv::FILE;
 use crate::{Error, Key, RedbKv, Store};
 
-/// The next replacement of [`FILE`]. Until then it is empty, and only holds reserved space.
+/// The file that replaces [`FILE`] at the next rewrite. Until then it is empty and only reserves space.
 pub const SPARE_FILE: &str = "log.spare";
 
-/// Owns a store's directory.
+/// Writes the Raft log's files, and holds the lock on their directory.
 pub struct Writer {
     dir: PathBuf,
-    /// None for a store that was created without encryption, which its release must still open.
+    /// The encryption key; `None` for a store created unencrypted, which its original release must still open.
     key: Option<Key>,
-    /// None until the first job has replaced the file.
+    /// The open database; `None` until the first write job has replaced the file.
     store: Option<Store>,
     /// Holds the lock on the current file.
     file: File,
-    /// A lock on the file alone would not exclude a process that opens it during a replacement.
+    /// Locks the directory: a file lock alone would not exclude a process that opens the file during a rewrite.
     _dir_lock: File,
 }
 
-/// A file as the device holds it.
+/// The log file's content as read from the device, bypassing the page cache.
 pub struct OnDiskCopy {
     bytes: Vec<u8>,
     key: Option<Key>,
@@ -56,7 +56,7 @@ impl Writer {
         })
     }
 
-    /// Returns once the job is durable.
+    /// Executes a write job, and returns once its data is durable.
     pub fn run(&mut self, job: &WriteJob) -> Result<(), StoreError> {
         catch_db_panic(|| match (job.new_store(), &mut self.store) {
             (Some(id), _) => self.replace_file(id, job),
@@ -75,8 +75,8 @@ impl Writer {
         for dir in [&self.dir, parent_of(&self.dir)] {
             File::open(dir).and_then(|dir| dir.sync_all()).map_err(Error::from)?;
         }
-        // Closing the old file frees the space for the next spare, but only once the file system has
-        // committed its journal, which syncing the new spare brings about.
+        // Close the old file to free space for the next spare. Syncing the new spare forces the file system's journal
+        // commit, which releases that space.
         drop(old);
         let _best_effort =
             file::open_reserved(&self.dir.join(SPARE_FILE)).and_then(|it| it.sync_all());
@@ -93,7 +93,7 @@ impl Writer {
         Ok((Store::empty(kv, id, self.key.as_ref()), file))
     }
 
-    /// Tops up both reservations.
+    /// Tops up the disk space reserved for the log file and for the spare file.
     pub fn reserve_space(&self) {
         file::reserve(&self.file);
         if let Err(error) = file::open_reserved(&self.dir.join(SPARE_FILE)) {

@@ -130,7 +130,7 @@ fn a_failed_sync_is_acknowledged_only_after_a_rewrite() {
 
 /// The first half is the control: reopening the file in place does corrupt it.
 #[test]
-fn a_restart_does_not_build_on_the_page_cache() {
+fn a_restart_does_not_treat_page_cache_data_as_durable() {
     let Some(disk) = ThinDisk::new() else { return };
     drop(create(&disk.dir(), Some(&key())));
     let in_place = || open_existing(&disk.dir(), Some(&key())).unwrap();
@@ -167,7 +167,7 @@ fn a_stalled_disk_blocks_neither_reads_nor_writes() {
 }
 
 #[test]
-fn the_reserve_lasts_through_restarts_on_a_full_file_system() {
+fn reserved_disk_space_survives_restarts_on_a_full_file_system() {
     let Some(disk) = ThinDisk::new() else { return };
     drop(create(&disk.dir(), Some(&key())));
     for _ in 0..3 {

@@ -10,8 +10,9 @@ use crate::executor::{Executor, NodeLossImpact};
 use crate::graph::{Action, ActionId, Task, UnitId, UnitPhase};
 
 impl Executor {
-    /// Handles the loss of a node. Its undispatched actions are written off, and its notifications and cancellations
-    /// count as complete. With `is_fenced`, its in-flight actions are written off too. Effects follow with the next step.
+    /// Handles the loss of a node. Its undispatched actions are abandoned, and its notifications and cancellations
+    /// count as complete. With `is_fenced`, its in-flight actions are abandoned too. The next `step` returns the
+    /// effects.
     pub fn on_node_lost(&mut self, node: &NodeName, is_fenced: bool) -> NodeLossImpact {
         let mut is_missed = false;
         for index in 0..self.graph.actions.len() {
@@ -37,8 +38,8 @@ impl Executor {
         NodeLossImpact { is_missed, is_broken: self.draining && self.drain() }
     }
 
-    /// Writes off the matching main actions that have not begun, even if they were announced. Migrations continue. The
-    /// next transition schedules what is still needed. Effects follow with the next step.
+    /// Abandons the undispatched main actions that match `predicate`, even if their pre notifications were sent.
+    /// Migrations continue. The next transition schedules what is still needed. The next `step` returns the effects.
     pub fn cancel_undispatched(&mut self, predicate: &dyn Fn(&Action) -> bool) {
         let unit_of = |action: &Action| action.unit.map(|member| member.unit);
         let migrations = self.graph.actions.iter().filter(|action| is_migration(action));
@@ -56,8 +57,8 @@ impl Executor {
         self.drain();
     }
 
-    /// Ends an action without counting its unit as begun. Otherwise the notifications of a lost replica would carry a
-    /// promotion past a failed demote.
+    /// Ends an action without marking its unit of work as started. Otherwise a lost instance's notifications would let
+    /// a promotion continue after a failed demote.
     fn abandon_action(&mut self, id: ActionId, final_state: ActionState) {
         if self.states[id.index()] != ActionState::InFlight {
             self.skipped.insert(id);

@@ -16,7 +16,7 @@ pub enum AbortReason {
     Membership,
     /// An action failed or returned an unexpected result.
     ActionFailed {
-        /// Its key, such as `vip_start_0`.
+        /// The failed action's operation key, such as `vip_start_0`.
         key: Text,
     },
     /// A probe found a resource active or failed.
@@ -26,7 +26,7 @@ pub enum AbortReason {
     },
     /// A result arrived that no graph asked for: a recurring monitor, an action of an older DC.
     UnexpectedResult {
-        /// Its key.
+        /// The operation key of the unexpected result.
         key: Text,
     },
     /// A node attribute, a ticket or a fail count changed.

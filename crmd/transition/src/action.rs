@@ -5,7 +5,7 @@ pub use crate::compat::action_aliases::*;
 /// The state of an action in a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionState {
-    /// Some of its inputs are not complete.
+    /// Some of the actions that this action depends on are not complete.
     Waiting {
         /// The number of incomplete inputs.
         inputs: u32,
@@ -14,13 +14,13 @@ pub enum ActionState {
     Ready,
     /// Dispatched, with no result yet.
     InFlight,
-    /// The Raft log records its success.
+    /// The Raft log records that the action succeeded.
     Done,
-    /// The Raft log records its failure. Its successors never begin, unless it was allowed to fail.
+    /// The Raft log records that the action failed. Its successors never begin, unless it was allowed to fail.
     Failed,
-    /// No result will arrive, whether or not it began. Its successors treat this as a failure.
+    /// The action was abandoned, and no result will arrive. Its successors treat this as a failure.
     WrittenOff,
-    /// It will never begin: the transition was aborted, and the action is in no unit of work that has begun.
+    /// The action will never run: the transition was aborted, and the action is in no started unit of work.
     Dropped,
 }
 

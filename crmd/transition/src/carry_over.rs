@@ -1,7 +1,7 @@
-//! Carries units of work that have begun over to completion when a transition is replaced.
+//! Completes started units of work (migrations, notified clone steps) after their transition is replaced.
 //!
-//! A carried action begins only if all of its inputs are complete or also carried. Post notifications for an attempted
-//! action are always sent, with the lists of the original transition.
+//! A carried-over action begins only if all of its inputs are complete or also carried over. Post notifications for an
+//! attempted action are always sent, with the lists of the original transition.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::action::ActionState;
 use crate::executor::Executor;
 use crate::graph::{Action, ActionId, FenceAction, Graph, Task, UnitId, UnitPhase};
 
-/// The remainder of a replaced transition.
+/// The actions that continue after their transition has been replaced.
 #[derive(Clone, Debug)]
 pub struct CarriedOverActions {
     /// The executor of the remaining actions.
@@ -62,11 +62,10 @@ impl Executor {
         }
     }
 
-    /// The in-flight fencing actions, and the pseudo-actions outside units that complete with them.
+    /// The in-flight fencing actions, and the pseudo-actions outside units of work that complete with them.
     ///
-    /// An aborted transition waits for these until it is replaced. A transition computed before the confirmation
-    /// contains the fencing and its notifications again. One computed after it has neither, so the notifications would
-    /// be lost.
+    /// An aborted transition waits for these actions until it is replaced. A transition computed after fencing is
+    /// confirmed lacks the fencing and its notifications, which would thus be lost. An earlier one contains both.
     pub(crate) fn awaiting_fencing(&self) -> BTreeSet<ActionId> {
         let is_pseudo = |action: &Action| {
             matches!(action.task, Task::Pseudo { .. })
@@ -98,7 +97,7 @@ impl Executor {
         self.states[id.index()].is_complete(self.graph.actions[id.index()].can_fail)
     }
 
-    /// Whether an action that has not begun is still to be done, given what else is carried.
+    /// Whether an undispatched action still runs after an abort, given the other actions that are carried over.
     fn survives_abort(
         &self,
         action: &Action,
@@ -124,7 +123,7 @@ impl Executor {
         }
     }
 
-    /// Units with a failed main action that was not allowed to fail.
+    /// The units of work in which a main action has failed that was not allowed to fail.
     fn failed_units(&self) -> BTreeSet<UnitId> {
         let has_failed = |action: &&Action| {
             self.states[action.id.index()] == ActionState::Failed && !action.can_fail
@@ -133,7 +132,7 @@ impl Executor {
         members.filter(|member| member.part == UnitPhase::Main).map(|member| member.unit).collect()
     }
 
-    /// Units in which a resource action has been dispatched.
+    /// The units of work in which a resource action has been dispatched.
     fn started_units(&self) -> BTreeSet<UnitId> {
         let has_begun = |action: &&Action| {
             matches!(action.task, Task::Resource(_))
@@ -150,8 +149,8 @@ impl Executor {
         actions.filter_map(|action| Some(action.unit?.unit)).collect()
     }
 
-    /// Units whose main actions are all implied by fencing. The next transition finds nothing on that node and would
-    /// send no notifications.
+    /// The units of work whose main actions are all implied by fencing. The next transition would find nothing on the
+    /// fenced node, and would send no notifications.
     fn units_done_by_fencing(&self, awaited: &BTreeSet<ActionId>) -> BTreeSet<UnitId> {
         let is_fenced = |id: &ActionId| {
             let fences = matches!(self.graph.actions[id.index()].task, Task::Fence { .. });
@@ -175,7 +174,7 @@ impl Executor {
             && self.states[id.index()] == ActionState::Done
     }
 
-    /// Units with a past or future main action that requires notifications.
+    /// The units of work with a finished or carried-over main action that requires notifications.
     fn units_needing_notify(&self, carried: &[bool]) -> BTreeSet<UnitId> {
         let counts = |action: &&Action| {
             let index = action.id.index();
@@ -257,7 +256,7 @@ pub fn notifies_after_failure(operation: &str) -> bool {
     matches!(OpKind::from_name(operation), OpKind::Start | OpKind::Promote | OpKind::Demote)
 }
 
-/// Whether an action belongs to this transition alone. A probe does not: the next transition may adopt it.
+/// Whether an in-flight action stays with its aborted transition. A probe does not: the next transition may adopt it.
 fn is_carried_in_flight(action: &Action) -> bool {
     match &action.task {
         Task::Resource(op) => !(op.is_monitor() && op.interval == 0),

@@ -9,16 +9,15 @@ use crate::graph::Digests;
 /// The parameter properties from an agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentParams {
-    /// Parameters whose change needs a restart; none when the agent cannot reload (OCF 1.1:
-    /// `reload-agent` is offered and the others are marked `reloadable`).
+    /// The parameters whose change requires a restart; `None` if the agent cannot reload. In OCF 1.1, an agent that
+    /// reloads offers `reload-agent` and marks the other parameters `reloadable`.
     pub fixed: Option<Vec<Text>>,
     /// Parameters that are secrets (OCF 1.1: marked `private`; `password` and `passwd` always).
     pub secret: Vec<Text>,
 }
 
 impl AgentParams {
-    /// The digests that depend on the agent, of the parameters of one operation. `all` is left
-    /// empty: it depends on the parameters alone.
+    /// Computes the parameter digests that depend on agent metadata. The `all` digest does not, and is left empty.
     pub fn digests(&self, params: &[(Text, Text)], interval_ms: u32, is_device: bool) -> Digests {
         let own = || params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_"));
         // A recurring operation is rescheduled, never reloaded.

@@ -22,7 +22,7 @@ impl Executor {
         if begins_unit(action) && self.has_pending_probe(action) {
             return false;
         }
-        // Cancelling costs nothing and frees a slot: it is never held back. Nor is fencing.
+        // Only resource actions need a slot. Fencing is never delayed, nor is a cancellation, which frees a slot.
         if matches!(action.task, Task::Resource(_)) && !self.has_free_slot(action.executing_node())
         {
             return false;
@@ -76,7 +76,7 @@ fn count_on(counts: &BTreeMap<NodeName, u32>, host: &NodeName) -> u32 {
     counts.get(host).copied().unwrap_or(0)
 }
 
-/// Whether a step of a clone begins with this action: a notification before it, or the promotion.
+/// Whether the action starts a clone's unit of work: it is a pre notification or a promotion.
 fn begins_unit(action: &Action) -> bool {
     let is_before = action.unit.is_some_and(|member| member.part == UnitPhase::Before);
     is_before || matches!(&action.task, Task::Resource(op) if op.kind() == OpKind::Promote)
@@ -88,7 +88,7 @@ pub(crate) fn is_delayed(action: &Action) -> bool {
     matches!(&action.task, Task::Resource(op) if op.is_delayed())
 }
 
-/// Whether it is one of the actions of a live migration.
+/// Whether the action is part of a live migration.
 pub(crate) fn is_migration(action: &Action) -> bool {
     matches!(&action.task, Task::Resource(op)
         if op.kind().is_migration())

@@ -11,12 +11,12 @@ use crate::ready_queue::ReadyQueue;
 
 pub use crate::compat::executor_aliases::*;
 
-/// What the loss of a node means for a graph.
+/// How the loss of a node affects a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodeLossImpact {
     /// Whether the node had unfinished resource actions other than notifications.
     pub is_missed: bool,
-    /// Whether a carried action, on any node, was dropped as a result.
+    /// Whether the loss dropped an action, on any node, that was set to continue after an abort.
     pub is_broken: bool,
 }
 
@@ -25,21 +25,21 @@ pub struct NodeLossImpact {
 pub struct ExternalLoad {
     /// Operations in flight on each node.
     pub per_node: BTreeMap<NodeName, u32>,
-    /// Live migrations among them, on each node.
+    /// The number of live migrations in flight on each node.
     pub migrations: BTreeMap<NodeName, u32>,
-    /// The total number in flight.
+    /// The number of operations in flight on all nodes.
     pub total: u32,
 }
 
 /// How many actions may be in flight at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// On one node (`node-action-limit`).
+    /// The maximum number of actions in flight on one node (`node-action-limit`).
     pub per_node: u32,
 }
 
 impl Limits {
-    /// Twice the core count of a small controller. A loaded host can run this many agents without timeouts.
+    /// Eight actions per node: twice the cores of a small controller, which a loaded host runs without timeouts.
     pub const DEFAULT: Self = Self { per_node: 8 };
 }
 
@@ -93,7 +93,7 @@ pub struct Executor {
     pub(crate) delayed_monitor_count: u32,
     pub(crate) limits: Limits,
     pub(crate) external_load: ExternalLoad,
-    /// Actions that were written off before they were dispatched.
+    /// The actions that were abandoned before they were dispatched.
     pub(crate) skipped: BTreeSet<ActionId>,
     pub(crate) draining: bool,
     finished: bool,
@@ -136,7 +136,7 @@ impl Executor {
         executor
     }
 
-    /// A draining executor for `graph`, resuming from `progress`.
+    /// Creates an executor for the rest of an aborted transition, with the action states in `progress`.
     pub(crate) fn resume_draining(self, graph: Graph, progress: Vec<ActionState>) -> Self {
         let mut executor = Self { draining: true, ..Self::new(graph, self.limits) };
         executor.ready.clear();
@@ -236,7 +236,7 @@ impl Executor {
         self.check_finished(effects);
     }
 
-    /// Drops the actions outside units of work that have begun. Returns whether a unit lost a main action.
+    /// Drops the waiting actions that are in no started unit of work. Returns whether a unit lost a main action.
     pub(crate) fn drain(&mut self) -> bool {
         self.drain_except(&self.awaiting_fencing())
     }

@@ -25,7 +25,7 @@ impl fmt::Display for ActionId {
     }
 }
 
-/// A repetition interval in milliseconds; 0 for once.
+/// A recurrence interval in milliseconds; 0 for a non-recurring operation.
 pub type Interval = u32;
 
 /// Name-value pairs, sorted by name.
@@ -43,8 +43,7 @@ pub struct Graph {
     /// How many migrations may be in flight on one node at once; none for no limit
     /// (`migration-limit`).
     pub migration_limit: Option<u32>,
-    /// Milliseconds a cluster action may travel between nodes (`cluster-delay`), added to
-    /// the timeout of each remote action.
+    /// The allowance for network delay (`cluster-delay`) in milliseconds, added to each remote action's timeout.
     pub cluster_delay_ms: u32,
     /// Milliseconds a fence device may need (`stonith-timeout`).
     pub fencing_timeout_ms: u32,
@@ -52,18 +51,18 @@ pub struct Graph {
     pub failed_stop_is_fatal: bool,
     /// Whether a failed start counts as fatal for its node (`start-failure-is-fatal`).
     pub failed_start_is_fatal: bool,
-    /// Seconds since 1970 after which the plan should be made again even if nothing happens
-    /// (a failure expires, a rule changes).
+    /// When to run the scheduler again even without an event, in seconds since 1970: a failure expires or a rule
+    /// changes.
     pub recheck_at: Option<i64>,
 }
 
 impl Graph {
-    /// The action of this id.
+    /// Looks up an action by its ID.
     pub fn action(&self, id: ActionId) -> Option<&Action> {
         self.actions.get(id.index())
     }
 
-    /// For each action the actions that have it as an input, built in one pass.
+    /// The successors of each action: the actions that have it as an input. Computed in one pass.
     pub fn outputs(&self) -> Vec<Vec<ActionId>> {
         let mut outputs = vec![Vec::new(); self.actions.len()];
         for action in &self.actions {
@@ -99,30 +98,29 @@ impl Graph {
 /// One action with all that the executor needs to carry it out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Action {
-    /// Its index in the graph.
+    /// The action's index in the graph.
     pub id: ActionId,
-    /// What is done.
+    /// The work that the action performs.
     pub task: Task,
     /// The target node; `None` for cluster-wide actions.
     pub node: Option<NodeName>,
-    /// The full member that carries it out, when that is not `node` itself (remote and guest
-    /// nodes: the member that holds the connection).
+    /// For a remote or guest `node`, the cluster member that holds its connection and executes the action.
     pub router: Option<NodeName>,
     /// Actions that must be complete before this one begins.
     pub inputs: Vec<ActionId>,
-    /// Higher ones go first where there is a choice.
+    /// The dispatch priority. Among ready actions, those with a higher priority run first.
     pub priority: i32,
     /// Whether successors may run if this action fails.
     pub can_fail: bool,
     /// The index of the action's explanation in the plan.
     pub note: Option<u32>,
-    /// The unit of work that the action belongs to, if any.
+    /// The unit of work (a migration or a notified clone step) that the action belongs to, if any.
     #[serde(default)]
     pub unit: Option<UnitMembership>,
 }
 
 impl Action {
-    /// The member that carries it out.
+    /// The cluster member that executes the action.
     pub fn executing_node(&self) -> Option<&NodeName> {
         self.router.as_ref().or(self.node.as_ref())
     }
@@ -143,13 +141,13 @@ pub struct UnitId(pub u32);
 /// The place of an action in its unit of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitMembership {
-    /// Which unit.
+    /// The unit of work that the action belongs to.
     pub unit: UnitId,
-    /// Which part of it.
+    /// The action's phase: pre notification, main action or post notification.
     pub part: UnitPhase,
 }
 
-/// The parts of a unit of work.
+/// The phases of a unit of work: pre notifications, main actions and post notifications.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UnitPhase {
     /// The pre notifications.
@@ -160,12 +158,12 @@ pub enum UnitPhase {
     After,
 }
 
-/// What is done.
+/// The work that a transition action performs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Task {
     /// A pseudo-action: a synchronization point that completes immediately.
     Pseudo {
-        /// Its name, such as `web_running_0`, `all_stopped` or `load_stopped_n1`.
+        /// The pseudo-action's name, such as `web_running_0`, `all_stopped` or `load_stopped_n1`.
         key: Text,
     },
     /// An operation of a resource agent: start, stop, promote, demote, monitor (also as a
@@ -177,7 +175,7 @@ pub enum Task {
         resource: Text,
         /// The operation, such as `monitor`.
         operation: Text,
-        /// Its interval.
+        /// The interval of the recurring operation to cancel.
         interval: Interval,
     },
     /// Fences or unfences a node. Completes only on confirmation.
@@ -193,9 +191,9 @@ pub enum Task {
     },
     /// Clears a resource's failures on `node`.
     ClearFailures {
-        /// The resource as its fail counts name it.
+        /// The resource's name, as it appears in its fail count attributes.
         resource: Text,
-        /// The operation with its interval, or all of them.
+        /// The name and interval of the operation whose failures are cleared; `None` for all operations.
         operation: Option<(Text, Interval)>,
     },
     /// Lets `node` complete its graceful shutdown.
@@ -204,12 +202,12 @@ pub enum Task {
     DeleteHistory {
         /// The resource or instance as in the history.
         resource: Text,
-        /// Class, provider and name of its agent.
+        /// The class, provider and name of the resource's agent.
         agent: (Text, Option<Text>, Text),
     },
     /// Sets the maintenance flag in the state of the remote or guest `node`.
     Maintenance {
-        /// On or off.
+        /// Whether maintenance mode is switched on.
         on: bool,
     },
     /// The shutdown lock of a resource on `node` is lifted.
@@ -255,7 +253,7 @@ pub struct ResourceOp {
     pub provider: Option<Text>,
     /// The agent.
     pub agent: Text,
-    /// The operation as the agent is to be called.
+    /// The action name that is passed to the agent.
     pub operation: Text,
     /// The key under which the result is recorded. For a notification it includes the stage and action.
     pub key: OpKey,
@@ -350,24 +348,23 @@ impl fmt::Display for OpKey {
 /// Digests of the parameters an operation was run with; recorded with its result, so that a
 /// change of configuration is noticed.
 ///
-/// MD5 of ` <parameters name="value" …/>` and a newline, names in order ("what changed" is an
-/// equality test, not a matter of security).
+/// Each digest is the MD5 of ` <parameters name="value" …/>` and a newline, with sorted names. It only detects changes,
+/// and has no security role.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Digests {
-    /// Of all parameters (`op-digest`).
+    /// The digest of all parameters (`op-digest`).
     pub all: Text,
-    /// Of the parameters whose change needs a restart (`op-restart-digest`); when the agent
-    /// can reload.
+    /// The digest of the parameters whose change needs a restart (`op-restart-digest`), if the agent can reload.
     pub restart: Option<Text>,
-    /// Names of the parameters that can be reloaded or need a restart, as the agent's meta-data
-    /// says (`op-force-restart`), with blanks around each.
+    /// The names of the parameters whose change needs a restart according to the agent's metadata (`op-force-restart`),
+    /// with spaces around each.
     pub force_restart: Option<Text>,
-    /// Of the non-secret parameters (`op-secure-digest`).
+    /// The digest of the non-secret parameters (`op-secure-digest`).
     pub secure: Option<Text>,
     /// Names of secret parameters (`op-secure-params`), with blanks around each.
     pub secure_params: Option<Text>,
-    /// Of the parameters that a start would have now. A resource that runs with others must be restarted. Empty if
-    /// irrelevant or sent by an older member.
+    /// The digest of the parameters that a start would use now. A resource running with different ones must be
+    /// restarted. Empty if irrelevant or sent by an older member.
     #[serde(default)]
     pub start: Text,
 }

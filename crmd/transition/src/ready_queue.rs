@@ -7,7 +7,7 @@ use rota_ids::NodeName;
 
 use crate::graph::{Action, ActionId, Task};
 
-/// Higher priority and lower id first.
+/// The sort key for dispatching: higher priority first, then lower action ID.
 type DispatchKey = (Reverse<i32>, ActionId);
 
 /// Resource actions are queued per node, so that a busy node is skipped in one step. Otherwise every result would scan
@@ -37,7 +37,7 @@ impl ReadyQueue {
         self.heads.is_empty()
     }
 
-    /// The next action within the limits. `has_free_slot` is asked for a node, or with none for the cluster.
+    /// The next action that the limits allow. `has_free_slot` checks a node's limit, or the cluster's for `None`.
     pub fn first(&self, has_free_slot: impl Fn(Option<&NodeName>) -> bool) -> Option<ActionId> {
         let (_, id) = if has_free_slot(None) {
             self.heads.iter().find(|(_, node)| has_free_slot(node.as_ref()))?.0

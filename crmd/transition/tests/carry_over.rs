@@ -76,7 +76,7 @@ fn abort_completes_a_begun_unit_and_drops_the_rest() {
 }
 
 #[test]
-fn a_unit_that_has_not_begun_is_dropped() {
+fn an_abort_drops_a_unit_of_work_that_has_not_started() {
     let mut e = promotion_executor();
     step(&mut e, Input::Drain);
     assert!(e.is_finished());
@@ -161,7 +161,7 @@ fn held_action_is_dispatched_at_a_later_step() {
 }
 
 #[test]
-fn probe_is_not_carried() {
+fn a_probe_is_not_carried_over_when_its_transition_is_replaced() {
     // The next transition adopts the probe. If it were also carried, one of them would wait forever.
     let actions = vec![op(0, "monitor", "a", &[]), op(1, "start", "a", &[0])];
     let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
@@ -183,7 +183,7 @@ fn held_action_is_dispatched_after_its_transition_is_replaced() {
 }
 
 #[test]
-fn node_loss_reports_a_broken_unit() {
+fn node_loss_reports_that_a_carried_over_action_was_dropped() {
     // The instances start in order, so the second depends on the first.
     let actions = vec![
         in_unit(UnitPhase::Main, op(0, "start", "a", &[])),
@@ -198,7 +198,7 @@ fn node_loss_reports_a_broken_unit() {
 
 /// Regression: maintenance began after the pre notifications, and the instances were still stopped and stayed down.
 #[test]
-fn hold_off_cancels_an_announced_action_that_has_not_begun() {
+fn an_undispatched_action_can_be_cancelled_after_its_pre_notification() {
     let mut e = promotion_executor();
     step(&mut e, Input::Begin);
     e.cancel_undispatched(&|_| true);

@@ -14,14 +14,14 @@ use super::{Finding, ancestors, cycles, is_active};
 
 /// The primitives that a resource id refers to.
 pub(super) enum ResolvedResource<'c> {
-    /// Primitives that exist once: a primitive, or the members of a group.
+    /// A single primitive or the members of a group, outside any clone.
     Uncloned(Vec<&'c Text>),
-    /// Instances of these primitives.
+    /// A clone and the primitives that it contains.
     Clone(&'c Clone_, Vec<&'c Text>),
 }
 
 impl<'c> ResolvedResource<'c> {
-    /// The primitives it stands for.
+    /// The IDs of the primitives that the resource contains.
     pub(super) fn into_primitives(self) -> Vec<&'c Text> {
         match self {
             Self::Uncloned(names) | Self::Clone(_, names) => names,
@@ -34,7 +34,7 @@ impl<'c> ResolvedResource<'c> {
         }
     }
 
-    /// A flag of a clone; false for anything else.
+    /// The value of a clone's boolean meta attribute; `false` for other resources.
     fn clone_flag(&self, name: &str) -> bool {
         match self {
             Self::Uncloned(_) => false,
@@ -73,7 +73,7 @@ pub(super) fn resolve_resource<'c>(cib: &'c Cib, id: &str) -> Option<ResolvedRes
     })
 }
 
-/// Whether an operation is one of a primitive or of an instance of it.
+/// Whether `resource` names `primitive` or one of its numbered instances.
 fn is_instance_of(resource: &str, primitive: &str) -> bool {
     resource.strip_prefix(primitive).is_some_and(|rest| rest.is_empty() || rest.starts_with(':'))
 }
@@ -92,7 +92,7 @@ fn start_actions<'g>(graph: &'g Graph, resolved: &ResolvedResource<'_>) -> Vec<&
         .collect()
 }
 
-/// Mandatory orders of starts: plain ones, those of clones and those of sets.
+/// Reports mandatory start orders that the graph violates, including those of clones and resource sets.
 pub(super) fn check_orders(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
     for constraint in &cib.config.constraints {
         let Constraint::Order(order) = constraint else { continue };
@@ -193,7 +193,7 @@ fn instance_starts_fully(
 
 /// The node of each uncloned primitive after the transition.
 struct FinalPlacement<'c> {
-    /// Active now and not stopped by the plan.
+    /// The node of each primitive that is active now and that the transition does not stop.
     running_on: BTreeMap<&'c str, &'c str>,
     starting_on: BTreeMap<&'c str, (&'c Action, &'c str)>,
 }
@@ -310,7 +310,7 @@ fn check_pair(
     }
 }
 
-/// Whether another colocation between the two has the opposite score, so that no placement satisfies both.
+/// Whether another colocation of `dependent` and `primary` has the opposite score, so that no placement satisfies both.
 fn has_opposite_colocation(cib: &Cib, score: Score, dependent: &Text, primary: &Text) -> bool {
     let opposite = match score {
         Score::INFINITY => Score::NEG_INFINITY,

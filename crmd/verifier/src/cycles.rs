@@ -32,7 +32,7 @@ pub(super) fn leads_to_cycle(cib: &Cib, order: &Order) -> bool {
     })
 }
 
-/// The successors of each primitive.
+/// For each primitive, the primitives that mandatory orders and groups start directly after it.
 fn successors(cib: &Cib) -> BTreeMap<&str, BTreeSet<&str>> {
     let mut after: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for constraint in &cib.config.constraints {
@@ -77,7 +77,7 @@ fn ordered_pairs(order: &Order) -> Vec<(&str, &str)> {
     pairs
 }
 
-/// The primitives that a name stands for.
+/// The IDs of the primitives in the resource `id`.
 fn primitive_ids<'c>(cib: &'c Cib, id: &str) -> Vec<&'c str> {
     resolve_resource(cib, id)
         .map(|resolved| resolved.into_primitives().into_iter().map(|id| id.as_str()).collect())

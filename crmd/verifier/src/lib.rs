@@ -1,7 +1,7 @@
 //! Checks a transition against the CIB, independently of the scheduler's code.
 //!
-//! It is deliberately simple: it has its own history reader and checks only what must never happen. It runs in tests,
-//! in the simulator, and before a graph is executed.
+//! The verifier is deliberately simple: it has its own history reader and checks only what must never happen. It runs
+//! in tests, in the simulator, and before a graph is executed.
 
 mod compat;
 mod constraints;
@@ -20,7 +20,7 @@ use rota_transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
 /// A violation found in a transition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// Ids are not dense, or an input does not exist.
+    /// An action's ID differs from its index in the graph, or one of its inputs does not exist.
     Malformed(ActionId),
     /// The graph has a cycle.
     Circle(ActionId),
@@ -31,20 +31,20 @@ pub enum Finding {
         /// The node.
         node: Text,
     },
-    /// A start on a node that the same plan fences.
+    /// A start on a node that the same transition fences.
     StartOnFenced {
-        /// The start.
+        /// The start action that is scheduled on the fenced node.
         action: ActionId,
         /// The node.
         node: Text,
     },
     /// A start of a resource that may be active on another node, without a preceding stop, probe or fencing there.
     MayBeActive {
-        /// The start.
+        /// The start action that could make the resource active twice.
         action: ActionId,
         /// The resource.
         resource: Text,
-        /// Where it may be active.
+        /// The node on which the resource may still be active.
         node: Text,
     },
     /// A promotion that exceeds `promoted-max`, because no demote, stop, probe or fencing precedes it.
@@ -53,19 +53,19 @@ pub enum Finding {
         action: ActionId,
         /// The resource.
         resource: Text,
-        /// Where it is promoted.
+        /// The node on which the resource is already promoted.
         node: Text,
     },
     /// A start on a node that is in standby.
     StartOnStandby {
-        /// The start.
+        /// The start action that is scheduled on the standby node.
         action: ActionId,
         /// The node.
         node: Text,
     },
     /// A start that violates a mandatory colocation or anti-colocation.
     WrongCompany {
-        /// The start.
+        /// The start action that violates the colocation.
         action: ActionId,
         /// The colocation.
         constraint: Text,
@@ -80,7 +80,7 @@ pub enum Finding {
 }
 
 impl Finding {
-    /// The action that it is about, if it is about one.
+    /// The action that the finding refers to, if any.
     pub const fn action(&self) -> Option<ActionId> {
         match self {
             Self::Malformed(action)
@@ -95,8 +95,7 @@ impl Finding {
         }
     }
 
-    /// Whether the transition must not be executed. A violated constraint does not justify a standstill, but two
-    /// promoted instances do.
+    /// Whether the finding forbids executing the transition. Two promoted instances do; a violated constraint does not.
     pub const fn is_fatal(&self) -> bool {
         match self {
             Self::Malformed(_)

@@ -40,7 +40,7 @@ fn promotion_limits(cib: &Cib) -> Vec<(&str, usize)> {
     all
 }
 
-/// Reports promotions that are not ordered after the actions that free a slot for them.
+/// Reports promotions that would exceed `promoted-max`, because no demote, stop, probe or fencing precedes them.
 pub(super) fn check_promotions(
     cib: &Cib,
     graph: &Graph,

@@ -14,13 +14,13 @@ pub mod join {
     tonic::include_proto!("rota.join.v1");
 }
 
-/// What the command line asks of the daemon on its own host.
+/// The service that the command-line tools call on the local daemon.
 pub mod admin {
     #![expect(missing_docs, reason = "generated; documented in proto/admin.proto")]
     tonic::include_proto!("rota.admin.v1");
 }
 
-/// What a member offers to remote nodes.
+/// The service that a cluster member offers to remote nodes.
 pub mod remote {
     #![expect(missing_docs, reason = "generated; documented in proto/remote.proto")]
     tonic::include_proto!("rota.remote.v1");

@@ -30,17 +30,17 @@ pub enum XmlError {
     Syntax(Box<dyn std::error::Error + Send + Sync>),
 }
 
-/// Deeper documents are refused; no CIB comes near.
+/// The maximum nesting depth of a document, far above that of any CIB.
 const DEPTH_MAX: usize = 64;
 
-/// An element.
+/// An XML element with its attributes and children.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Element {
-    /// Its name.
+    /// The element's tag name.
     pub name: String,
-    /// Its attributes in written order.
+    /// The element's attributes, in document order.
     pub attributes: Vec<(String, String)>,
-    /// The elements inside, in order.
+    /// The child elements, in document order.
     pub children: Vec<Element>,
     /// The text content, for output only. The parser discards text.
     pub text: String,
@@ -119,7 +119,7 @@ impl Element {
         self.name == other.name && (other.get("id").is_none() || other.get("id") == self.get("id"))
     }
 
-    /// The element at a path of positions.
+    /// The descendant reached by following the child indexes in `path`.
     pub fn at(&self, path: &[usize]) -> Option<&Self> {
         path.iter().try_fold(self, |element, at| element.children.get(*at))
     }
@@ -181,7 +181,7 @@ impl Element {
     }
 }
 
-/// An element with attributes and nothing inside.
+/// Creates an element with attributes and no content.
 pub fn element(name: &str, attributes: &[(&str, &str)]) -> Element {
     let pairs = attributes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
     Element { name: name.to_owned(), attributes: pairs.collect(), ..Element::default() }

@@ -18,16 +18,16 @@ pub use crate::compat::arp_check_aliases::*;
 /// mistaken for a lost host.
 pub const ROUNDS: usize = 4;
 
-/// How long a successful baseline check stays valid. None succeeds while the peer is silent but not yet declared lost,
-/// which can take half a minute.
+/// How long an ARP check that the peer and all devices answered remains a valid baseline. It cannot be renewed while
+/// the peer is silent but not yet declared lost, which can take half a minute.
 const BASELINE_VALIDITY: Duration = Duration::from_secs(45);
 
 /// The host that is cut off from the fence devices' network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IsolatedHost {
-    /// The other host.
+    /// The peer is cut off from the fence devices' network.
     Rival,
-    /// The local host.
+    /// The local host is cut off from the fence devices' network.
     Caller,
 }
 
@@ -40,14 +40,15 @@ pub fn device_addresses(devices: &[Device]) -> Option<BTreeSet<Text>> {
     devices.iter().filter(|device| !device.is_heuristic()).map(address_of).collect()
 }
 
-/// Evaluates the responders of each round. `baseline_age` is the age of the last check that the peer and all devices
-/// answered. It is required because many management networks isolate hosts from each other.
+/// Determines which host is isolated from the ARP replies of each round. `baseline_age` is the age of the last check
+/// that the peer and all devices answered. A baseline is required because many management networks isolate hosts from
+/// each other.
 pub fn find_isolated_host(
     rounds: &[BTreeSet<Ipv4Addr>; ROUNDS],
     devices: &BTreeSet<Ipv4Addr>,
     baseline_age: Option<Duration>,
 ) -> Option<IsolatedHost> {
-    // This needs no baseline, because the peer may have a valid one.
+    // With no replies, this host counts as isolated even without a baseline, because the peer may have one.
     if rounds.iter().any(BTreeSet::is_empty) {
         return Some(IsolatedHost::Caller);
     }
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_is_gone_only_if_it_never_answers_and_all_devices_always_do() {
+    fn a_peer_is_isolated_only_if_it_never_answers_arp_and_all_devices_always_do() {
         // `a` and `b` are devices, and `r` is the peer.
         let set = |who: &str| who.bytes().map(|last| Ipv4Addr::new(10, 9, 0, last)).collect();
         for (rounds, expected, what) in [

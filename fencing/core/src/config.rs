@@ -63,7 +63,7 @@ fn resolve_device<'a>(
     let params = own.iter().copied().chain(inherited);
     let params = params.map(|(name, value)| (name.as_str(), value.as_str()));
     let params = timeout.map(|time| (TIMEOUT, time.as_str())).into_iter().chain(params);
-    // Findings were reported at configuration time; the device works without the invalid part.
+    // Ignore parameter errors: they were reported at configuration time, and the device works without them.
     let (mut device, _findings) =
         Device::for_nodes(DeviceId(primitive.id.clone()), agent, params, nodes);
     let provides = own_meta.get("provides").or_else(|| template_meta.as_ref()?.get("provides"));

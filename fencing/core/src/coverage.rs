@@ -32,7 +32,7 @@ pub struct DeviceCheck {
     pub target: Option<NodeName>,
     /// The time of the test.
     pub at: WallTime,
-    /// The power state, or why there is none.
+    /// The power state that the device reported, or the reason why it reported none.
     pub reply: Reply,
     /// The test's duration in milliseconds, including the login.
     pub took_ms: u64,
@@ -54,14 +54,14 @@ impl DeviceCheck {
     }
 }
 
-/// Turns "off" into a refusal if the target was alive in the same boot, both at the test and after its loss would have
-/// been detected (`alive_boots`). The device then controls another host, and would wrongly confirm fencing.
+/// Turns an "off" reply into a refusal if the target was alive in the same boot, both at the test and after the failure
+/// detection time (`alive_boots`). Such a device controls another host, and would wrongly confirm fencing.
 pub fn reject_false_off(
     reply: Reply,
     target: &NodeName,
     alive_boots: [Option<BootId>; 2],
 ) -> Reply {
-    // A VM may have rebooted in between, in which case the device was right.
+    // Compare boot IDs: if a VM rebooted between the two observations, its "off" state was real.
     let is_alive = matches!(alive_boots, [Some(then), Some(later)] if then == later);
     match reply {
         Reply::Off if is_alive => Reply::Refused {
@@ -87,7 +87,7 @@ pub fn merge_checks(known: &mut Vec<DeviceCheck>, updates: Vec<DeviceCheck>) {
 pub struct CoverageInputs<'a> {
     /// The devices.
     pub devices: &'a [Device],
-    /// Their levels.
+    /// The fencing topology levels.
     pub topology: &'a Topology,
     /// The online nodes, as executors and as targets.
     pub nodes: &'a [Executor],
@@ -98,17 +98,17 @@ pub struct CoverageInputs<'a> {
 pub struct NodeCoverage {
     /// The node.
     pub target: NodeName,
-    /// The devices configured for it.
+    /// The fence devices configured for the target.
     pub devices: Vec<DeviceId>,
-    /// The other nodes that can each fence it alone.
+    /// The nodes that can each fence the target without help from another node.
     pub by: Vec<NodeName>,
     /// The other nodes that have not tested the devices yet.
     pub unasked: Vec<NodeName>,
-    /// No single node can fence it, but together they reach all devices of a level.
+    /// Whether no single node can fence the target, but several together reach all devices of a level.
     pub together: bool,
     /// The failed tests.
     pub failures: Vec<CheckFailure>,
-    /// Configuration errors in its devices and levels.
+    /// Configuration errors in the target's fence devices and levels.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub flaws: Vec<Text>,
 }
@@ -127,11 +127,11 @@ pub struct CheckFailure {
 /// The fencing coverage of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CoverageReport {
-    /// The test results.
+    /// The results of the fence device tests, per testing node, device and target.
     pub looks: Vec<DeviceCheck>,
     /// The coverage of each target.
     pub covers: Vec<NodeCoverage>,
-    /// A one-sentence summary.
+    /// A one-sentence summary of the cluster's fencing coverage.
     pub verdict: Text,
     /// The problems, each with its remedy.
     pub troubles: Vec<Text>,
@@ -230,7 +230,7 @@ impl NodeCoverage {
         messages::describe_failures(&self.failures)
     }
 
-    /// Whether other nodes can fence it.
+    /// Whether other nodes can fence the target.
     pub fn is_fenceable(&self) -> bool {
         !self.by.is_empty() || self.together
     }

@@ -32,27 +32,27 @@ impl std::fmt::Display for DeviceId {
 /// `Debug` omits the parameter values, which include the password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Device {
-    /// Its name.
+    /// The fence device's name.
     pub id: DeviceId,
-    /// The agent that drives it, such as `fence_ipmilan`.
+    /// The fence agent, such as `fence_ipmilan`.
     pub agent: Text,
     /// The agent's parameters, plus the `pcmk_*` ones that the executing node interprets.
     pub params: Vec<(Text, Text)>,
-    /// The nodes that it can fence.
+    /// The nodes that the device can fence.
     pub targets: Targets,
     /// The names of nodes in the device's own list, where they differ (`pcmk_host_map`).
     pub aliases: BTreeMap<NodeName, Text>,
     /// How long each action may take.
     pub timeouts: Timeouts,
-    /// Attempts in one round.
+    /// How many attempts each action gets in one pass through the fencing levels.
     pub attempts: Attempts,
-    /// Actions that may run on it at once (`pcmk_action_limit`); `None` is no limit.
+    /// The maximum number of concurrent actions on the device (`pcmk_action_limit`); `None` for no limit.
     pub action_limit: Option<u32>,
     /// The delay before fencing.
     pub delay: Delay,
-    /// Its "on" is unfencing (`automatic` in its meta-data), so it is not part of a reboot.
+    /// Whether "on" means unfencing (`automatic` in the agent's metadata), and so is not part of a reboot.
     pub unfences: bool,
-    /// A host that was to be rebooted stays off (`pcmk_reboot_action=off`).
+    /// Whether a reboot leaves the host powered off (`pcmk_reboot_action=off`).
     pub stays_off: bool,
 }
 
@@ -72,7 +72,7 @@ pub enum Targets {
 }
 
 impl Targets {
-    /// The plug under which the device knows the node, if it does; `None` when it cannot fence it.
+    /// The node's plug name at the device; `None` if the device cannot fence the node.
     pub fn plug(&self, node: &NodeName) -> Option<Text> {
         match self {
             Self::Static(map) | Self::Listed(Some(map)) => map.get(node).cloned(),
@@ -87,26 +87,26 @@ impl Targets {
 /// How long one attempt at each action may take (`pcmk_<action>_timeout`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// Off, verification included.
+    /// The timeout of "off", including its verification.
     pub off: Duration,
-    /// On.
+    /// The timeout of "on".
     pub on: Duration,
-    /// Status.
+    /// The timeout of "status".
     pub status: Duration,
-    /// Monitor and list.
+    /// The timeout of "monitor" and "list".
     pub monitor: Duration,
 }
 
 impl Default for Timeouts {
     fn default() -> Self {
-        // Pacemaker's stonith-timeout.
+        // The default of Pacemaker's `stonith-timeout`.
         let minute = Duration::from_secs(60);
         Self { off: minute, on: minute, status: minute, monitor: minute }
     }
 }
 
 impl Timeouts {
-    /// The time one attempt at this action has.
+    /// The timeout of one attempt at `action`.
     pub fn for_action(&self, action: Action) -> Duration {
         match action {
             Action::Off => self.off,
@@ -117,12 +117,12 @@ impl Timeouts {
     }
 }
 
-/// The total attempts per round (`pcmk_<action>_retries`), or `None` if not configured.
+/// The total attempts per pass through the fencing levels (`pcmk_<action>_retries`); `None` if not configured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempts {
-    /// Off.
+    /// The number of attempts at "off".
     pub off: Option<u32>,
-    /// On.
+    /// The number of attempts at "on".
     pub on: Option<u32>,
 }
 
@@ -149,7 +149,7 @@ pub struct Delay {
 }
 
 impl Delay {
-    /// The delay for this target and random value.
+    /// The fencing delay for `target`. `jitter` selects the random part.
     pub fn for_target(&self, target: &NodeName, jitter: RandomFraction) -> Duration {
         let base = self.base_by_node.get(target).copied().unwrap_or(self.base);
         base + jitter.scale(self.max.saturating_sub(base))
@@ -185,7 +185,7 @@ impl Device {
         !self.is_heuristic() && self.targets.plug(node).is_some()
     }
 
-    /// The attempts per round when this many nodes can use the device.
+    /// The number of attempts per pass through the fencing levels, when `nodes` nodes can use the device.
     pub(crate) fn attempts_per_round(&self, nodes: usize, action: Action) -> usize {
         if let Some(configured) = self.attempts.for_action(action) {
             return configured.max(1) as usize;
@@ -211,7 +211,7 @@ impl Device {
         !self.unfences && !self.is_heuristic() && !agents::is_kdump_agent(&self.agent)
     }
 
-    /// Whether its "on" belongs to a reboot.
+    /// Whether a fencing reboot ends with an "on" action on this device.
     pub fn powers_on_in_reboot(&self) -> bool {
         let lacks_power_on = self.is_heuristic() || agents::is_kdump_agent(&self.agent);
         !(lacks_power_on || self.unfences || self.stays_off)

@@ -21,14 +21,14 @@ use crate::wrong_target::WrongTargetTracker;
 #[serde(transparent)]
 pub struct AttemptId(pub u64);
 
-/// What a job sees of the rest of the cluster during one step.
+/// The cluster state that a fencing job can access while it handles one event.
 #[derive(Debug)]
 pub struct JobContext<'a> {
     /// The node that runs the fencer; preferred as executor.
     pub local: NodeId,
     /// Every configured device, in configured order.
     pub devices: &'a [Device],
-    /// The levels.
+    /// The fencing topology levels.
     pub topology: &'a Topology,
     /// The extended backoff for devices that fail repeatedly.
     pub pause: Option<ExtendedBackoff>,
@@ -42,7 +42,7 @@ pub struct JobContext<'a> {
     pub(crate) wrong_targets: &'a mut WrongTargetTracker,
     /// The nodes whose power-off is in progress.
     pub(crate) fence_targets: BTreeSet<NodeId>,
-    /// Actions running on each device, for its limit.
+    /// The number of actions running on each device, to enforce `pcmk_action_limit`.
     pub busy: BTreeMap<DeviceId, u32>,
     /// The next attempt's number.
     pub next: &'a mut AttemptId,
@@ -69,7 +69,8 @@ impl JobContext<'_> {
         self.nodes.iter().any(|node| node.name != *target && node.verified.contains(device))
     }
 
-    /// The target of another job could lose power in mid-operation, so it executes only if no other node may.
+    /// The nodes that may run the device, best first. Another job's target could lose power in mid-operation, so it is
+    /// included only if no other node is eligible.
     fn executors(&self, device: &DeviceId, target: &NodeName) -> Vec<&Executor> {
         let mut eligible = rank_executors(device, target, self.nodes, self.local);
         let survives =
@@ -102,7 +103,7 @@ impl JobContext<'_> {
     }
 }
 
-/// An attempt that has not been answered.
+/// A dispatched device action that has no reply yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub device: DeviceId,
@@ -118,12 +119,12 @@ pub(crate) struct Attempt {
 const RELOCATED_REASON: &str = "not used, because the node now runs on different hardware, which the device may control: \
      verify that the old host is off, then run 'rota stonith confirm'";
 
-/// What the attempts of a job share.
+/// A fencing job's outstanding device attempts, retry counters and failure reasons.
 #[derive(Debug)]
 pub(crate) struct AttemptLog {
     pub target: NodeName,
     pub round: u32,
-    /// Rounds in which every level failed.
+    /// The number of passes through the fencing levels in which every level failed.
     pub failed_rounds: u32,
     pub request_number: u64,
     pub outstanding: BTreeMap<AttemptId, Attempt>,
@@ -165,14 +166,14 @@ impl AttemptLog {
         });
     }
 
-    /// What failed in this round, as one line.
+    /// The failure reasons of the current pass through the levels, joined into one line.
     pub fn summary(&self) -> Text {
         let reasons: Vec<&str> = self.failure_reasons.iter().map(Text::as_str).collect();
         reasons.join("; ").into()
     }
 }
 
-/// One device and the action it is to do.
+/// One action on one fence device, which is retried on different executing nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DeviceTask {
     pub device: DeviceId,
@@ -187,7 +188,7 @@ pub(crate) struct DeviceTask {
 enum TaskState {
     /// Waiting for the first attempt, a retry or a free device slot.
     Waiting,
-    /// An executor works on it.
+    /// A node is executing the device action.
     Running {
         attempt: AttemptId,
         executor: NodeId,
@@ -236,7 +237,7 @@ impl DeviceTask {
         self.state = TaskState::Done;
     }
 
-    /// The awaited attempt failed; the next executor may try.
+    /// Records that the running attempt failed, so that the next executing node can try.
     pub fn handle_failed_attempt(
         &mut self,
         reply: &Reply,
@@ -341,8 +342,8 @@ impl DeviceTask {
         self.state = TaskState::Failed;
     }
 
-    /// The next executor. Eligible nodes take turns until the device's attempts are used up, and each failed round
-    /// shifts the starting node by one.
+    /// Picks the node for the next attempt. Eligible nodes take turns until the device's attempts are used up, and each
+    /// failed pass through the levels shifts the starting node by one.
     fn next_executor(
         &self,
         device: &Device,

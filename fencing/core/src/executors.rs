@@ -6,24 +6,23 @@ use rota_ids::{NodeId, NodeName};
 
 use crate::device::{Device, DeviceId};
 
-/// The number of nodes that keep a session: the first executor and its fallback.
+/// The number of nodes that keep a persistent BMC session: the preferred executor and its fallback.
 const SESSION_HOLDERS: usize = 2;
 
 /// A node that may drive fence devices: an online member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Executor {
-    /// Its id.
+    /// The node's ID.
     pub id: NodeId,
-    /// Its name.
+    /// The node's name.
     pub name: NodeName,
-    /// Devices that its last monitor reached.
+    /// The fence devices that the node reached in its last monitor.
     pub verified: BTreeSet<DeviceId>,
-    /// Devices that it must not drive (a location constraint of -INFINITY).
+    /// The fence devices that the node must not use, because of a -INFINITY location constraint.
     pub barred: BTreeSet<DeviceId>,
 }
 
-/// The nodes that may use this device, best first: those with verified access, then the deciding node. The target comes
-/// last.
+/// The nodes that may use this device, best first: those with verified access, then the leader. The target comes last.
 pub(crate) fn rank_executors<'n>(
     device: &DeviceId,
     target: &NodeName,

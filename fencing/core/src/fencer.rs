@@ -18,11 +18,11 @@ use crate::wrong_target::{WrongTargetDevice, WrongTargetTracker};
 /// An input to the fencer.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// A node is to be fenced or switched on. `chance` feeds the random part of delays.
+    /// A request to fence a node or to power it on.
     Asked {
         /// The request. A duplicate of a pending one has no effect.
         request: Request,
-        /// A random value.
+        /// A random value that selects the random part of the fencing delay.
         chance: RandomFraction,
     },
     /// All requests for this target are withdrawn.
@@ -32,14 +32,14 @@ pub enum Event {
     },
     /// An executor reports how an attempt ended. Unknown attempts are ignored.
     Replied {
-        /// From [`Effect::Run`].
+        /// The attempt's ID, from [`Effect::Run`].
         attempt: AttemptId,
         /// The result.
         reply: Reply,
     },
-    /// Time has passed; send it at each [`Effect::WakeAt`], or more often.
+    /// A timer event. Send it at each [`Effect::WakeAt`] time, or more often.
     Woken,
-    /// The configured devices and levels, complete.
+    /// Replaces the list of fence devices and the fencing topology.
     Devices {
         /// All devices in configured order.
         devices: Vec<Device>,
@@ -48,8 +48,8 @@ pub enum Event {
     },
     /// An earlier leader or a device test found that a device controls the wrong host.
     Mistaken(Box<WrongTargetDevice>),
-    /// The device reports the node as on. This can clear a finding from a device test, but not one from a fencing
-    /// attempt.
+    /// A device reports the target as on. This can clear a wrong-host finding from a device test, but not one from a
+    /// fencing attempt.
     ShownOn {
         /// The node.
         target: NodeName,
@@ -67,7 +67,8 @@ pub enum Event {
     Nodes(Vec<Executor>),
     /// The complete set of nodes that are sending heartbeats.
     Heard {
-        /// Nodes alive in the incarnation that is, or may be, a target. They are not off, whatever a device reports.
+        /// The nodes that send heartbeats in the incarnation that is, or may be, a fencing target. They are not off,
+        /// whatever a device reports.
         nodes: BTreeSet<NodeName>,
         /// Nodes alive on different hardware than the lost incarnation. Their devices may now control the new hardware,
         /// so they cannot confirm that the old is off.
@@ -77,7 +78,7 @@ pub enum Event {
     Confirmed {
         /// The node.
         target: NodeName,
-        /// The incarnation, or `None` for all with a pending request.
+        /// The incarnation that is confirmed as off, or `None` for all that have a pending request.
         incarnation: Option<Incarnation>,
         /// The administrator.
         who: Text,
@@ -91,7 +92,8 @@ pub enum Event {
     },
     /// Sets the extended backoff for devices that fail repeatedly.
     Pauses(Option<ExtendedBackoff>),
-    /// A node was seen alive in this boot. The caller must report only observations newer than the pending requests.
+    /// A node was seen alive, possibly in a new boot. The caller must report only observations newer than the pending
+    /// requests.
     Reborn {
         /// The node.
         target: NodeName,
@@ -111,7 +113,7 @@ pub enum Effect {
         executor: NodeId,
         /// The device. Its parameters are in the configuration.
         device: DeviceId,
-        /// What the device is to do. `Off` includes the verification.
+        /// The device action to execute. `Off` includes the verification.
         action: Action,
         /// The target node.
         target: NodeName,
@@ -127,7 +129,7 @@ pub enum Effect {
         /// The executing node.
         executor: NodeId,
     },
-    /// The incarnation is fenced. Recovery may start once the verdict is committed.
+    /// The incarnation is fenced. Recovery may start once this confirmation is committed to the Raft log.
     Proven(Verdict),
     /// Every level failed, and the target stays unclean. The fencer retries automatically.
     Exhausted {
@@ -135,12 +137,12 @@ pub enum Effect {
         target: NodeName,
         /// Each device's failure.
         why: Text,
-        /// When the next round begins.
+        /// When the fencer retries, starting at the first level.
         retry_at: Moment,
     },
     /// Add an entry to the fencing history.
     Note(HistoryEntry),
-    /// Send [`Event::Woken`] then.
+    /// Send [`Event::Woken`] at the given time.
     WakeAt(Moment),
 }
 
@@ -169,8 +171,8 @@ pub struct Fencer {
     alive_nodes: BTreeSet<NodeName>,
     relocated_nodes: BTreeSet<NodeName>,
     jobs: BTreeMap<NodeName, FencingJob>,
-    /// Each target's last verdict from a device or a new boot. A repeated request gets this verdict instead of a second
-    /// fencing, because the first may not be committed yet.
+    /// Each target's last fencing confirmation, from a device or a new boot. A repeated request reuses it instead of
+    /// fencing again, because it may not be committed yet.
     last_verdicts: BTreeMap<NodeName, Verdict>,
     /// Nodes that were powered off permanently and have not been seen since. A transition may still request a reboot
     /// for an earlier incarnation, which must not power the host on.
@@ -179,8 +181,8 @@ pub struct Fencer {
 }
 
 impl Fencer {
-    /// A fencer without devices, nodes and jobs. `first_attempt` must be higher than any attempt that an
-    /// earlier fencer may have given out (the raft term in the upper half does it).
+    /// Creates a fencer without devices, nodes or jobs. `first_attempt` must exceed every attempt ID of earlier
+    /// fencers; putting the Raft term in its upper 32 bits ensures that.
     pub fn new(local_node: NodeId, first_attempt: AttemptId) -> Self {
         Self {
             local_node,
@@ -198,7 +200,7 @@ impl Fencer {
         }
     }
 
-    /// Takes one event and appends what must be done, in order.
+    /// Handles one event and appends the resulting effects, in execution order.
     pub fn step(&mut self, now: Moment, event: Event, effects: &mut Vec<Effect>) {
         let before = effects.len();
         match event {
@@ -250,7 +252,7 @@ impl Fencer {
             }
             Event::Pauses(pause) => self.backoff = pause,
             Event::Reborn { target, incarnation } => {
-                // If a fenced incarnation is seen alive, its verdict was wrong.
+                // If a fenced incarnation is seen alive, its fencing confirmation was wrong: discard it.
                 self.last_verdicts
                     .retain(|t, v| *t != target || !covers_incarnation(v, incarnation));
                 self.held_off_nodes.remove(&target);
@@ -308,7 +310,7 @@ impl Fencer {
         self.wrong_targets.targets()
     }
 
-    /// An existing verdict for the request's incarnation.
+    /// An earlier fencing confirmation that covers the request's incarnation, if the request may reuse it.
     fn existing_verdict(&self, request: &Request) -> Option<&Verdict> {
         let incarnation = request.incarnation?;
         let verdict = self.last_verdicts.get(&request.target)?;
@@ -332,7 +334,7 @@ impl Fencer {
                 Proof::PoweredOff { .. } | Proof::NewBoot { .. } => {
                     self.last_verdicts.insert(verdict.target.clone(), verdict.clone());
                 }
-                // These can be wrong, so a repeated request uses the devices.
+                // Manual and watchdog confirmations can be wrong, so they are not reused for a repeated request.
                 Proof::Administrator { .. } | Proof::Watchdog { .. } => {}
             }
         }

@@ -26,7 +26,7 @@ pub struct HistoryEntry {
     pub why: Text,
     /// The result.
     pub outcome: Outcome,
-    /// From the first request to this outcome.
+    /// The time from the first fencing request to this outcome.
     pub took: Duration,
 }
 
@@ -61,14 +61,14 @@ impl HistoryEntry {
 pub enum Outcome {
     /// Fencing is confirmed.
     Proven(Proof),
-    /// Switched on again, or on as asked.
+    /// The target was powered on, as part of a reboot or on request.
     TurnedOn,
     /// The power-on failed. An earlier confirmation remains valid.
     OnFailed {
         /// Each device's failure.
         why: Text,
     },
-    /// Every level failed in this round; another follows.
+    /// Every fencing level failed. The fencer will retry.
     Exhausted {
         /// Each device's failure.
         why: Text,
@@ -88,8 +88,7 @@ pub struct TimestampedEntry {
 
 /// The last [`HISTORY_ENTRIES_MAX`] entries, oldest first.
 ///
-/// A round that failed replaces the failed round before it, so that a dead device does not push
-/// everything else out.
+/// A repeated fencing failure replaces the previous one, so that a dead device does not fill the history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct History {
@@ -97,7 +96,7 @@ pub struct History {
 }
 
 impl History {
-    /// Whether the entry repeats the target's last one: another failed round for the same incarnation, or another
+    /// Whether the entry repeats the target's last one: another fencing failure for the same incarnation, or another
     /// requested power-on.
     pub fn repeats_last(&self, entry: &HistoryEntry) -> bool {
         let last = self.entries.iter().rev().find(|e| e.entry.target == entry.target);

@@ -38,7 +38,7 @@ pub enum JobEvent {
     Changed,
     /// An administrator confirms that this incarnation, or every one, is off.
     Confirmed(Option<Incarnation>, Text),
-    /// The target was seen alive under this boot.
+    /// The target was seen alive in this incarnation, which may be a new boot.
     Reborn(Incarnation),
     /// The Raft log records that the target's watchdog timeout has elapsed.
     Waited(Proof),
@@ -75,7 +75,7 @@ pub struct FencingJob {
     /// The devices that have powered the target off and not on again, with their executors.
     powered_off_by: BTreeMap<DeviceId, NodeId>,
     disputed_level: Option<DisputedLevel>,
-    /// The level whose power supplies are in their second pass in this round.
+    /// The level whose redundant power supplies are being switched off a second time, if any.
     second_pass_level: Option<usize>,
     attempt_log: AttemptLog,
     state: State,
@@ -102,7 +102,7 @@ impl FencingJob {
         }
     }
 
-    /// Advances the job by one event and says what must now be done.
+    /// Handles one event and appends the resulting effects.
     pub fn step(
         &mut self,
         now: Moment,
@@ -149,7 +149,7 @@ impl FencingJob {
             }
             (Trying { .. }, Woken | Changed) => self.drive_power_off(now, context, effects),
             (TurningOn { .. }, Woken | Changed) => self.drive_power_on(now, context, effects),
-            // What failed may work with other devices or from other nodes.
+            // Retry at once: the changed devices or nodes may succeed where the previous ones failed.
             (Exhausted { .. }, Changed) => self.start_round(now, context, effects),
             // Ignore early wake-ups. A delayed job reads the devices when its delay ends.
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
@@ -157,7 +157,7 @@ impl FencingJob {
             (Ended, Asked(..) | Replied(..) | Woken | Changed) => {}
             (Ended, Confirmed(..) | Reborn(..) | Waited(..) | Withdrawn) => {}
 
-            // These apply in all other states.
+            // Confirmations and withdrawals are handled alike in every state except `Ended`.
             (_, Confirmed(incarnation, confirmed_by)) => {
                 self.handle_manual_confirmation(incarnation, confirmed_by, now, context, effects)
             }
@@ -169,7 +169,7 @@ impl FencingJob {
 
     // ---- entering states -------------------------------------------------------------------
 
-    /// Starts a round at the first level, with the current devices and nodes.
+    /// Starts a round (one pass through the fencing levels) with the current devices and nodes.
     fn start_round(
         &mut self,
         now: Moment,
@@ -308,7 +308,7 @@ impl FencingJob {
         }
     }
 
-    /// Goes on with the next level; its devices' own delay applies, the request's does not.
+    /// Continues with the next fencing level. Its devices' own delay applies, but the request's does not.
     fn enter_next_level(
         &mut self,
         level: usize,
@@ -339,8 +339,8 @@ impl FencingJob {
         }
         self.attempt_log.outstanding.remove(&id);
         let proves = |device: &&DeviceId| !context.is_heuristic(device);
-        // The supplies of a level must be off together, so their results count only in their own round. The result of a
-        // single-device level counts in any round.
+        // A level's power supplies must be off together, so their results count only in the same pass through the
+        // levels. The result of a single-device level always counts.
         let alone = self.levels.iter().any(|level| level.iter().filter(proves).eq([&device]));
         if action != Action::Off || !(alone || round == self.attempt_log.round) {
             return;
@@ -401,7 +401,7 @@ impl FencingJob {
     }
 
     fn level_delay(&self, level: usize, context: &JobContext<'_>) -> Duration {
-        // Later rounds have no delay, because any fence race is already decided.
+        // Retries have no delay, because any fence race is already decided.
         let Some(extra) = self.requests.delay().filter(|_| self.attempt_log.round <= 1) else {
             return Duration::ZERO;
         };

@@ -13,21 +13,21 @@ pub use crate::compat::lifecycle_aliases::*;
 /// The state of a node's latest incarnation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum NodeState {
-    /// It has never been a member.
+    /// The node has never been a member.
     #[default]
     Unknown,
-    /// It is in the membership.
+    /// The node is in the current membership.
     Member(Incarnation),
-    /// It is unclean: it may run resources, and recovery waits for its fencing.
+    /// The node is unclean: it may still run resources, and recovery waits for its fencing.
     Lost(Incarnation),
-    /// It has shut down gracefully.
+    /// The node has shut down gracefully.
     Left(Incarnation),
-    /// Its fencing is confirmed.
+    /// The node's fencing is confirmed.
     Fenced(Incarnation),
 }
 
 impl NodeState {
-    /// The incarnation that may still act.
+    /// The incarnation that may still run resources: that of a member or of an unclean node.
     pub const fn live(self) -> Option<Incarnation> {
         match self {
             Self::Member(it) | Self::Lost(it) => Some(it),
@@ -49,59 +49,59 @@ impl NodeState {
 /// What fencing has done to a node's power since it last joined.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum PowerState {
-    /// Nothing.
+    /// Fencing has not changed the node's power.
     #[default]
     On,
-    /// It was powered off for a reboot. Every DC retries the power-on.
+    /// The node was powered off for a reboot and still needs its power-on, which every DC retries.
     OnOwed,
-    /// It was powered on at this time. A slow device may still execute an earlier power-off.
+    /// The node was powered on at this time. A slow device may still execute an earlier power-off.
     Booting(WallTime),
-    /// It was powered off, and must stay off.
+    /// The node was powered off, and must stay off.
     HeldOff,
 }
 
 /// A manual fencing request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ManualFenceRequest {
-    /// Off, reboot or on.
+    /// The requested action: off, reboot or on.
     pub wish: FenceGoal,
-    /// The user or node that made it.
+    /// The user or node that made the request.
     pub by: Text,
-    /// The incarnation at the time of the request. A later boot is not fenced for it.
+    /// The target's incarnation at the time of the request. The request does not apply to a later boot.
     pub life: Option<Incarnation>,
 }
 
 /// A committed fact about one node.
 #[derive(Clone, Copy, Debug)]
 pub enum NodeEvent<'a> {
-    /// It has entered the membership.
+    /// The node has joined the membership.
     Joined(Incarnation),
     /// A member's daemon has restarted within the same boot.
     Restarted(Incarnation),
-    /// It has dropped out of the membership.
+    /// The node has dropped out of the membership.
     Lost(Incarnation),
-    /// It has shut down gracefully.
+    /// The node has shut down gracefully.
     Left(Incarnation),
-    /// Its fencing is confirmed.
+    /// The node's fencing is confirmed.
     Fenced(Incarnation),
-    /// A manual request.
+    /// A manual fencing request was made for the node.
     Requested(&'a ManualFenceRequest),
     /// The manual request is withdrawn.
     Cancelled,
-    /// A verdict that may complete the manual request.
+    /// A fencing confirmation, which may complete the manual request.
     Answered(&'a Verdict),
     /// The result of a fencing job.
     Reported(&'a HistoryEntry),
 }
 
-/// The record of one node.
+/// One node's membership state, power state and pending manual fencing request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeRecord {
-    /// Its latest incarnation.
+    /// The state of the node's latest incarnation.
     pub state: NodeState,
-    /// While it is a member or lost: the last boot before, whose late messages are refused.
+    /// For a member or lost node, the incarnation of its previous boot, whose late messages are refused.
     pub previous: Option<Incarnation>,
-    /// Its power.
+    /// The node's power state, as far as fencing has changed it.
     pub power: PowerState,
     /// The pending manual request.
     pub request: Option<ManualFenceRequest>,
@@ -135,11 +135,11 @@ impl NodeRecord {
             (_, NodeEvent::Joined(_)) => On,
             (HeldOff, NodeEvent::Requested(request)) if request.wish != FenceGoal::Off => On,
             (power, NodeEvent::Reported(job)) => match (power, &job.outcome, job.wish) {
-                // The end of a reboot that began before the request to stay off.
+                // Ignore the result of a reboot that began before the request to stay off.
                 (HeldOff, _, FenceGoal::Reboot) => HeldOff,
                 (_, Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Reboot) => OnOwed,
                 (_, Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Off) => HeldOff,
-                // The first power-on starts the period in which it is repeated.
+                // Record the time of the first power-on only: it starts the period in which power-ons are repeated.
                 (On | OnOwed | HeldOff, Outcome::TurnedOn, _) => Booting(at),
                 _ => power,
             },
@@ -174,7 +174,7 @@ impl NodeRecord {
                     && matches!(verdict.proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
                     && boots.is_some_and(|(requested, ended)| requested.boot != ended.boot))
             }
-            // A power-on has no verdict, so one attempt completes it.
+            // A power-on produces no fencing confirmation, so one attempt completes the request.
             NodeEvent::Reported(job) => {
                 request.wish == FenceGoal::On
                     && !matches!(job.outcome, Outcome::Proven(_) | Outcome::Exhausted { .. })

@@ -5,24 +5,23 @@ use std::time::Duration;
 /// How many past fencing actions are remembered; Pacemaker keeps as many.
 pub const HISTORY_ENTRIES_MAX: usize = 500;
 
-/// Attempts per round when only one node can use a device, in case a reply is lost.
+/// The minimum number of attempts per device, so that a sole executing node retries after a lost reply.
 pub(crate) const ATTEMPTS_MIN: usize = 2;
 
-/// How many executors try one device in one round where its own count does not say so. Three
-/// cover one broken path and one broken host; more would only delay the next level.
+/// The default limit on the nodes that try one device before it counts as failed. Three cover one broken path and one
+/// broken host; more would only delay the next level.
 pub(crate) const EXECUTORS_PER_ROUND: usize = 3;
 
 /// The first backoff after every level has failed. It is short, because a BMC may just be rebooting.
 pub(crate) const RETRY_FIRST: Duration = Duration::from_secs(2);
 
-/// Longest pause between rounds, so that a repaired device is used within a minute.
+/// The longest backoff after every level has failed, so that a repaired device is used within a minute.
 pub(crate) const RETRY_MAX: Duration = Duration::from_secs(60);
 
-/// How much later than the attempt's own timeout its reply may arrive before the next executor
-/// is asked: covers the way to the executor and back.
+/// The allowance for the network round trip, added to an attempt's timeout before the next node is tried.
 pub(crate) const REPLY_GRACE: Duration = Duration::from_millis(500);
 
-/// Reasons kept per round; a round of nine levels with three executors each fits.
+/// The maximum number of failure reasons kept per pass: enough for nine levels with three executors each.
 pub(crate) const REASONS_MAX: usize = 32;
 
 /// The number of attempts whose late reply is still accepted. Dropping a late confirmation costs only time.

@@ -10,16 +10,16 @@ pub use crate::compat::multi_host_aliases::*;
 /// The parameter that tells the executing node how a device's hosts are determined.
 pub const HOST_CHECK: &str = "pcmk_host_check";
 
-/// The value for a device that is configured for several hosts.
+/// The [`HOST_CHECK`] value for a device that is configured for several hosts.
 pub const MULTI_HOST: &str = "several";
 
-/// The value for a device that lists its hosts itself.
+/// The [`HOST_CHECK`] value for a device that lists its hosts itself.
 pub const DYNAMIC_LIST: &str = "dynamic-list";
 
-/// The parameter that carries the target's node name. A plug that equals it is a default, not a choice.
+/// The parameter that carries the target's node name. A plug equal to that name counts as not configured.
 pub const NODE_NAME: &str = "nodename";
 
-/// Agents that take a host's name as a plug although they describe it as an address only.
+/// The agents that accept a host name as the plug, although their metadata describes only an address.
 const HOSTNAME_PLUG_AGENTS: [&str; 2] = ["fence_powerman", "fence_vmware"];
 
 impl Device {

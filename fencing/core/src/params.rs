@@ -44,7 +44,7 @@ enum ParameterError {
 pub struct InvalidParameter {
     /// The parameter.
     pub parameter: Text,
-    /// What is wrong with it.
+    /// Why the parameter is invalid.
     pub problem: Text,
 }
 
@@ -54,8 +54,8 @@ impl InvalidParameter {
     }
 }
 
-/// Parameters that the executing node interprets. So are `pcmk_<action>_action`, except for reboot, and
-/// `pcmk_host_check=status`.
+/// The parameters that the executing node interprets, besides `pcmk_host_check=status` and every `pcmk_<action>_action`
+/// other than reboot's.
 const EXECUTOR_PARAMS: [&str; 4] =
     ["pcmk_host_argument", "pcmk_status_retries", "pcmk_list_retries", "pcmk_monitor_retries"];
 
@@ -94,7 +94,7 @@ impl Device {
             }
         }
         let mut rest: Vec<_> = params.into_iter().filter(|(name, _)| *name != TIMEOUT).collect();
-        // A reboot is an off and an on. Apply its settings first, so that their own override them.
+        // Apply `pcmk_reboot_*` first, because it provides the defaults that `pcmk_off_*` and `pcmk_on_*` override.
         rest.sort_by_key(|(name, _)| !name.starts_with("pcmk_reboot_"));
         for (name, value) in rest {
             if agents::is_unsafe_parameter(&device.agent, name) {
@@ -150,7 +150,7 @@ impl HostParams<'_> {
         }
     }
 
-    /// The entries of a map. Exact spellings come last, so they override others.
+    /// Parses a host map and resolves its node names. Exact spellings come last, so that they override others.
     fn resolve_map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
         let mut entries = parse_host_map(value)?;
         entries.sort_by_cached_key(|(host, _)| self.nodes.contains(&host.as_str()));
@@ -190,7 +190,8 @@ fn apply_param(
             if device.agent == "fence_rota_redfish"
                 && map.iter().any(|(node, plug)| node.0 == *plug)
             {
-                // Marks the plug as chosen although it is the node's name. A configured value comes later and wins.
+                // An empty `nodename` marks the plug as explicit although it equals the node's name. A configured one
+                // wins.
                 device.params.insert(0, (crate::multi_host::NODE_NAME.into(), Text::default()));
             }
             hosts.plugs.extend(map);

@@ -43,7 +43,7 @@ impl PendingRequests {
         true
     }
 
-    /// How many requests were made so far; the number of the newest.
+    /// The sequence number of the newest request, which is also the number of requests so far.
     pub fn latest_number(&self) -> u64 {
         self.latest_number
     }
@@ -79,8 +79,8 @@ impl PendingRequests {
 
     /// The target boots of the requests up to number `request_number`.
     ///
-    /// An attempt that began after those requests fences these boots. A boot that was requested later may have started
-    /// after the power-off.
+    /// A power-off that began after request `request_number` fences the returned boots. A boot that was requested later
+    /// may have started after the power-off.
     pub fn boots_requested_up_to(&self, request_number: u64) -> Vec<Option<BootId>> {
         self.pending
             .iter()
@@ -112,7 +112,7 @@ impl PendingRequests {
         groups
     }
 
-    /// The requests' own delay; `None` when one of them wants no delay at all.
+    /// The shortest extra delay of the pending requests; `None` if any of them skips all delays.
     pub fn delay(&self) -> Option<Duration> {
         let mut shortest: Option<Duration> = None;
         for request in self.iter() {

@@ -12,7 +12,7 @@ use crate::limits::POST_FENCE_CHECKS;
 /// The interval between checks, which is longer than it takes to detect silence.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The remaining checks.
+/// Counts down the heartbeat checks of a node that a device has reported as off.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PostFenceChecks {
     remaining: u32,

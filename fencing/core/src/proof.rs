@@ -11,7 +11,7 @@ use crate::device::DeviceId;
 pub enum Reply {
     /// The power-off was executed and verified.
     ProvenOff {
-        /// How it was verified, for the history.
+        /// How the power-off was verified, for the fencing history.
         how: Text,
     },
     /// A status query reported the power as off. This does not confirm fencing.
@@ -22,17 +22,17 @@ pub enum Reply {
     Works,
     /// The device or its agent refused. Retrying will not help.
     Refused {
-        /// Its reason.
+        /// The reason for the refusal.
         why: Text,
     },
     /// The device did not respond, or its agent could not be run.
     Unreachable {
-        /// What was tried.
+        /// What was tried, and how it failed.
         why: Text,
     },
     /// The action timed out, so the power state is unknown.
     TimedOut {
-        /// How far it got.
+        /// How far the action got before it timed out.
         why: Text,
     },
 }
@@ -51,12 +51,12 @@ impl std::fmt::Display for Reply {
     }
 }
 
-/// One device's part of a proof.
+/// One device's confirmation that it powered the target off.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceProof {
     /// The device.
     pub device: DeviceId,
-    /// Its agent.
+    /// The device's fence agent.
     pub agent: Text,
     /// The executing node.
     pub executor: NodeId,
@@ -73,7 +73,7 @@ pub enum Proof {
         /// One entry for each device of the level.
         devices: Vec<DeviceProof>,
     },
-    /// An administrator confirmed it.
+    /// An administrator manually confirmed that the node is off.
     Administrator {
         /// The administrator.
         who: Text,
@@ -85,11 +85,11 @@ pub enum Proof {
     },
     /// The node was not allowed to feed its watchdog for long enough, so it has stopped all resources or been reset.
     Watchdog {
-        /// The view since which feeding was not allowed.
+        /// The ID of the first membership in which the node was not allowed to feed its watchdog.
         since: ViewId,
         /// The watchdog timeout in seconds.
         timeout_s: u32,
-        /// Seconds that were waited.
+        /// How long the cluster waited for the watchdog to fire, in seconds.
         waited_s: u64,
     },
 }
@@ -115,7 +115,8 @@ impl std::fmt::Display for Proof {
     }
 }
 
-/// A proof and the incarnation that it covers. Recovery may start once it is committed to the Raft log.
+/// A fencing confirmation: the fenced incarnation and the evidence. Recovery may start once it is committed to the Raft
+/// log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     /// The node.
@@ -131,7 +132,7 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// A verdict that this incarnation of the target has ended.
+    /// Creates a confirmation that this incarnation of the target is fenced.
     pub fn new(target: NodeName, incarnation: Option<Incarnation>, proof: Proof) -> Self {
         Self { target, incarnation, proof, in_place_of: None }
     }

@@ -16,8 +16,8 @@ pub struct Request {
     pub wish: FenceGoal,
     /// A delay in addition to the devices' own.
     pub delay: RequestDelay,
-    /// Use the devices even if an earlier verdict covers the request. An operator who repeats a request has seen that
-    /// the verdict was wrong, and may have corrected a device.
+    /// Whether to fence again even if the incarnation's fencing was already confirmed. An operator who repeats a
+    /// request has seen that the confirmation was wrong, and may have corrected a device.
     pub anew: bool,
     /// The requesting subsystem or administrator.
     pub requested_by: Text,
@@ -31,9 +31,9 @@ pub struct Request {
 pub enum FenceGoal {
     /// Power off and stay off.
     Off,
-    /// Off, verified, then on again.
+    /// Power off, verify the power-off, then power on again.
     Reboot,
-    /// Power on or unfence. This produces no verdict.
+    /// Power on or unfence. This produces no fencing confirmation.
     On,
 }
 
@@ -57,14 +57,14 @@ pub enum RequestDelay {
 /// request, a device change or a membership change ends it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExtendedBackoff {
-    /// The number of failed rounds after which it applies.
+    /// The number of failed passes through all fencing levels after which the extended backoff applies.
     pub after: u32,
-    /// The time between further rounds.
+    /// The time between retries once the extended backoff applies.
     pub lasts: Duration,
 }
 
-/// One action of one device. There is no "cycle" and no "reset" on purpose: a management card may
-/// answer them with success while the host stays on.
+/// One action of one device. "cycle" and "reset" are omitted on purpose: a BMC may report success for them while the
+/// host stays on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Action {
@@ -95,7 +95,7 @@ impl Action {
 pub struct RandomFraction(pub u32);
 
 impl RandomFraction {
-    /// This fraction of a duration.
+    /// Multiplies `span` by this fraction.
     pub fn scale(self, span: Duration) -> Duration {
         span.mul_f64(f64::from(self.0) / f64::from(u32::MAX))
     }

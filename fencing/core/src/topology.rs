@@ -48,7 +48,7 @@ impl Topology {
         true
     }
 
-    /// The levels of a target in the order of trying; `None` when it has none.
+    /// The target's fencing levels in the order in which they are tried; `None` if it has none.
     pub fn levels_of(&self, target: &NodeName) -> Option<Vec<Vec<DeviceId>>> {
         let levels = self.levels.get(target)?;
         Some(levels.values().filter(|devices| !devices.is_empty()).cloned().collect())

@@ -9,24 +9,24 @@ use crate::lifecycle::NodeState;
 
 pub use crate::compat::two_node_aliases::*;
 
-/// The time before the first slot, so that a short interruption costs no node.
+/// The time from a network split to the first fencing slot, so that a short interruption fences no node.
 pub const GRACE: Duration = Duration::from_millis(1_500);
 
-/// The length of a slot.
+/// The length of a time slot in which only one of the two nodes may fence.
 pub const SLOT: Duration = Duration::from_secs(5);
 
-/// The same with cloud fence agents, which act long after they accept a request. It is an odd multiple
-/// of [`SLOT`], so the nodes alternate even if only one of them knows of the agent.
+/// The slot length for cloud fence agents, which act long after they accept a request. It is an odd multiple of
+/// [`SLOT`], so the nodes alternate even if only one of them knows of the agent.
 pub const CLOUD_SLOT: Duration = Duration::from_secs(45);
 
-/// The start of a slot, in which a power-off may be sent. The rest is left for it to take effect.
+/// The first part of a fencing slot, in which a power-off may be sent. The rest lets it take effect.
 pub const WINDOW: Duration = Duration::from_secs(2);
 
 /// When a node may power off its peer after a split.
 ///
-/// Time since the split is divided into slots. One node owns the even slots and the other the odd
-/// ones, by a fact that cannot change. The configuration only selects a node's first slot, so the
-/// nodes never fence at once even if they disagree about it.
+/// The time since the split is divided into slots. One node owns the even slots and the other the odd ones, and that
+/// assignment never changes. The configuration only selects a node's first slot, so the nodes never fence
+/// simultaneously even if their configurations differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct FenceSlotSchedule {
     first_slot: u32,
@@ -34,12 +34,12 @@ pub struct FenceSlotSchedule {
 }
 
 impl FenceSlotSchedule {
-    /// The turn of the preferred node: the earliest slot that it owns.
+    /// The preferred node's schedule, which starts at the earliest slot that it owns.
     pub fn preferred(owns_even_slots: bool, slot_length: Duration) -> Self {
         Self { first_slot: u32::from(!owns_even_slots), slot_length }
     }
 
-    /// The turn of the other node: after the preferred node's, and no sooner than `delay`.
+    /// The non-preferred node's schedule, which starts after the preferred node's and no sooner than `delay`.
     pub fn non_preferred(owns_even_slots: bool, slot_length: Duration, delay: Duration) -> Self {
         let delayed = delay.as_millis().div_ceil(slot_length.as_millis().max(1));
         let least = u32::try_from(delayed).unwrap_or(u32::MAX - 1).max(1);
@@ -74,8 +74,8 @@ pub fn may_take_over(own_state: NodeState, incarnation: Incarnation) -> bool {
     own_state == NodeState::Member(incarnation)
 }
 
-/// Whether a log with this state of the node was written by its previous daemon. Any other log may have
-/// been restored from a backup.
+/// Whether a Raft log that records `own_state` for this node was written by the node's previous daemon. Any other log
+/// may have been restored from a backup.
 pub fn is_own_latest_log(own_state: NodeState, incarnation: Incarnation) -> bool {
     match own_state {
         NodeState::Member(it) => it.boot == incarnation.boot,
@@ -86,14 +86,14 @@ pub fn is_own_latest_log(own_state: NodeState, incarnation: Incarnation) -> bool
     }
 }
 
-/// What a node tells a sole voter that has just started.
+/// The state of a node's Raft log, as reported to a sole voter that has just started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LogState {
-    /// The term and index of its last Raft entry.
+    /// The term and index of the node's last Raft entry.
     pub last: (Term, u64),
-    /// Whether it is the only voter in its own log.
+    /// Whether the node is the only voter according to its own Raft log.
     pub is_sole_voter: bool,
-    /// Whether it leads, or may elect itself at any moment.
+    /// Whether the node is the Raft leader, or may elect itself at any moment.
     pub is_in_charge: bool,
 }
 

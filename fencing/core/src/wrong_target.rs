@@ -1,7 +1,7 @@
 //! Tracks devices that control the wrong host.
 //!
-//! The finding outlives the fencing job. Each further attempt would power off a healthy host, and once the intended
-//! node is silent, the false confirmation could no longer be detected.
+//! A wrong-host finding outlives the fencing job. Each further attempt would power off a healthy host, and once the
+//! intended node is silent, the false confirmation could no longer be detected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,14 +30,14 @@ impl WrongTargetDevice {
     }
 }
 
-/// The suspected and confirmed findings, by target.
+/// The devices that are suspected or known to control the wrong host, by intended target.
 #[derive(Debug, Default)]
 pub(crate) struct WrongTargetTracker(BTreeMap<NodeName, Vec<SuspectDevice>>);
 
 #[derive(Debug)]
 struct SuspectDevice {
     device: Device,
-    /// The remaining checks of a suspicion. The device is cleared if the node falls silent.
+    /// The heartbeat checks left before the suspicion is confirmed. It is dropped if the target falls silent.
     pending_checks: Option<PostFenceChecks>,
     /// See [`WrongTargetDevice::silent`].
     silent_nodes: Option<BTreeSet<NodeName>>,
@@ -49,7 +49,7 @@ impl WrongTargetTracker {
         self.insert(target, SuspectDevice { device, pending_checks: None, silent_nodes: None });
     }
 
-    /// Records an external finding. One from a status query does not replace an existing one.
+    /// Records a wrong-host finding made elsewhere. A finding from a status query does not replace an existing one.
     pub fn import_finding(
         &mut self,
         WrongTargetDevice { target, device, silent: silent_nodes }: WrongTargetDevice,
@@ -59,7 +59,7 @@ impl WrongTargetTracker {
         }
     }
 
-    /// Records a suspicion, which is confirmed if the node is alive at all remaining checks.
+    /// Marks a device as suspect. It controls the wrong host if the target is alive at all remaining checks.
     pub fn add_suspected(&mut self, target: &NodeName, device: Device, checks: PostFenceChecks) {
         self.insert(
             target,
@@ -105,7 +105,7 @@ impl WrongTargetTracker {
         self.0.remove(target);
     }
 
-    /// Handles a device that reports the node as on while the nodes in `alive_nodes` are alive.
+    /// Clears a wrong-host finding if the device now reports `target` as on and no formerly silent node is alive.
     pub fn clear_if_corrected(
         &mut self,
         target: &NodeName,
@@ -142,12 +142,12 @@ impl WrongTargetTracker {
             .collect()
     }
 
-    /// The nodes that have such a device.
+    /// The nodes that have a device which is suspected or known to control the wrong host.
     pub fn targets(&self) -> impl Iterator<Item = &NodeName> {
         self.0.keys()
     }
 
-    /// The confirmed findings.
+    /// The devices that are confirmed to control the wrong host.
     pub fn confirmed_findings(&self) -> impl Iterator<Item = WrongTargetDevice> {
         self.0.iter().flat_map(|(target, known)| {
             let certain = known.iter().filter(|entry| entry.pending_checks.is_none());

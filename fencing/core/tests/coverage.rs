@@ -176,7 +176,7 @@ fn scheduled_checks(reply: &Reply, until: i64) -> Vec<(i64, String)> {
 }
 
 #[test]
-fn a_new_device_is_tried_by_one_node_after_the_other_and_then_rarely() {
+fn a_new_device_is_tested_by_one_node_at_a_time_and_rarely_retested() {
     let first = [(10, "n1".to_owned()), (11, "n2".to_owned()), (12, "n3".to_owned())];
     assert_eq!(scheduled_checks(&Reply::On, 3 * HOUR), first);
     assert_eq!(scheduled_checks(&Reply::On, 5 * HOUR).len(), 6);
@@ -209,7 +209,7 @@ fn changed_device_is_tested_again() {
 }
 
 #[test]
-fn a_level_that_is_never_used_is_named() {
+fn an_unusable_fencing_level_is_reported() {
     let (devices, nodes, checks) = fully_covered_cluster();
     for (level, why) in [
         (vec!["f-n2", "f-n1"], "f-n1 is not configured for n2"),

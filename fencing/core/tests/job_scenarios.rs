@@ -33,7 +33,7 @@ fn reboot_is_confirmed_before_the_power_on() {
 
 /// The device may have confirmed "off" for the wrong plug, which has since been corrected.
 #[test]
-fn manual_request_ignores_an_earlier_verdict() {
+fn a_manual_request_fences_again_despite_an_earlier_confirmation() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Off, 7));
     w.reply(1, off_reply());
@@ -44,7 +44,7 @@ fn manual_request_ignores_an_earlier_verdict() {
 }
 
 #[test]
-fn failed_power_on_is_recorded_and_keeps_the_verdict() {
+fn a_failed_power_on_is_recorded_and_fencing_stays_confirmed() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Reboot, 7));
     w.reply(1, off_reply());
@@ -58,7 +58,7 @@ fn failed_power_on_is_recorded_and_keeps_the_verdict() {
 }
 
 #[test]
-fn status_off_or_still_on_is_no_proof() {
+fn an_unverified_off_or_on_reply_does_not_confirm_fencing() {
     for reply in [Reply::Off, Reply::On, Reply::Works] {
         let mut w = three_node_cluster();
         w.submit(request("n3", FenceGoal::Off, 7));
@@ -67,7 +67,7 @@ fn status_off_or_still_on_is_no_proof() {
 }
 
 #[test]
-fn executors_verified_first_then_local_and_the_target_itself_last() {
+fn executors_are_ranked_verified_first_then_local_and_the_target_last() {
     let nodes = vec![node(1, &[]), node(2, &["bmc-n3"]), node(3, &["bmc-n3"]), node(4, &[])];
     let mut w = FencerHarness::new(
         vec![device_with_params("bmc-n3", &[("pcmk_host_list", "n3"), ("pcmk_off_retries", "4")])],
@@ -129,7 +129,7 @@ fn dual_supply_cluster() -> FencerHarness {
 
 /// An "on" of an earlier fencing may have come between the two.
 #[test]
-fn all_supplies_off_twice_before_the_proof_then_all_on() {
+fn all_power_supplies_are_switched_off_twice_before_confirmation_and_then_on() {
     let mut w = dual_supply_cluster();
     assert_eq!(
         w.submit(request("n3", FenceGoal::Reboot, 7)),
@@ -165,7 +165,7 @@ fn failing_supply_falls_through_to_the_next_level() {
 }
 
 #[test]
-fn a_supply_proven_in_an_earlier_round_does_not_count_in_the_next() {
+fn a_power_supply_confirmed_off_before_a_retry_must_be_confirmed_again() {
     let mut w = dual_supply_cluster();
     w.submit(request("n3", FenceGoal::Off, 7));
     w.reply(2, off_reply());
@@ -239,7 +239,7 @@ fn extended_backoff_applies_until_the_devices_change() {
 }
 
 #[test]
-fn a_target_that_no_device_knows_is_exhausted_at_once() {
+fn fencing_fails_at_once_for_a_target_without_a_device() {
     let mut w = FencerHarness::new(
         vec![device("d", "n4"), Device::new("unlisted", "fence_test")],
         Topology::new(),
@@ -263,7 +263,7 @@ fn level_with_another_hosts_device_is_not_executed() {
 }
 
 #[test]
-fn a_late_proof_is_still_a_proof() {
+fn a_late_power_off_reply_still_confirms_fencing() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Off, 7));
     assert_eq!(w.wake_at(10_500), ["run 2 on n2: bmc-n3 off n3"], "the attempt's time is over");
@@ -278,7 +278,7 @@ fn a_late_proof_is_still_a_proof() {
 }
 
 #[test]
-fn a_late_proof_ends_exhaustion() {
+fn a_late_power_off_reply_confirms_fencing_after_all_levels_failed() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Off, 7));
     w.wake_at(10_500);
@@ -338,7 +338,7 @@ fn reboot_of_an_earlier_incarnation_does_not_undo_off() {
 }
 
 #[test]
-fn incarnation_requested_during_an_attempt_needs_its_own() {
+fn an_incarnation_requested_during_a_power_off_needs_another_power_off() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Off, 7));
     w.submit(request("n3", FenceGoal::Off, 8));
@@ -404,7 +404,7 @@ fn manual_confirmation_completes_the_job() {
 }
 
 #[test]
-fn repeated_request_gets_the_verdict_without_fencing_again() {
+fn a_repeated_request_reuses_the_confirmation_without_fencing_again() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Reboot, 7));
     w.reply(1, off_reply());
@@ -454,7 +454,7 @@ fn delays_of_device_and_request_add_up_and_only_before_the_first_round() {
 }
 
 #[test]
-fn skip_means_no_delay_at_all() {
+fn a_request_can_skip_all_fencing_delays() {
     let params = [("pcmk_host_list", "n3"), ("pcmk_delay_base", "5s")];
     let mut w = FencerHarness::new(
         vec![device_with_params("d", &params)],
@@ -481,7 +481,7 @@ fn the_action_limit_queues_other_targets() {
 }
 
 #[test]
-fn an_off_asked_during_the_on_of_two_supplies_waits_for_them() {
+fn a_power_off_request_waits_for_the_running_power_on_of_two_supplies() {
     let mut w = dual_supply_cluster();
     w.submit(request("n3", FenceGoal::Reboot, 7));
     for attempt in 1..=4 {
@@ -497,7 +497,7 @@ fn an_off_asked_during_the_on_of_two_supplies_waits_for_them() {
 }
 
 #[test]
-fn on_alone_needs_no_proof_and_gives_none() {
+fn a_power_on_request_neither_needs_nor_yields_a_fencing_confirmation() {
     let mut w = three_node_cluster();
     assert_eq!(w.submit(request("n3", FenceGoal::On, 7)), ["run 1 on n1: bmc-n3 on n3"]);
     assert_eq!(w.reply(1, Reply::On), ["note n3 boot 7 On by policy: turned on"]);
@@ -539,7 +539,7 @@ fn invalid_parameters_are_reported_and_defaults_apply() {
 }
 
 #[test]
-fn a_device_without_a_list_reaches_every_node_under_its_name_or_that_of_the_map() {
+fn a_device_without_a_host_list_fences_any_node_by_name_or_mapped_plug() {
     for (check, shown) in [("none", None), ("status", Some("status"))] {
         let params = [("pcmk_host_check", check), ("pcmk_host_map", "n2:guest-two")];
         let (device, findings) = Device::from_params("d".into(), "fence_test", params);
@@ -562,7 +562,7 @@ fn zero_timeout_keeps_the_default() {
 }
 
 #[test]
-fn a_device_in_a_log_shows_no_password() {
+fn the_debug_output_of_a_device_omits_its_password() {
     let device = device_with_params("d", &[("password", "s3cret-pass"), ("pcmk_host_list", "n3")]);
     let event = Event::Devices { devices: vec![device], topology: Topology::new() };
     let text = format!("{event:?}");

@@ -28,7 +28,7 @@ fn bmcs_have_one_host_and_pdus_have_many() {
 }
 
 #[test]
-fn only_a_device_with_several_hosts_is_marked() {
+fn only_a_device_with_several_hosts_is_marked_as_multi_host() {
     let mark = |params: &[(&str, &str)]| {
         let (mut device, _) = Device::from_params("d".into(), "fence_x", params.iter().copied());
         device.mark_multi_host(&["n1".into(), "n2".into()]);

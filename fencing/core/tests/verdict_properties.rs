@@ -205,7 +205,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 3000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_verdict_without_a_proof(
+    fn fencing_is_never_confirmed_without_evidence(
         shape in any::<u8>(),
         inputs in proptest::collection::vec(arb_input(), 1..60),
     ) {
@@ -220,7 +220,7 @@ proptest! {
     }
 
     #[test]
-    fn once_devices_answer_every_request_is_proven(
+    fn every_fencing_request_is_confirmed_once_the_devices_respond(
         shape in any::<u8>(),
         inputs in proptest::collection::vec(arb_input(), 1..30),
     ) {

@@ -103,7 +103,7 @@ fn stalled_leader_does_not_reject_a_correct_device() {
 }
 
 #[test]
-fn new_leader_inherits_wrong_devices() {
+fn a_new_leader_learns_which_devices_control_the_wrong_host() {
     let mut harness = FencerHarness::new(devices(&[]), Topology::new(), vec![node(1, &[])]);
     let device = devices(&[]).remove(0);
     harness.send(Event::Mistaken(Box::new(WrongTargetDevice {

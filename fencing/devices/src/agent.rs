@@ -81,7 +81,7 @@ impl ExternalAgent<'_> {
         last.unwrap_or(Reply::Works)
     }
 
-    /// A call for each outlet of the host, where it has several (`pcmk_host_map="n1:3,4"`, or `port=3,4`).
+    /// Splits the call into one per outlet of the host (`pcmk_host_map="n1:3,4"`, or `port=3,4`).
     fn calls_per_outlet(&self) -> Vec<DeviceCall> {
         let call = self.call;
         let fixed = ["port", "plug"].into_iter().find(|name| call.params.get(name).is_some());
@@ -253,8 +253,8 @@ impl ExternalAgent<'_> {
         }
     }
 
-    /// Power commands get one attempt, because the fencer tries another node first. So does "status" by default,
-    /// because recovery waits for it.
+    /// How often the agent is run for `action` at most. Power commands get one attempt, because the fencer tries
+    /// another node first. So does "status" by default, because recovery waits for it.
     fn max_attempts(&self, action: &str) -> u32 {
         let usual = match action {
             "monitor" | "list" => 2,
@@ -323,7 +323,7 @@ impl ExternalAgent<'_> {
         Ok(lines)
     }
 
-    /// Exit code 1 can mean refused or unreachable. It is reported as unreachable, because another node may succeed.
+    /// Reports a failed agent run as unreachable. Exit code 1 can also mean refused, but another node may succeed.
     fn failure_reply(&self, action: &str, output: &ProcessResult) -> Reply {
         let code = match output.end {
             ExitKind::Exited(code) => format!("code {code}"),
@@ -356,8 +356,8 @@ fn last_error_line(output: &ProcessResult, params: &Params) -> String {
     sanitize_line(&message)
 }
 
-/// The parameter that carries the target: `pcmk_host_argument`, else `port` where the agent has
-/// it, else `plug` where it has that, else none.
+/// The parameter that carries the target: `pcmk_host_argument` if set, otherwise `port` or `plug` if the agent supports
+/// one.
 fn host_argument<'a>(params: &'a Params, metadata: &Metadata) -> Option<&'a str> {
     match params.get("pcmk_host_argument") {
         Some("none") => None,

@@ -67,7 +67,7 @@ pub(crate) async fn translate_call(
     Ok(Cow::Owned(DeviceCall { agent: agent.into(), params, ..call.clone() }))
 }
 
-/// The one host of the device.
+/// Lists the single host that the device controls, from its `hostname` parameter.
 pub(crate) fn list_hosts(params: &Params) -> HostList {
     HostList::from_pairs(params.get("hostname").map(|host| (host.into(), host.into())))
 }

@@ -7,7 +7,7 @@ use rota_ids::{NodeName, Text};
 pub struct DeviceCall {
     /// The agent, such as `fence_ipmilan` or `fence_rota_ipmi`.
     pub agent: Text,
-    /// Its parameters.
+    /// The fence agent's parameters.
     pub params: Params,
     /// The node; `None` for [`rota_fencing::Action::Monitor`].
     pub target: Option<NodeName>,

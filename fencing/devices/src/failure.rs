@@ -2,7 +2,7 @@
 
 use rota_fencing::Reply;
 
-/// Each variant carries a message for the operator, without secrets.
+/// Why a built-in fence device failed. Each variant carries a message for the operator, without secrets.
 #[derive(Debug)]
 pub(crate) enum DeviceFailure {
     /// The device refused. Retrying will not help.

@@ -49,7 +49,7 @@ impl HostList {
                 }
             }
         }
-        // Node names ignore case, so another spelling would stand in for the host that was left out.
+        // Node names ignore case, so also drop other spellings of an ambiguous host, which would still match it.
         let ambiguous = || found.doubtful.keys().map(NodeName::as_str);
         found.hosts.retain(|host, _| {
             !ambiguous().any(|name| NodeName::resolve(name, [host.as_str()]).is_some())

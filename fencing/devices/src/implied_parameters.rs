@@ -7,7 +7,7 @@ use rota_agent_process::metadata::Metadata;
 use crate::device::Params;
 use crate::registry::ClusterToolPaths;
 
-/// An agent may wait for one command for the remaining time divided by this.
+/// An agent's `shell_timeout` is the remaining time divided by this number.
 const SHELL_TIMEOUT_DIVISOR: u32 = 4;
 
 /// Values for parameters that the agent supports and that are not configured.
@@ -25,7 +25,7 @@ pub(crate) fn implied_values(
     let known = [
         ("power_timeout", seconds(remaining, 1)),
         ("shell_timeout", seconds(remaining / SHELL_TIMEOUT_DIVISOR, 3)),
-        // The default is Corosync's tool, which the agent needs to derive a disk reservation key.
+        // The agent derives its disk reservation key with this tool; use Rota's instead of Corosync's.
         (
             "corosync_cmap_path",
             cmap.filter(|path| path.exists()).map(|path| path.display().to_string()),

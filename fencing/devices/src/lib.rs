@@ -46,7 +46,7 @@ pub enum Error {
     Parameter {
         /// The parameter name.
         name: Text,
-        /// What is wrong.
+        /// Why the parameter is invalid.
         problem: Text,
     },
     /// There is no such agent.
@@ -57,7 +57,7 @@ pub enum Error {
     Agent {
         /// The agent name.
         agent: Text,
-        /// What happened.
+        /// Why the agent failed or could not be run.
         problem: Text,
     },
 }

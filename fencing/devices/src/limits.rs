@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-/// The agent output that is kept. The largest known metadata is about 40 KiB.
+/// The maximum amount of agent output that is captured. The largest known metadata is about 40 KiB.
 pub(crate) const OUTPUT_BYTES_MAX: usize = 256 * 1024;
 
-/// How long an agent may take to describe itself. Python starts slowly on a busy host.
+/// The timeout of an agent's metadata action. Python agents start slowly on a busy host.
 pub(crate) const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The maximum length of an agent's message in a reply.
@@ -14,10 +14,10 @@ pub(crate) const MESSAGE_BYTES_MAX: usize = 300;
 /// A name within this edit distance of a known one is treated as a typo.
 pub(crate) const MISSPELT_DISTANCE_MAX: usize = 2;
 
-/// A BMC answers within a few milliseconds on a LAN; a lost packet should not cost more than this.
+/// The initial retransmission timeout. It is short, because a BMC on a LAN answers within milliseconds.
 pub(crate) const RETRY_FIRST: Duration = Duration::from_millis(250);
 
-/// Slow BMCs need more than a second; waiting longer than this helps none.
+/// The maximum retransmission timeout. Slow BMCs need more than a second, but longer waits do not help.
 pub(crate) const RETRY_MAX: Duration = Duration::from_secs(2);
 
 /// Transmissions of one handshake message before the handshake restarts.
@@ -26,8 +26,8 @@ pub(crate) const HANDSHAKE_SENDS: u32 = 3;
 /// Transmissions of one command before its session counts as lost.
 pub(crate) const COMMAND_SENDS: u32 = 4;
 
-/// rqSeq has six bits. A session ends before it wraps, so a stale response never matches a new request, however the BMC
-/// numbers its own packets.
+/// The maximum number of commands per IPMI session. The six-bit rqSeq then never wraps, so a stale response never
+/// matches a new request, however the BMC numbers its own packets.
 pub(crate) const COMMANDS_MAX: u8 = 60;
 
 /// How long to wait before retransmitting a power command. Some BMCs answer nothing until they have switched the power.
@@ -45,18 +45,18 @@ pub(crate) const MAC_MISMATCHES_MAX: u32 = 2;
 /// Handshakes that may fail because RAKP 3 raced with a duplicate RAKP 1, before the login is abandoned.
 pub(crate) const RAKP_RACES_MAX: u32 = 12;
 
-/// Added to the wait for a further RAKP 2 after each such race. Network duplicates arrive promptly.
+/// How much the wait for another RAKP 2 grows after each duplicate RAKP 1. Network duplicates arrive promptly.
 pub(crate) const RAKP2_WAIT_STEP: Duration = Duration::from_millis(50);
 
-/// How many BMCs' suites are remembered.
+/// The maximum number of BMCs whose accepted cipher suite is cached.
 pub(crate) const CACHED_SUITES_MAX: usize = 1024;
 
-/// The first status queries are frequent, because recovery waits for them.
+/// The interval of the first power status queries. It is short, because recovery waits for them.
 pub(crate) const FAST_POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) const FAST_POLLS: u32 = 20;
 pub(crate) const SLOW_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// "Off" must be seen this often in a row.
+/// The number of consecutive "off" status results that confirm a power-off.
 pub(crate) const OFF_CONFIRMATIONS: u32 = 2;
 
 /// An accepted "off" is sent again if it has had no effect for this long.
@@ -65,13 +65,13 @@ pub(crate) const POWER_RESEND_DELAY: Duration = Duration::from_secs(5);
 /// Concurrent sessions of the simulated BMC. The oldest is evicted. Real BMCs have 4 to 36.
 pub(crate) const SESSIONS_MAX: usize = 32;
 
-/// How long the power program may take.
+/// The timeout of the simulated BMC's power control program.
 pub(crate) const PROGRAM_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A system's description has 5 to 30 KiB; a list of a chassis' systems less.
+/// The maximum size of a Redfish response. A system resource has 5 to 30 KiB, and a list of systems less.
 pub(crate) const BODY_BYTES_MAX: usize = 1024 * 1024;
 
-/// Redirects that are followed, such as from `/redfish/v1` to `/redfish/v1/`.
+/// The maximum number of HTTP redirects to follow, such as from `/redfish/v1` to `/redfish/v1/`.
 pub(crate) const REDIRECTS_MAX: u32 = 3;
 
 /// Transmissions and timeout of the cipher suite 0 check. Most BMCs refuse at once, and some never respond.
@@ -91,8 +91,8 @@ pub(crate) const HOST_CHECK_ROUNDS: u32 = 2;
 /// The fraction of the timeout after which a failed agent is not retried, because it would be killed midway.
 pub(crate) const RETRY_CUTOFF_FRACTION: f64 = 0.7;
 
-/// Pages of one Redfish collection; bounds links that form a loop.
+/// The maximum number of pages read from one Redfish collection, in case their links form a loop.
 pub(crate) const PAGES_MAX: u32 = 64;
 
-/// Failed power status queries in a row that end an action. Single ones occur while the power changes.
+/// The number of consecutive failed status queries that fails an action. Single failures occur while the power changes.
 pub(crate) const STATUS_ERRORS_MAX: u32 = 4;

@@ -18,7 +18,7 @@ pub enum ParameterType {
     Integer,
     /// A time in seconds.
     Second,
-    /// One of these.
+    /// One of the listed values.
     Select(Vec<Text>),
 }
 
@@ -99,7 +99,7 @@ impl ParameterType {
         }
     }
 
-    /// What is wrong with this value, if anything, as the end of a sentence.
+    /// Why `value` is invalid for this type, as a phrase such as "is not a whole number"; `None` if it is valid.
     pub fn validation_error(&self, value: &str) -> Option<String> {
         match self {
             Self::String => None,

@@ -37,7 +37,7 @@ impl From<Reply> for PreflightReport {
 pub(crate) const CIPHER_ZERO_WARNING: &str = "the BMC accepts cipher suite 0, so anyone who can reach it can power this host off \
      without a password. Disable that suite in the BMC's settings";
 
-/// The parameter that names the action which says whether a host is on.
+/// The parameter that overrides the agent action used for power status queries.
 const STATUS_ACTION_PARAM: &str = "pcmk_status_action";
 
 /// Agent parameters that disable certificate verification.
@@ -115,7 +115,7 @@ pub(crate) fn is_falsy(value: &str) -> bool {
 }
 
 impl DeviceCall {
-    /// The parameters with the target's name at the device, unless the administrator gave one.
+    /// The device parameters with the target's `plug` added, unless a plug or port is already configured.
     pub(crate) fn params_with_plug(&self) -> Params {
         let mut params = self.params.clone();
         if let Some(target) = &self.target

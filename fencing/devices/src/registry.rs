@@ -30,9 +30,9 @@ const DIRECTORY: &str = "/usr/sbin";
 pub struct ParameterProblem {
     /// The parameter.
     pub parameter: Text,
-    /// What is wrong with it, as the end of a sentence that begins with its name.
+    /// Why the parameter is invalid, as a phrase to follow its name, such as "is required".
     pub problem: Text,
-    /// The device will not work; otherwise it is a warning.
+    /// Whether the problem keeps the device from working. If not, it is only a warning.
     pub fatal: bool,
 }
 
@@ -71,7 +71,7 @@ impl Registry {
         Self { directory: directory.into(), tools: None, metadata_cache: Arc::default() }
     }
 
-    /// The same registry, with tools for the agents that ask the cluster something.
+    /// Sets the tool and socket paths for fence agents that query the cluster.
     pub fn with_tools(self, tools: ClusterToolPaths) -> Self {
         Self { tools: Some(tools), ..self }
     }
@@ -207,7 +207,7 @@ impl Registry {
         self.metadata_cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// An agent's file, and when it has last changed.
+    /// Returns the path and modification time of an agent's executable.
     fn locate_agent(&self, agent: &str) -> Result<(PathBuf, Option<SystemTime>), Error> {
         let path = self.directory.join(agent);
         let found = path.metadata().ok().filter(|found| found.is_file() && is_agent_name(agent));

@@ -26,7 +26,7 @@ impl Account {
 /// The power backend.
 #[derive(Clone, Debug)]
 pub enum PowerBackend {
-    /// In memory: on or off.
+    /// A power state that is kept in memory; `true` means on.
     Memory(bool),
     /// A program and its first arguments, called as ipmi_sim calls its `chassis_control`:
     /// `get power` prints `power:0` or `power:1`; `set power 0|1`; exit code 0 is success.
@@ -41,7 +41,7 @@ impl PowerSwitch {
         Self(Mutex::new(power))
     }
 
-    /// `None` when the program fails.
+    /// Whether the power is on; `None` if the power control program fails.
     pub(crate) async fn is_on(&self) -> Option<bool> {
         match self.backend() {
             PowerBackend::Memory(on) => Some(on),
@@ -52,7 +52,7 @@ impl PowerSwitch {
         }
     }
 
-    /// `None` when the program fails.
+    /// Switches the power on or off. Returns `None` if the power control program fails.
     pub(crate) async fn set(&self, on: bool) -> Option<()> {
         match self.backend() {
             PowerBackend::Memory(_) => {

@@ -36,7 +36,7 @@ enum InputError {
 
 const OK: u8 = 0;
 const FAILED: u8 = 1;
-/// "status" of a host that is off.
+/// The exit code of "status" for a host that is off.
 const OFF: u8 = 2;
 
 /// The default of `power_timeout`, as in the upstream agents.
@@ -135,7 +135,7 @@ fn report_reply(device: BuiltIn, reply: &Reply) -> u8 {
     }
 }
 
-/// Options if there are any, standard input otherwise.
+/// Reads the parameters from the command line if it has arguments, otherwise from standard input.
 fn read_params() -> Result<Params, InputError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if !arguments.is_empty() {

@@ -17,7 +17,7 @@ fn device(extra_params: &[(&str, &str)]) -> DeviceCall {
 }
 
 #[tokio::test]
-async fn lanplus_fences_its_own_host_and_no_other() {
+async fn an_external_ipmi_device_fences_only_its_configured_host() {
     let (bmc, address) = spawn_bmc(Behaviour::default()).await;
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, "operpass\n").expect("written");
@@ -43,7 +43,7 @@ async fn lanplus_fences_its_own_host_and_no_other() {
 }
 
 #[tokio::test]
-async fn lan_goes_to_fence_ipmilan_and_is_confirmed_by_its_status() {
+async fn interface_lan_uses_fence_ipmilan_and_confirms_with_a_status_query() {
     let dir = tempfile::tempdir().expect("a directory");
     let metadata =
         r#"<resource-agent name="x"><actions><action name="status"/></actions></resource-agent>"#;

@@ -159,7 +159,7 @@ async fn failure_includes_the_last_error_line_with_the_password_redacted() {
 }
 
 #[tokio::test]
-async fn secrets_go_by_standard_input_only() {
+async fn secrets_are_passed_to_agents_only_on_standard_input() {
     let directory = tempfile::tempdir().unwrap();
     let registry = install_agent(directory.path(), CONFORMING_AGENT);
     power_off(&registry).await;
@@ -489,7 +489,7 @@ async fn the_real_fence_ipmilan_describes_itself_and_fences() {
 
 /// Runs the built-in client as an external agent.
 #[tokio::test]
-async fn fence_rota_ipmi_as_a_standard_agent() {
+async fn fence_rota_ipmi_works_as_a_standard_fence_agent() {
     let directory = tempfile::tempdir().unwrap();
     let built = env!("CARGO_BIN_EXE_fence_rota_ipmi");
     std::os::unix::fs::symlink(built, directory.path().join("fence_other")).unwrap();

@@ -94,7 +94,7 @@ async fn a_dead_bmc_leads_to_the_next_level() {
 }
 
 #[tokio::test]
-async fn a_bmc_that_stays_on_ends_in_exhaustion_and_no_proof() {
+async fn fencing_fails_if_the_bmc_keeps_reporting_power_on() {
     let (_bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
     let mut stuck = device("bmc", &login_params(address));
     stuck.timeouts.off = std::time::Duration::from_secs(1);

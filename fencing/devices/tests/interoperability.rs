@@ -27,7 +27,7 @@ async fn assert_power_cycle(params: &Params, power: &Path) {
 }
 
 #[tokio::test]
-async fn our_client_against_ipmi_sim() {
+async fn the_ipmi_client_interoperates_with_ipmi_sim() {
     if !is_installed("/usr/bin/ipmi_sim") {
         return;
     }
@@ -62,7 +62,7 @@ async fn our_client_against_ipmi_sim() {
 }
 
 #[tokio::test]
-async fn our_client_against_ipmi_sim_whose_program_fails() {
+async fn a_failing_power_program_in_ipmi_sim_is_reported_as_a_refusal() {
     if !is_installed("/usr/bin/ipmi_sim") {
         return;
     }
@@ -77,7 +77,7 @@ async fn our_client_against_ipmi_sim_whose_program_fails() {
 }
 
 #[tokio::test]
-async fn our_client_against_pyghmi_with_suites_3_and_17() {
+async fn the_ipmi_client_interoperates_with_pyghmi_using_suites_3_and_17() {
     let python = "/usr/bin/python3";
     let Some(bmc) = skip::reference_data("reference/fencing/pyghmi_bmc/bmc17.py") else { return };
     if !is_installed(python) || !is_installed("/usr/lib/python3/dist-packages/pyghmi/__init__.py") {
@@ -102,7 +102,7 @@ async fn our_client_against_pyghmi_with_suites_3_and_17() {
 }
 
 #[tokio::test]
-async fn ipmitool_against_our_server() {
+async fn ipmitool_interoperates_with_the_simulated_bmc() {
     if !is_installed("/usr/bin/ipmitool") {
         return;
     }
@@ -147,7 +147,7 @@ async fn ipmitool_against_our_server() {
 
 /// `fence_redfish` works with real iDRACs, so this shows that the simulated BMC resembles them.
 #[tokio::test]
-async fn fence_redfish_against_our_server() {
+async fn fence_redfish_interoperates_with_the_simulated_bmc() {
     if !is_installed("/usr/sbin/fence_redfish") {
         return;
     }
@@ -169,7 +169,7 @@ async fn fence_redfish_against_our_server() {
 /// `ROTA_SUSHY` names the emulator (`pip install sushy-tools`). Like a real host, its fake host takes a few seconds to
 /// change the power state.
 #[tokio::test]
-async fn our_client_against_sushy_emulator() {
+async fn the_redfish_client_interoperates_with_sushy_emulator() {
     let Some(program) = std::env::var_os("ROTA_SUSHY") else {
         skip::missing("ROTA_SUSHY does not say where sushy-emulator is");
         return;

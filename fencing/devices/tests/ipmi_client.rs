@@ -42,7 +42,7 @@ fn drop_first(direction: Direction, kind: u8, count: u32) -> Behaviour {
 }
 
 #[tokio::test]
-async fn off_status_on_with_either_suite() {
+async fn power_actions_work_with_cipher_suites_3_and_17() {
     for cipher in ["3", "17", "auto"] {
         let (bmc, address) = spawn_bmc(Behaviour::default()).await;
         let params = with_params(login_params(address), &[("cipher", cipher)]);
@@ -150,7 +150,7 @@ async fn retransmission_has_a_new_session_sequence_number() {
 }
 
 #[tokio::test]
-async fn every_message_may_be_lost_once() {
+async fn the_ipmi_client_recovers_from_the_loss_of_any_one_message() {
     for (way, kind) in [
         (Direction::In, 0x10),
         (Direction::Out, OPEN_RESPONSE),
@@ -399,7 +399,7 @@ async fn lost_session_is_reopened() {
 }
 
 #[tokio::test]
-async fn one_deadline_covers_everything() {
+async fn one_deadline_bounds_the_whole_ipmi_action() {
     let (_bmc, address) = spawn_bmc(with_network_faults(|way, _| match way {
         Direction::Out => PacketFault::Late(Duration::from_millis(400)),
         Direction::In => PacketFault::Pass,

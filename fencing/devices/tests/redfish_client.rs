@@ -27,7 +27,7 @@ async fn wait_until(condition: impl Fn() -> bool) {
 }
 
 #[tokio::test]
-async fn off_status_on_by_password_and_in_a_session() {
+async fn power_actions_work_with_basic_and_session_authentication() {
     for (auth, sessions) in [("basic", 0), ("session", 5)] {
         let idrac = serve(Behaviour::default()).await;
         let params = with_params(idrac.params, &[("auth", auth)]);
@@ -43,7 +43,7 @@ async fn off_status_on_by_password_and_in_a_session() {
 }
 
 #[tokio::test]
-async fn powering_off_is_not_yet_off() {
+async fn the_powering_off_state_does_not_confirm_fencing() {
     let idrac = serve(Behaviour { looks_on_the_way: 3, ..Behaviour::default() }).await;
     let reply = run(&idrac.params, Action::Off).await;
     assert!(expect_verified_off(&reply).contains("2 of 5 status queries"), "{reply}");
@@ -53,7 +53,7 @@ async fn powering_off_is_not_yet_off() {
 }
 
 #[tokio::test]
-async fn off_seen_once_between_two_ons_does_not_count() {
+async fn one_off_status_between_on_statuses_does_not_confirm_fencing() {
     let states = ["On", "On", "Off", "On", "Off", "Off"];
     let says = |state| match state {
         "On" => RequestFault::Says("{\"PowerState\": \"On\"}"),
@@ -166,7 +166,7 @@ async fn a_bmc_that_was_busy_is_asked_again() {
 }
 
 #[tokio::test]
-async fn of_several_systems_one_must_be_chosen() {
+async fn a_bmc_with_several_systems_requires_one_to_be_configured() {
     let systems = vec!["Blade1", "Blade2", "Blade3"];
     let chassis = serve(Behaviour { systems, ..Behaviour::default() }).await;
     for plug in [[].as_slice(), &[("plug", "n3")]] {

@@ -198,7 +198,7 @@ async fn a_pinned_v1_certificate_is_accepted_only_from_the_holder_of_its_key() {
 }
 
 #[tokio::test]
-async fn legacy_tls_is_named_with_the_alternative() {
+async fn the_error_for_legacy_tls_suggests_another_agent() {
     for (key, ciphers, cause) in [
         // A user's report of HPE iLO 4's factory certificate.
         ("rsa:1024", "DEFAULT", "1024-bit RSA key"),

@@ -14,7 +14,7 @@ use crate::link::Link;
 const PROBE_COUNT: u32 = 2;
 /// The wait for a reply to each probe. A kernel replies within a millisecond.
 pub(crate) const REPLY_TIMEOUT: Duration = Duration::from_millis(20);
-/// Longer than all frames that are of interest.
+/// The receive buffer size, which exceeds any ARP or neighbour discovery frame of interest.
 const FRAME_BYTES_MAX: usize = 2048;
 
 /// Announces these addresses to all neighbours.
@@ -86,7 +86,7 @@ fn send_probes(
     Ok(None)
 }
 
-/// The next frame that claims an address; after `deadline` only what has arrived already.
+/// Receives the next frame that claims an address. After `deadline`, reads only frames that are already queued.
 pub(crate) fn next_claim(socket: &Socket, deadline: Instant) -> io::Result<Option<AddressClaim>> {
     let mut buffer = [0; FRAME_BYTES_MAX];
     // Bound the loop in case of continuous traffic.
@@ -115,8 +115,8 @@ pub(crate) fn open_raw_socket(link: &Link, ether_type: u16) -> io::Result<Socket
     Ok(socket)
 }
 
-/// Lets the kernel drop all other IPv6, or a busy interface would fill the socket (socket(7),
-/// `SO_ATTACH_FILTER`).
+/// A BPF filter that passes only neighbour advertisements, so that other IPv6 traffic cannot fill the socket
+/// (socket(7), `SO_ATTACH_FILTER`).
 fn advertisement_filter() -> [SockFilter; 6] {
     const LOAD_BYTE: u16 = 0x30;
     const IF_EQUAL: u16 = 0x15;

@@ -67,7 +67,8 @@ pub fn address_probe(ip: IpAddr, mac: Mac) -> Vec<u8> {
     }
 }
 
-/// An ordinary ARP request (RFC 826). A host that is configuring its address would take a [`address_probe`] for a conflict.
+/// An ordinary ARP request (RFC 826). A host that is configuring its address would take an [`address_probe`] for a
+/// conflict.
 pub(crate) fn arp_request(ip: Ipv4Addr, from: (Mac, Ipv4Addr)) -> Vec<u8> {
     arp_frame(ARP_REQUEST, from, (ZERO_MAC, ip))
 }
@@ -111,7 +112,7 @@ pub fn is_echo_reply(peer: IpAddr, packet: &[u8], echo_id: [u8; 4]) -> bool {
 
 fn arp_frame(operation: u8, from: (Mac, Ipv4Addr), to: (Mac, Ipv4Addr)) -> Vec<u8> {
     let mut frame = ethernet_header(from.0, BROADCAST, ARP);
-    // Ethernet, IPv4, and the lengths of their addresses.
+    // The ARP header: hardware type Ethernet, protocol IPv4, their address lengths, and the operation.
     frame.extend([0, 1, 8, 0, 6, 4, 0, operation]);
     for (mac, ip) in [from, to] {
         frame.extend(mac);
@@ -122,7 +123,7 @@ fn arp_frame(operation: u8, from: (Mac, Ipv4Addr), to: (Mac, Ipv4Addr)) -> Vec<u
 
 /// An ICMPv6 multicast frame with its checksum.
 fn icmpv6_frame(mac: Mac, from: Ipv6Addr, group: Ipv6Addr, mut body: Vec<u8>) -> Vec<u8> {
-    // Neighbour discovery is a few dozen bytes long.
+    // The length fits in one byte, because neighbour discovery messages are a few dozen bytes long.
     let length = u8::try_from(body.len()).unwrap_or(u8::MAX);
     let mut addresses = from.octets().to_vec();
     addresses.extend(group.octets());
@@ -143,7 +144,7 @@ fn ethernet_header(from: Mac, to: Mac, ether_type: u16) -> Vec<u8> {
     [&to[..], &from, &ether_type.to_be_bytes()].concat()
 }
 
-/// The checksum of RFC 1071; the number of bytes is even.
+/// Computes the Internet checksum (RFC 1071). The number of bytes must be even.
 fn checksum(bytes: Vec<u8>) -> [u8; 2] {
     let mut sum: u32 =
         bytes.chunks(2).map(|pair| u32::from(pair[0]) << 8 | u32::from(pair[1])).sum();

@@ -12,7 +12,7 @@ use crate::frame::Mac;
 /// A network interface.
 #[derive(Clone)]
 pub struct Link {
-    /// Its name, `eth0`.
+    /// The interface name, such as `eth0`.
     pub name: String,
     /// The interface index.
     pub index: u32,

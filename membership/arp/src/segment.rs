@@ -12,11 +12,11 @@ use crate::address_claims::{REPLY_TIMEOUT, next_claim, open_raw_socket};
 use crate::frame::{self, Mac};
 use crate::link::Link;
 
-/// An IPv4 network on an Ethernet of this host.
+/// An IPv4 subnet on one of this host's Ethernet interfaces.
 pub struct NetworkSegment {
     link: Link,
     local_addresses: (Mac, Ipv4Addr),
-    /// Kept open after first use, because opening and closing takes longer than a check.
+    /// The raw ARP socket. It stays open, because opening and closing it takes longer than a check.
     socket: Option<Socket>,
 }
 
@@ -29,14 +29,14 @@ impl NetworkSegment {
         let mask = entry.netmask?.as_sockaddr_in()?.ip();
         let is_near =
             |ip: &Ipv4Addr| *ip & mask == own & mask && source_address_for(*ip) == Some(own);
-        // An address with a label is listed under that: `eth0:1`.
+        // Strip any address label (`eth0:1`) to get the interface name.
         let name = entry.interface_name.split(':').next()?;
         let link = Link::all().ok()?.into_iter().find(|link| link.name == name)?;
         let local_addresses = (link.mac()?, own);
         neighbours.iter().all(is_near).then_some(Self { link, local_addresses, socket: None })
     }
 
-    /// This host's address in it.
+    /// This host's IPv4 address on the segment.
     pub fn own_address(&self) -> Ipv4Addr {
         self.local_addresses.1
     }

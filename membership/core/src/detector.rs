@@ -17,7 +17,7 @@ use crate::message::Heartbeat;
 use crate::options::Options;
 use crate::status::{PeerLiveness, PeerStatus};
 
-/// One configured peer.
+/// The failure detector's state for one configured peer.
 pub(crate) struct Peer {
     pub(crate) links: BTreeMap<LinkId, Link>,
     pub(crate) link_selector: LinkSelector,
@@ -25,9 +25,9 @@ pub(crate) struct Peer {
     retired_boots: VecDeque<BootId>,
     duplicate_boots: DuplicateBoots,
     timeout_extensions: u32,
-    /// The times of its recent losses, across incarnations.
+    /// When the peer was recently declared lost, in any incarnation.
     loss_times: VecDeque<Moment>,
-    /// The times of its recent daemon restarts within one boot.
+    /// When the peer's daemon recently restarted within the same boot.
     restart_times: VecDeque<Moment>,
 }
 
@@ -38,7 +38,8 @@ enum PeerState {
         absence_reported: bool,
     },
     Reachable(Liveness),
-    /// `steady_from` is the start of its current run of regular heartbeats. `birth` is reported when it returns.
+    /// The peer is lost. `stable_since` is when its current series of regular heartbeats began. `join_kind` is reported
+    /// when it returns.
     Lost {
         liveness: Liveness,
         reason: LostReason,
@@ -57,7 +58,7 @@ pub(crate) enum PeerChange {
     Left(Incarnation),
     Lost(Incarnation, Duration, LostReason),
     Absent,
-    /// Only its row of the reachability matrix has changed.
+    /// Only the set of nodes that the peer reports as reachable or on probation has changed.
     RowChanged,
 }
 
@@ -86,7 +87,7 @@ impl Peer {
         }
     }
 
-    /// The incarnation and matrix row of a reachable peer.
+    /// A reachable peer's incarnation, and the nodes that it reports as reachable or on probation.
     pub(crate) fn matrix_row(&self) -> Option<(Incarnation, ReportedPeers<'_>)> {
         match &self.state {
             PeerState::Reachable(liveness) => {
@@ -96,7 +97,7 @@ impl Peer {
         }
     }
 
-    /// The incarnation and matrix row of a peer on probation.
+    /// Like `matrix_row`, for a peer on probation (healthy again after a loss, but not yet readmitted).
     pub(crate) fn probation_row(
         &self,
         now: Moment,
@@ -107,7 +108,7 @@ impl Peer {
         Some((incarnation, (&liveness.reachable_peers, &liveness.probation_peers)))
     }
 
-    /// Resets the peer's stall timer, once, after our own main loop resumes. It may have waited for the same disk.
+    /// Resets the peer's stall timer once, after the local main loop resumes: both may have waited for one disk.
     pub(crate) fn reset_stall_timer(&mut self, now: Moment) {
         if let PeerState::Reachable(liveness) = &mut self.state
             && !std::mem::replace(&mut liveness.stall_timer_was_reset, true)
@@ -209,7 +210,7 @@ impl Peer {
         }
     }
 
-    /// Whether this comes from a copy of the host.
+    /// Whether the incarnation `other` belongs to a concurrently running copy of the peer's host.
     fn is_duplicate_boot(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
         let is_sending = match &self.state {
             PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
@@ -226,8 +227,7 @@ impl Peer {
         self.loss_times.iter().filter(|at| now.since(**at) < FLAPPING_WINDOW).count()
     }
 
-    /// Accepts a new incarnation. It counts at once unless its host is flapping, since each return would end in another
-    /// fencing.
+    /// Accepts a new incarnation. It is reachable at once, unless its host is flapping and would be fenced again.
     fn accept_incarnation(
         &mut self,
         now: Moment,
@@ -299,8 +299,8 @@ impl Peer {
 
     /// Checks the peer's timeouts.
     ///
-    /// A stall is excused once while our own main loop also stalls (`is_locally_stalled`). It is not excused again without
-    /// progress, because our disk may stay slow while the peer's loop hangs.
+    /// A peer's stall is tolerated once while the local main loop also stalls (`is_locally_stalled`). It is not
+    /// tolerated again until the peer makes progress, because the local disk may stay slow while the peer hangs.
     pub(crate) fn check_timeouts(
         &mut self,
         now: Moment,

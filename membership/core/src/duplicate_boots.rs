@@ -1,7 +1,7 @@
 //! Detects two boots that run as the same node, as when a virtual machine is started twice.
 //!
-//! A new boot id normally proves that the old incarnation has ended. One that was seen *before* the old incarnation
-//! fell silent proves nothing, however long the silence lasts.
+//! A new boot ID normally proves that the old incarnation has ended. A boot ID that was seen *before* the old
+//! incarnation fell silent proves nothing, however long the silence lasts.
 
 use std::collections::VecDeque;
 
@@ -22,8 +22,8 @@ pub(crate) struct DuplicateBoots {
 }
 
 impl DuplicateBoots {
-    /// Handles a fresh heartbeat of the known incarnation. A suspect that was seen before the freshness window runs
-    /// concurrently, so it is a copy.
+    /// Handles a fresh heartbeat of the known incarnation. A suspected boot that was first seen more than the maximum
+    /// echo age ago must be running concurrently, so it is marked as a copy.
     pub(crate) fn on_original_heartbeat(&mut self, now: Moment, options: &Options) {
         let is_decided = |(_, at): &mut (_, Moment)| now.since(*at) >= options.max_echo_age();
         if let Some((boot, _)) = self.suspected.take_if(is_decided) {

@@ -15,7 +15,7 @@ use crate::reachability::Reachability;
 pub struct PeerLinks {
     /// The peer's node id.
     pub peer: NodeId,
-    /// Which links exist to it.
+    /// The links on which the peer has an address.
     pub links: BTreeSet<LinkId>,
 }
 
@@ -28,16 +28,16 @@ pub enum Input {
     Configure(Vec<PeerLinks>),
     /// An authentic heartbeat arrived.
     Received {
-        /// Its sender.
+        /// The node that sent the heartbeat.
         from: NodeId,
-        /// The link it came on.
+        /// The link on which the heartbeat arrived.
         link: LinkId,
         /// The heartbeat.
         heartbeat: Heartbeat,
     },
-    /// A moment named by [`Effect::WakeAt`] has come. Early wake-ups are harmless.
+    /// The timer requested by [`Effect::WakeAt`] has expired. Early wake-ups are harmless.
     Woken,
-    /// The main loop's counter of rounds; 0 means that it has not begun.
+    /// The main loop's iteration count; 0 means that the loop has not started.
     Progress(u64),
     /// Announces a graceful leave on all links, then stops sending. [`Report::Departed`] follows.
     Leave,
@@ -49,19 +49,19 @@ pub enum Input {
     Prefer(BTreeMap<LinkId, u8>),
 }
 
-/// What the shell is to do, in order.
+/// An output of the membership state machine. The caller must execute effects in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Send this heartbeat.
     Send {
         /// The recipient.
         to: NodeId,
-        /// On which link.
+        /// The link on which to send the heartbeat.
         link: LinkId,
         /// The heartbeat.
         heartbeat: Heartbeat,
     },
-    /// Give [`Input::Woken`] at this moment. It replaces the moment asked for before.
+    /// Deliver [`Input::Woken`] at this time. It replaces any earlier wake-up request.
     WakeAt(Moment),
     /// Report an event to the main loop.
     Report(Report),
@@ -85,9 +85,9 @@ pub enum Report {
         peer: NodeId,
         /// The peer's incarnation.
         incarnation: Incarnation,
-        /// The time since its last fresh heartbeat, including this node's own pauses.
+        /// The time since the peer's last fresh heartbeat, including this node's own pauses.
         silent_for: Duration,
-        /// How it was lost.
+        /// Why the peer was declared lost.
         reason: LostReason,
     },
     /// All peers that are lost or on probation but still send heartbeats, reported on every change. They are certainly
@@ -107,17 +107,18 @@ pub enum Report {
         /// The peer's node id.
         peer: NodeId,
     },
-    /// The reachability matrix has changed and settled. Either it is complete, or no node in it is late or new and any
-    /// asymmetry has lasted a full detection time. The latest one is always valid input for [`crate::select_members`]. The
-    /// first comes when all configured peers are reachable, or at the latest after [`crate::Timing::absent`].
+    /// The reachability matrix has changed and is stable: either all its nodes reach each other, or none is late or new
+    /// and any asymmetry has lasted a full detection time. The latest matrix is always valid input for
+    /// [`crate::select_members`]. The first report comes when all configured peers are reachable, or at the latest
+    /// after [`crate::Timing::absent`].
     HearingChanged(Reachability),
     /// A link came up or went down.
     LinkChanged {
         /// The peer's node id.
         peer: NodeId,
-        /// Which link.
+        /// The link whose state changed.
         link: LinkId,
-        /// [`LinkState::Heard`] or [`LinkState::Lost`].
+        /// The link's new state: up ([`LinkState::Heard`]) or down ([`LinkState::Lost`]).
         state: LinkState,
     },
     /// The preferred link to a peer has changed. `None` means that no link is usable.
@@ -129,7 +130,7 @@ pub enum Report {
     },
     /// This thread woke up late. The gap does not count against the peers, but they may have declared this node lost.
     Overslept {
-        /// The delay.
+        /// How late the heartbeat thread woke up.
         by: Duration,
     },
     /// All leave announcements have been sent.
@@ -139,7 +140,7 @@ pub enum Report {
 /// How a newly reachable incarnation relates to the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum JoinKind {
-    /// It is the first incarnation of the peer that this daemon has seen.
+    /// The first incarnation of the peer that this daemon has seen.
     First,
     /// The same incarnation was lost and has passed its probation.
     Returned,

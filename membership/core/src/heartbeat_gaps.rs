@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use rota_ids::Moment;
 
-/// A gap is remembered for one to two of these periods, which covers daily backups.
+/// The length of a tracking period. A gap is remembered for one to two periods, which covers daily backups.
 const TRACKING_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
-/// Longer gaps are outages. They are ignored so that they do not hide the short ones.
+/// The longest heartbeat gap that is tracked. Longer ones are outages, and would hide the short ones.
 const TRACKED_GAP_MAX: Duration = Duration::from_secs(30);
 
 /// The longest gaps of the current and the previous period.

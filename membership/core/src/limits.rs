@@ -1,15 +1,16 @@
-//! Every bound of this crate, with the reason for the number.
+//! The membership protocol's limits and timeouts, each with its rationale.
 
 use std::time::Duration;
 
-/// Most full nodes in one cluster: a set of nodes is one 64-bit word in [`crate::select_members`], and a
-/// heartbeat that lists them all still fits one Ethernet frame.
+/// The maximum number of full nodes. A node set is one 64-bit word in [`crate::select_members`], and a heartbeat that
+/// lists all nodes still fits one Ethernet frame.
 pub const NODES_MAX: usize = 64;
 
 /// The maximum number of networks between the nodes.
 pub const LINKS_MAX: usize = 8;
 
-/// Send times kept per link. This exceeds the number of heartbeats that can be fresh, including immediate replies.
+/// The number of send times kept per link: more than the heartbeats, including immediate replies, whose echoes can
+/// still be fresh.
 pub(crate) const SEND_HISTORY_LEN: usize = 64;
 
 /// Superseded boot ids that are remembered per peer and never accepted again.
@@ -23,13 +24,13 @@ pub(crate) const DUPLICATE_WARNING_DURATION: Duration = Duration::from_secs(60);
 /// not delay it. The leader waits for slower members.
 pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(1);
 
-/// Within this time losses of a peer count as flapping.
+/// The period within which repeated losses of a peer count as flapping.
 pub(crate) const FLAPPING_WINDOW: Duration = Duration::from_secs(60);
 
-/// Losses within the window after which a new incarnation still counts at once, as after a power cut or reboot.
+/// The number of recent losses, as from a power cut or reboot, after which a new incarnation needs no probation.
 pub(crate) const LOSSES_TOLERATED: usize = 1;
 
-/// Losses of a peer whose times are kept.
+/// The number of loss timestamps kept per peer.
 pub(crate) const LOSS_HISTORY_LEN: usize = 8;
 
 /// The longest probation of a flapping peer.
@@ -39,38 +40,38 @@ pub(crate) const PROBATION_MAX: Duration = Duration::from_secs(10);
 /// work, and would otherwise never be lost. A rolling upgrade restarts it once.
 pub(crate) const RESTARTS_TOLERATED: usize = 3;
 
-/// See [`RESTARTS_TOLERATED`].
+/// The period within which more than [`RESTARTS_TOLERATED`] daemon restarts count as a crash loop.
 pub(crate) const RESTARTS_WINDOW: Duration = Duration::from_secs(10);
 
-/// How long a crash-looping daemon must stay up to count again.
+/// How long a crash-looping daemon must stay up before it counts as reachable again.
 pub(crate) const CRASH_LOOP_PROBATION: Duration = Duration::from_secs(5);
 
 /// How long a re-executing daemon may be silent. This is enough for a busy host to start it, and an acceptable failover
 /// delay if the host dies just then.
 pub(crate) const REEXEC_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Local pauses that may extend a silent peer's timeout, so that repeated pauses cannot postpone its loss forever.
+/// How often local pauses may extend a silent peer's timeout, so that they cannot postpone its loss forever.
 pub(crate) const TIMEOUT_EXTENSIONS_MAX: u32 = 4;
 
-/// The maximum number of detection times for which late or new nodes can delay a matrix report.
+/// The longest delay of a reachability report because of late or new nodes, in failure detection times.
 pub(crate) const SETTLE_PERIODS_MAX: u32 = 4;
 
 /// Leave announcements per link. At 20% packet loss, all are lost once in 15,000 times.
 pub(crate) const LEAVE_ANNOUNCEMENTS: u32 = 6;
 
-/// Shortest interval: a timer of a busy host is not more exact than this.
+/// The minimum heartbeat interval. Timers on a busy host are no more precise than this.
 pub(crate) const INTERVAL_MIN: Duration = Duration::from_millis(5);
-/// Longest interval that still makes sense with the longest detection time.
+/// The maximum heartbeat interval, chosen to suit the maximum failure detection time.
 pub(crate) const INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// The minimum number of heartbeats per detection time. With fewer, one dropped packet and one late timer would lose a
 /// peer.
 pub(crate) const HEARTBEATS_PER_TIMEOUT_MIN: u32 = 4;
-/// The maximum age of a fresh echo, in heartbeats. All of their send times must still be stored.
+/// The maximum age of an acknowledged heartbeat, in intervals. The send history must cover this span.
 pub(crate) const ECHO_AGE_INTERVALS_MAX: u32 = 30;
 /// The silence after which a link is down and a peer is quiet, regardless of the detection time. Messages must switch
 /// links before the leader's lease expires.
 pub(crate) const LINK_TIMEOUT: Duration = Duration::from_millis(400);
-/// Longest detection time: beyond it an operator is faster.
+/// The maximum failure detection time. Beyond it, an operator would react sooner.
 pub(crate) const DETECTION_TIME_MAX: Duration = Duration::from_secs(60);
-/// Longest of the other waits.
+/// The maximum of the `steady`, `stall`, `starting` and `absent` timeouts.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(600);

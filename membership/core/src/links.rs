@@ -10,16 +10,16 @@ use crate::message::{Echo, Heartbeat};
 use crate::options::Options;
 use crate::status::LinkStatus;
 
-/// How one link to one peer is doing, both directions together.
+/// The state of one link to one peer, for both directions together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LinkState {
-    /// No fresh heartbeat has ever arrived on it.
+    /// No fresh heartbeat has ever arrived on the link.
     Untried,
-    /// Heartbeats go both ways.
+    /// The link is up: heartbeats pass in both directions.
     Heard,
-    /// Silent for half as long as one that is lost.
+    /// The link has been silent for at least half of its timeout.
     Late,
-    /// Silent for the detection time (0.4 s where that is longer), or open in one direction only.
+    /// The link works in one direction only, or has been silent for the detection time (0.4 s if that is longer).
     Lost,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Link {
 /// Whether two-way heartbeats arrive.
 enum LinkLiveness {
     NeverUp,
-    /// `counted_from` is `at` plus this node's own pauses.
+    /// The link is up. `timeout_start` is `last_heartbeat_at` plus this node's own pauses.
     Up {
         last_heartbeat_at: Moment,
         timeout_start: Moment,
@@ -104,7 +104,8 @@ impl Link {
         allowed
     }
 
-    /// The echo that proves `heartbeat` fresh, by naming one that this incarnation recently sent on this link.
+    /// Finds the echo that proves `heartbeat` fresh: it acknowledges a heartbeat recently sent on this link by this
+    /// incarnation.
     pub(crate) fn fresh_echo(
         &self,
         now: Moment,
@@ -224,8 +225,8 @@ impl Link {
         self.loss_penalty(now, options) == Some(0)
     }
 
-    /// How bad the link is: thousandths lost in both directions, more when it is late; `None`
-    /// when it cannot be used.
+    /// The link's penalty: the loss rate of both directions in thousandths, plus 1000 if it is late; `None` if it is
+    /// unusable.
     fn loss_penalty(&self, now: Moment, options: &Options) -> Option<u32> {
         let lost = u32::from(self.inbound_loss.permille()) + u32::from(self.outbound_loss_permille);
         match self.state(now, options) {
@@ -236,7 +237,7 @@ impl Link {
     }
 }
 
-/// Where the time of sending of `seq` is kept.
+/// The index in `sent_at` that holds the send time of heartbeat `seq`.
 fn send_history_index(seq: u64) -> usize {
     usize::try_from(seq % SEND_HISTORY_LEN as u64).unwrap_or_default()
 }
@@ -264,7 +265,7 @@ impl LossRate {
     }
 }
 
-/// The link that is used, and the one that has been better for a while.
+/// Selects the active link to a peer, and tracks how long another link has been better.
 #[derive(Default)]
 pub(crate) struct LinkSelector {
     current: Option<LinkId>,
@@ -272,7 +273,7 @@ pub(crate) struct LinkSelector {
 }
 
 impl LinkSelector {
-    /// A challenger must lose at least this much less, in thousandths of both directions.
+    /// How much lower another link's loss rate must be to replace the active link, in thousandths over both directions.
     const SWITCH_MARGIN_PERMILLE: u32 = 50;
 
     /// A link within this much loss of the best counts as equally good. It is well below [`Self::SWITCH_MARGIN_PERMILLE`], or the
@@ -286,7 +287,7 @@ impl LinkSelector {
     /// Reselects the link and returns whether it changed.
     ///
     /// A lost link is replaced at once. A usable one is replaced only by a link that has been clearly better, or
-    /// equally good and preferred, for the steady time.
+    /// equally good and preferred, for the duration `Timing::steady`.
     pub(crate) fn reselect(
         &mut self,
         now: Moment,

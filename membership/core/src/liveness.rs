@@ -15,19 +15,19 @@ use crate::options::Options;
 #[derive(Clone)]
 pub(crate) struct Liveness {
     pub(crate) incarnation: Incarnation,
-    /// Since when the peer counts as reachable.
+    /// When the peer became reachable.
     pub(crate) reachable_since: Moment,
     pub(crate) last_heartbeat_at: Moment,
     /// `last_heartbeat_at` plus this node's own pauses.
     pub(crate) timeout_start: Moment,
     pub(crate) main_loop_iterations: u64,
     pub(crate) progressed_at: Moment,
-    /// Whether its stall was excused because this node also stalled. Reset when it makes progress.
+    /// Whether the peer's stall timer was reset because this node also stalled. Cleared when the peer progresses.
     pub(crate) stall_timer_was_reset: bool,
     pub(crate) reachability_version: u64,
     pub(crate) reachable_peers: Arc<[(NodeId, Incarnation)]>,
     pub(crate) probation_peers: Arc<[(NodeId, Incarnation)]>,
-    /// Whether its daemon is re-executing.
+    /// Whether the peer's daemon is re-executing.
     pub(crate) is_reexecuting: bool,
     pub(crate) gaps: HeartbeatGaps,
 }
@@ -50,7 +50,7 @@ impl Liveness {
         }
     }
 
-    /// Processes another heartbeat of this incarnation and returns whether its matrix row changed.
+    /// Processes another heartbeat of this incarnation, and returns whether the peer's reachability list changed.
     ///
     /// Heartbeats on different links can be reordered, so older contents are ignored.
     pub(crate) fn record_heartbeat(&mut self, now: Moment, heartbeat: &Heartbeat) -> bool {
@@ -82,7 +82,7 @@ impl Liveness {
         }
     }
 
-    /// The silence after which it is lost.
+    /// How long the peer may be silent before it is declared lost.
     pub(crate) fn detection_time(&self, options: &Options) -> Duration {
         let ordinary = options.timing().silence;
         if self.is_reexecuting { ordinary.max(REEXEC_TIMEOUT) } else { ordinary }

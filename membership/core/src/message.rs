@@ -12,12 +12,12 @@ pub struct Heartbeat {
     pub incarnation: Incarnation,
     /// Counts the heartbeats of this incarnation to this peer on this link, from 1.
     pub seq: u64,
-    /// The recipient's latest heartbeats on this link, from its accepted incarnation and from an unverified one. They
-    /// prove freshness.
+    /// Acknowledgements of the recipient's latest heartbeats on this link: one for its accepted incarnation and one for
+    /// an unverified one. They prove that this heartbeat is fresh.
     pub echoes: [Option<Echo>; 2],
     /// The iteration count of the sender's main loop; 0 before it starts.
     pub progress: u64,
-    /// Grows with each change of `hears`.
+    /// The version of the sender's peer lists (`hears` and `wary`), incremented on each change.
     pub hears_version: u64,
     /// The peers that the sender counts as reachable.
     pub hears: Arc<[(NodeId, Incarnation)]>,
@@ -35,9 +35,9 @@ pub struct Heartbeat {
 pub struct Echo {
     /// The incarnation that sent the echoed heartbeat.
     pub incarnation: Incarnation,
-    /// Its sequence number.
+    /// The sequence number of the echoed heartbeat.
     pub seq: u64,
-    /// How long the sender held it before this answer.
+    /// The time between receiving the heartbeat and sending this echo.
     pub held: Duration,
     /// The loss rate of the recipient's heartbeats on this link, in thousandths.
     pub loss_permille: u16,

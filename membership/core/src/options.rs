@@ -13,11 +13,11 @@ use crate::limits;
 /// priority delays a thread by 10 to 100 ms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Between two heartbeats to a peer on one link.
+    /// The time between two heartbeats to a peer on one link.
     pub interval: Duration,
     /// Silence on all links after which a peer is lost: the detection time.
     pub silence: Duration,
-    /// The probation: how long a lost incarnation must send regular heartbeats to count again.
+    /// The probation: how long a lost incarnation must send regular heartbeats to count as reachable again.
     pub steady: Duration,
     /// How long a peer's main loop may make no progress.
     pub stall: Duration,
@@ -72,7 +72,7 @@ pub enum OptionsError {
     Silence {
         /// The refused detection time.
         silence: Duration,
-        /// The interval it was given with.
+        /// The heartbeat interval that the detection time was checked against.
         interval: Duration,
     },
     /// A wait is shorter than the detection time or longer than ten minutes.
@@ -83,7 +83,7 @@ pub enum OptionsError {
     Wait {
         /// The field of [`Timing`].
         name: &'static str,
-        /// Its refused value.
+        /// The rejected value of that timing setting.
         value: Duration,
     },
 }
@@ -113,7 +113,7 @@ impl Options {
         Ok(Self { timing })
     }
 
-    /// The checked times.
+    /// The validated timing settings.
     pub const fn timing(&self) -> &Timing {
         &self.timing
     }
@@ -129,8 +129,8 @@ impl Options {
         self.timing.silence.min(self.timing.interval * limits::ECHO_AGE_INTERVALS_MAX)
     }
 
-    /// A gap after which a link is shown as late and a returning peer is not steady: half of
-    /// [`Self::link_timeout`], so that a lossy link is not late all the time.
+    /// The heartbeat gap that marks a link as late and restarts a returning peer's probation. It is half of
+    /// [`Self::link_timeout`], so that a lossy link is not always late.
     pub(crate) fn late_threshold(&self) -> Duration {
         self.link_timeout() / 2
     }

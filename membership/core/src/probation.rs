@@ -1,4 +1,4 @@
-//! The probation of a lost peer.
+//! The probation: how long a lost peer must stay healthy before it counts as reachable again.
 
 use std::time::Duration;
 

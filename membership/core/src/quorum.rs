@@ -1,7 +1,7 @@
 //! Quorum: a majority of the configured voters, as in Raft.
 //!
 //! Corosync's `two_node`, `last_man_standing` and `auto_tie_breaker` let a minority act. A Raft log cannot commit
-//! without a majority, so they are not options of this count.
+//! without a majority, so this calculation does not support them.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ pub enum Quorum {
         /// Votes that are needed.
         needed: usize,
     },
-    /// A majority is here, but `wait_for_all` waits for these since the cold start.
+    /// A majority is present, but `wait_for_all` withholds quorum until all voters have joined after a cold start.
     WaitingForAll {
         /// The voters that have not been seen yet.
         missing: BTreeSet<NodeId>,
@@ -53,8 +53,8 @@ pub(crate) const fn majority(voters: usize) -> usize {
 
 /// Whether `members` may act for the cluster of `voters`.
 ///
-/// `all_voters_seen` says whether all voters have been members together since the cold start (the
-/// log knows); it matters for `wait_for_all` only.
+/// `all_voters_seen` is whether the Raft log shows all voters as members together since the cold start. Only
+/// `wait_for_all` uses it.
 pub fn quorum(
     members: &BTreeSet<NodeId>,
     voters: &BTreeSet<NodeId>,
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn wait_for_all_waits_once() {
+    fn wait_for_all_withholds_quorum_only_until_all_voters_were_seen() {
         let options = QuorumOptions { wait_for_all: true };
         let (two, three) = (nodes(&[1, 2]), nodes(&[1, 2, 3]));
         assert_eq!(

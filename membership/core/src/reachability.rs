@@ -20,10 +20,10 @@ pub struct Reachability {
 pub struct ReachabilityRow {
     /// The reporting node's incarnation.
     pub incarnation: Incarnation,
-    /// The peers that it counts as reachable.
+    /// The peers that the reporting node counts as reachable.
     pub hears: BTreeMap<NodeId, Incarnation>,
-    /// The peers that it reaches but has on probation after repeated losses. This does not count against the reporting
-    /// node.
+    /// The peers that the reporting node reaches, but has on probation after repeated losses. Listing them does not
+    /// count against the reporting node.
     pub wary: BTreeMap<NodeId, Incarnation>,
 }
 
@@ -100,8 +100,8 @@ impl Reachability {
 /// chosen then could exclude a healthy node. Likewise, a joining node is seen by its peers at different times and would
 /// be excluded at once.
 ///
-/// An incomplete matrix is therefore reported only when no node in it is late or new, and it is symmetric. The first
-/// takes at most half a detection time, and the second a full one. A state that lasts longer is reported as it is.
+/// An incomplete matrix is therefore reported only when no node in it is late or new, which takes at most half a
+/// detection time, and it is symmetric, which takes at most a full one. A state that lasts longer is reported as it is.
 pub(crate) struct ReachabilityTracker {
     current: Reachability,
     last_reported: Reachability,
@@ -130,7 +130,7 @@ impl ReachabilityTracker {
         };
     }
 
-    /// Restarts the settling timer.
+    /// Restarts the wait for a changed reachability matrix to stabilise.
     pub(crate) fn restart_settle_timer(&mut self, now: Moment) {
         self.unsettled_since = self.unsettled_since.map(|_| now);
     }

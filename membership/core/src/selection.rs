@@ -13,12 +13,12 @@ use crate::limits::NODES_MAX;
 use crate::quorum::majority;
 use crate::reachability::Reachability;
 
-/// The members of the view to propose.
+/// The membership that the leader should propose.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProposedMembers {
     /// The members with their incarnations.
     pub members: BTreeMap<NodeId, Incarnation>,
-    /// How many of them vote.
+    /// The number of voters among the proposed members.
     pub votes: usize,
 }
 
@@ -33,7 +33,7 @@ pub enum SelectionError {
     NoMajority {
         /// The best group found.
         members: BTreeSet<NodeId>,
-        /// Its votes.
+        /// The number of votes in the best group.
         votes: usize,
         /// Votes that a majority needs.
         needed: usize,
@@ -45,9 +45,9 @@ pub enum SelectionError {
 
 /// The group that `leader` should propose, given the reachability matrix.
 ///
-/// Among the fully connected groups with a majority of `voters`, it prefers the most voters, the most members, the one
-/// containing the leader, the most current members (`current_members`), and finally the lowest ids. The result is
-/// deterministic. If the leader is not in the group, it should transfer leadership.
+/// Among the fully connected groups with a majority of `voters`, the selection prefers the most voters, the most
+/// members, the one containing the leader, the most current members (`current_members`), and finally the lowest ids.
+/// The result is deterministic. If the leader is not in the group, it should transfer leadership.
 pub fn select_members(
     reachability: &Reachability,
     voters: &BTreeSet<NodeId>,
@@ -82,8 +82,8 @@ pub fn select_members(
 /// Like [`select_members`], taking probation into account.
 ///
 /// A repeatedly lost node stays out while any peer has it on probation, or a flapping cable would cause a fencing each
-/// time. Only the returning node is penalized: the peer still counts as reaching it, and so cannot be excluded and
-/// fenced for its caution. If there is no majority without the returning nodes, they are admitted at once.
+/// time. Only the returning node is penalized: the peer that imposes the probation still counts as reaching it, and so
+/// is not excluded and fenced. If there is no majority without the returning nodes, they rejoin at once.
 ///
 /// # Errors
 /// See [`SelectionError`].
@@ -128,8 +128,8 @@ fn unreachable_sets(reachability: &Reachability, nodes: &[NodeId]) -> Vec<NodeBi
     nodes.iter().map(unreachable_from).collect()
 }
 
-/// What one node adds to a group: digits from the most to the least important. Sums of up to 64
-/// weights carry nothing from one digit into the next, so comparing sums compares digit by digit.
+/// A node's weight in the group selection, with one bit field per criterion in order of importance. Sums of up to 64
+/// weights never overflow a field, so comparing sums compares the criteria in order.
 struct NodeWeight;
 
 impl NodeWeight {
@@ -220,7 +220,7 @@ impl CliqueSearch {
     }
 }
 
-/// The ranks in a set, lowest first.
+/// The indexes of the set bits, lowest first.
 fn set_bit_indices(set: NodeBitSet) -> impl Iterator<Item = usize> {
     let mut rest = set;
     std::iter::from_fn(move || {

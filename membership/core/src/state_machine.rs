@@ -52,7 +52,7 @@ enum LeaveState {
     Left,
 }
 
-/// Our own timer. Exists from the first configuration on.
+/// The local heartbeat timer, which exists once the peers have been configured.
 struct HeartbeatTimer {
     next_heartbeat_at: Moment,
     wake_at: Moment,
@@ -85,9 +85,9 @@ impl Membership {
         }
     }
 
-    /// Advances the machine by one input and says what must now be done.
+    /// Handles one input and appends the resulting effects.
     ///
-    /// `now` must not go back; if it does, the time between counts as none.
+    /// `now` must be monotonic. If it goes backwards, the elapsed time counts as zero.
     pub fn step(&mut self, now: Moment, input: Input, effects: &mut Vec<Effect>) {
         self.compensate_local_pause(now, effects);
         match input {
@@ -116,7 +116,7 @@ impl Membership {
         self.peers.get(&peer).and_then(|peer| peer.link_selector.current())
     }
 
-    /// All peers and links as they are at `now`.
+    /// The status of all peers and links at `now`.
     pub fn status(&self, now: Moment) -> Status {
         let lines = self.peers.iter().map(|(&id, peer)| peer.status(id, now, &self.options));
         Status { peers: lines.collect() }
@@ -159,7 +159,7 @@ impl Membership {
         }
     }
 
-    /// Asks for a wake-up at once, at which all heartbeats are sent.
+    /// Requests an immediate wake-up, at which all heartbeats are sent.
     fn schedule_heartbeat_now(&mut self, now: Moment, effects: &mut Vec<Effect>) {
         self.timer =
             Some(HeartbeatTimer { next_heartbeat_at: now, wake_at: now, last_step_at: now });
@@ -221,7 +221,7 @@ impl Membership {
                 LeaveState::Leaving { .. } | LeaveState::Left => self.options.timing().interval / 2,
             };
             let next = timer.next_heartbeat_at + interval;
-            // Heartbeats that were missed are not made up for.
+            // Skip missed heartbeats instead of sending them late.
             timer.next_heartbeat_at = if next > now { next } else { now + interval };
             self.send_heartbeats(now, effects);
         }
@@ -260,7 +260,7 @@ impl Membership {
         }
     }
 
-    /// One heartbeat to everyone, on every link that is due.
+    /// Sends a heartbeat to every peer, on each link where one is due.
     fn send_heartbeats(&mut self, now: Moment, effects: &mut Vec<Effect>) {
         self.heartbeat_rounds += 1;
         match &mut self.leave_state {

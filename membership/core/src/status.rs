@@ -7,21 +7,21 @@ use rota_ids::{Incarnation, LinkId, NodeId};
 use crate::events::LostReason;
 use crate::links::LinkState;
 
-/// All peers, in the order of their ids.
+/// The status of all peers, ordered by node ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// One entry for each configured peer.
     pub peers: Vec<PeerStatus>,
 }
 
-/// One peer.
+/// The status of one peer and its links.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
     /// The peer's node id.
     pub peer: NodeId,
     /// The peer's state.
     pub standing: PeerLiveness,
-    /// Its last known incarnation; `None` before the first heartbeat.
+    /// The peer's last known incarnation; `None` before its first heartbeat.
     pub incarnation: Option<Incarnation>,
     /// Whether heartbeats from another machine with this node id are being ignored.
     pub has_twin: bool,
@@ -29,7 +29,7 @@ pub struct PeerStatus {
     pub longest_silence: Option<Duration>,
     /// The link to use, see [`crate::Membership::best_link`].
     pub best: Option<LinkId>,
-    /// Its links in order.
+    /// The status of each link to the peer, ordered by link number.
     pub links: Vec<LinkStatus>,
 }
 
@@ -38,7 +38,7 @@ pub struct PeerStatus {
 pub enum PeerLiveness {
     /// Configured, but not seen since this daemon started.
     Unheard,
-    /// Reachable.
+    /// The peer is reachable: its heartbeats arrive.
     Heard,
     /// Lost without a graceful leave.
     Lost(LostReason),
@@ -51,7 +51,7 @@ pub enum PeerLiveness {
 /// One link to one peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkStatus {
-    /// Which link.
+    /// The link number.
     pub link: LinkId,
     /// The link's state.
     pub state: LinkState,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// the same changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
-    /// Grows by one with each view.
+    /// The membership's ID, which increases by one with each new membership.
     pub id: ViewId,
     /// The members with their incarnations.
     pub members: BTreeMap<NodeId, Incarnation>,
@@ -19,7 +19,7 @@ pub struct View {
     pub left: BTreeMap<NodeId, Incarnation>,
 }
 
-/// What a new view means for those in the old one. Each list is in the order of node ids.
+/// The difference between two successive memberships. Each list is ordered by node ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewChange {
     /// New members, and members whose host rebooted.
@@ -35,7 +35,7 @@ pub struct ViewChange {
 }
 
 impl View {
-    /// The next view with these members. The nodes in `graceful_leaves` left gracefully.
+    /// The next membership, consisting of `members`. The nodes in `graceful_leaves` left gracefully.
     ///
     /// Nodes that left earlier stay listed until they rejoin.
     pub fn next(
@@ -49,7 +49,7 @@ impl View {
         Self { id: ViewId(self.id.0.saturating_add(1)), members, left }
     }
 
-    /// How `new` differs from this view.
+    /// How the membership `new` differs from this one.
     pub fn diff(&self, new: &Self) -> ViewChange {
         let mut change = ViewChange::default();
         for (&node, &incarnation) in &new.members {

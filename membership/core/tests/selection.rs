@@ -79,7 +79,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
     #[test]
-    fn choose_agrees_with_exhaustive_search(
+    fn member_selection_agrees_with_exhaustive_search(
         (nodes, cuts, voters, current_members, leader) in arb_case()
     ) {
         let chosen = select_members(&matrix_with_cuts(nodes, &cuts), &voters, &current_members, NodeId(leader));
@@ -177,7 +177,7 @@ fn larger_group_wins_even_without_the_leader() {
 }
 
 #[test]
-fn voters_count_before_members() {
+fn selection_prefers_more_voters_to_more_members() {
     // Node 1 reaches only the voters 2 and 3. Nodes 4 to 7 have no vote.
     let cuts = both_directions(&[(1, 4), (1, 5), (1, 6), (1, 7)]);
     let group =

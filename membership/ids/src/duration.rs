@@ -86,7 +86,7 @@ fn split_number(text: &str) -> Option<(u64, &str)> {
     (end > 0).then(|| (digits.bytes().fold(0, step), rest))
 }
 
-/// The part of an ISO 8601 duration after its `P`.
+/// Parses the part of an ISO 8601 duration that follows the `P`.
 fn parse_iso_duration(mut rest: &str) -> Option<Duration> {
     const DAY: u64 = 86_400;
     let mut seconds: u64 = 0;
@@ -107,7 +107,7 @@ fn parse_iso_duration(mut rest: &str) -> Option<Duration> {
             (false, b'W') => 7 * DAY,
             (false, b'D') => DAY,
             (true, b'M') => 60,
-            // Pacemaker takes these without the `T` as well.
+            // Pacemaker accepts hours and seconds even without the `T`.
             (_, b'H') => 3600,
             (_, b'S') => 1,
             _ => return None,
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn duration_with_ignored_text_is_not_tidy() {
+    fn a_duration_with_ignored_text_does_not_parse_exactly() {
         for text in ["10", "10 MIN", "1hr", "5 seconds", "PT1M30S"] {
             assert!(parses_exactly(text), "{text}");
         }

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A point on this host's monotonic clock, as the time since an origin of the host's own.
+/// A point on this host's monotonic clock, as the time since a host-specific origin.
 ///
-/// Two hosts' moments cannot be compared; inside one process all of them can.
+/// Moments from one process are comparable; those from different hosts are not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Moment(Duration);
 

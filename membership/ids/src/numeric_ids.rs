@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A full node of the cluster. Never 0, never given to another node later.
+/// The ID of a full cluster node. It is never 0 and is never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct NodeId(pub u32);
@@ -14,9 +14,9 @@ pub struct NodeId(pub u32);
 #[serde(transparent)]
 pub struct LinkId(pub u8);
 
-/// A boot of a host: a random number kept under /run, which a power-cut erases.
+/// Identifies one boot of a host: a random number stored under `/run`, which a power cut erases.
 ///
-/// Not the kernel's boot id: hosts made of namespaces share one kernel.
+/// The kernel's boot ID is not used, because hosts simulated with namespaces share one kernel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BootId(pub u64);
@@ -52,7 +52,7 @@ impl BootId {
     }
 }
 
-/// A start of the daemon within one boot, counted upwards.
+/// The sequence number of a daemon start within one boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct StartId(pub u32);
@@ -69,7 +69,7 @@ pub struct Incarnation {
     pub start: StartId,
 }
 
-/// A membership that the log has committed; grows by one with each.
+/// The ID of a membership committed to the Raft log. It increases by one with each membership.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

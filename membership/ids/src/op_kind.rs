@@ -10,7 +10,7 @@ use crate::Text;
 pub enum OpKind {
     /// Starts the resource.
     Start,
-    /// Stops it.
+    /// Stops the resource.
     Stop,
     /// Promotes an instance.
     Promote,

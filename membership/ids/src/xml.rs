@@ -1,18 +1,18 @@
 //! Escaping for XML and HTML output.
 
-/// The characters to escape. Rota's output formats differ in this, and their bytes must not change.
+/// Selects the characters to escape. Rota's output formats use different sets, and must stay byte-identical.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Escaping {
     /// `<`, `>` and `&`, for element content.
     Content,
-    /// Also `"`, for an attribute value.
+    /// Escapes `<`, `>`, `&` and `"`, for a double-quoted attribute value.
     DoubleQuoted,
-    /// Also `"`, `'` and carriage returns.
+    /// Escapes `<`, `>`, `&`, both kinds of quote and carriage returns.
     AnyQuoted,
-    /// Also `"`, tabs and line ends, which parsers would turn into spaces (XML 1.0 §3.3.3).
+    /// Escapes `<`, `>`, `&` and `"`, and also tabs and line ends, which parsers turn into spaces (XML 1.0 §3.3.3).
     Whitespace,
-    /// All of these, and control characters. Those that XML 1.0 cannot represent become U+FFFD.
+    /// Escapes markup, quotes and control characters. Those that XML 1.0 cannot represent become U+FFFD.
     Full,
 }
 

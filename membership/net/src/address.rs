@@ -10,7 +10,7 @@ use rota_membership::{LINKS_MAX, PeerLinks};
 pub struct PeerAddresses {
     /// The peer's node id.
     pub peer: NodeId,
-    /// Its address on link 0, 1 and so on; `None` where it has none.
+    /// The peer's address on each link, by link number; `None` where it has none.
     pub addresses: Vec<Option<SocketAddr>>,
 }
 

@@ -3,28 +3,28 @@
 
 use crate::crypto::RejectReason;
 
-/// Counted since the start of the thread, over all links.
+/// Datagram counters for all links, since the heartbeat thread started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
     /// Heartbeats given to the kernel.
     pub sent: u64,
     /// Heartbeats that the kernel did not take (no route, interface down, buffer full).
     pub send_failed: u64,
-    /// Datagrams that arrived, good and bad.
+    /// Datagrams received, including rejected ones.
     pub received: u64,
     /// Receive errors.
     pub receive_failed: u64,
-    /// Too short or too long for an encrypted heartbeat.
+    /// Datagrams rejected as too short or too long for an encrypted heartbeat.
     pub rejected_size: u64,
-    /// Another format or a version that we do not know.
+    /// Datagrams rejected for an unknown format or version.
     pub rejected_version: u64,
-    /// From a node that is not configured, to another node, or on another link than it says.
+    /// Datagrams rejected for an unconfigured sender, the wrong recipient or the wrong link number.
     pub rejected_address: u64,
     /// Failed authentication: a wrong key or a modified datagram.
     pub rejected_key: u64,
-    /// Seen before, or too old to tell.
+    /// Datagrams rejected as replayed, or as older than the replay window.
     pub rejected_replayed: u64,
-    /// Authentic, but not a heartbeat that we can read.
+    /// Datagrams that passed authentication, but are not valid heartbeats.
     pub rejected_content: u64,
 }
 

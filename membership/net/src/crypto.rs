@@ -1,4 +1,4 @@
-//! Every datagram is sealed: encrypted and authenticated with the cluster's link key.
+//! Encrypts and authenticates every datagram with the cluster's link key.
 //!
 //! # On the wire
 //!
@@ -7,16 +7,14 @@
 //! sealed heartbeat | tag 16
 //! ```
 //!
-//! Numbers are big-endian. The header is authenticated as associated data. Before the tag has been
-//! checked only the header's fixed fields are looked at, to drop what is not for us and to find
-//! the key; nothing of the content is parsed.
+//! Numbers are big-endian. The header is authenticated as associated data. Before the tag is verified, only the
+//! header's fixed fields are read, to drop misaddressed datagrams and to select the key.
 //!
 //! # Nonces
 //!
-//! XChaCha20-Poly1305 takes 24 bytes: the sender's *salt* (12 bytes from the system's random
-//! numbers, new at every start of the thread), the receiver, the link and a counter of this pair.
-//! No nonce comes twice within a start, whoever it is sent to, and two starts differ in the salt;
-//! nothing has to be remembered on disk.
+//! The 24-byte XChaCha20-Poly1305 nonce consists of the sender's *salt* (12 random bytes, new at each thread start),
+//! the receiver, the link, and a counter per receiver and link. Nonces are unique within a start, and starts differ in
+//! their salt, so no state is needed on disk.
 //!
 //! # Replay protection
 //!
@@ -57,7 +55,7 @@ pub const OVERHEAD: usize = HEADER_LEN + TAG_LEN;
 pub struct Key(Zeroizing<[u8; 32]>);
 
 impl Key {
-    /// Takes the key over.
+    /// Wraps the raw key bytes.
     pub fn new(bytes: [u8; 32]) -> Self {
         Self(Zeroizing::new(bytes))
     }
@@ -85,22 +83,22 @@ pub enum RejectReason {
     Size,
     /// Another format or version.
     Version,
-    /// Its sender is not configured.
+    /// The sender is not a configured peer.
     Stranger,
-    /// It is addressed to another node or link.
+    /// The datagram is addressed to another node or link.
     Misdirected,
     /// Authentication failed with all keys.
     Key,
-    /// It was seen before or is too old to tell.
+    /// The datagram was received before, or is older than the replay window.
     Replayed,
-    /// Authentic, but unreadable.
+    /// The datagram is authentic, but is not a valid heartbeat.
     Content,
 }
 
 /// A decrypted datagram.
 #[derive(Debug, PartialEq, Eq)]
 pub struct DecryptedDatagram<'a> {
-    /// Its sender.
+    /// The node that sent the datagram.
     pub from: NodeId,
     /// The sender's incarnation.
     pub incarnation: Incarnation,
@@ -108,7 +106,7 @@ pub struct DecryptedDatagram<'a> {
     pub plain: &'a [u8],
 }
 
-/// A key ready for use.
+/// The cipher and key hint derived from one link key.
 struct Cipher {
     key_hint: [u8; 2],
     cipher: XChaCha20Poly1305,
@@ -139,7 +137,7 @@ pub struct Encryptor {
 }
 
 impl Encryptor {
-    /// Creates a sealer. `salt` must be random and never reused.
+    /// Creates an encryptor. `salt` must be random and never reused.
     pub fn new(local_id: NodeId, incarnation: Incarnation, salt: [u8; 12], keys: &Keys) -> Self {
         let cipher = Cipher::new(&keys.current);
         Self { local_id, incarnation, salt, cipher, counters: BTreeMap::new() }
@@ -195,7 +193,7 @@ pub struct Decryptor {
 }
 
 impl Decryptor {
-    /// An opener that knows no peers yet.
+    /// Creates a decryptor that accepts no peers yet.
     pub fn new(local_id: NodeId, keys: &Keys) -> Self {
         let (peers, windows) = (BTreeSet::new(), BTreeMap::new());
         Self { local_id, ciphers: ciphers(keys), peers, windows }
@@ -283,11 +281,11 @@ fn ciphers(keys: &Keys) -> Vec<Cipher> {
     all.filter_map(Cipher::new).collect()
 }
 
-/// Which of the newest 64 counters have passed (RFC 4303 §3.4.3).
+/// Records which of the latest 64 datagram counters have been accepted (RFC 4303 §3.4.3).
 #[derive(Default)]
 struct ReplayWindow {
     highest_counter: u64,
-    /// Bit i: `newest - i` has passed.
+    /// Bit `i` is set if the counter `highest_counter - i` has been accepted.
     seen_bitmap: u64,
 }
 
@@ -367,7 +365,7 @@ impl Header {
         nonce[..12].copy_from_slice(&self.salt);
         nonce[12..16].copy_from_slice(&self.to.0.to_be_bytes());
         nonce[16..].copy_from_slice(&self.counter.to_be_bytes());
-        // 56 bits of counter last for a hundred million years of heartbeats.
+        // The link number replaces the counter's top byte; 56 bits last for a hundred million years.
         nonce[16] = self.link.0;
         nonce
     }

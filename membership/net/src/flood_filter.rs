@@ -37,9 +37,9 @@ const UDP_HEADER_LEN: u32 = 8;
 
 /// `BPF_LD | BPF_W | BPF_ABS`: load the 32 bits at an offset.
 const BPF_LOAD_WORD: u16 = 0x20;
-/// `BPF_JMP | BPF_JEQ | BPF_K`: skip some steps if they equal a number, others if not.
+/// `BPF_JMP | BPF_JEQ | BPF_K`: branch on whether the loaded word equals a constant.
 const BPF_JUMP_IF_EQUAL: u16 = 0x15;
-/// `BPF_RET | BPF_K`: keep so many bytes of the datagram.
+/// `BPF_RET | BPF_K`: return the number of datagram bytes to keep.
 const BPF_RETURN: u16 = 0x06;
 
 /// Accepts only datagrams with one of these prefixes, replacing any earlier filter.

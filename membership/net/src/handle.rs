@@ -21,7 +21,7 @@ use crate::privileges::{PrivilegeOutcome, Privileges};
 use crate::thread::HeartbeatThread;
 use crate::udp;
 
-/// Everything the thread needs.
+/// The configuration of the heartbeat thread.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// This node's id.
@@ -54,9 +54,9 @@ pub enum Error {
     /// A socket could not be bound.
     #[error("could not bind the address {address} of link {link}")]
     Bind {
-        /// Counted from 0.
+        /// The link number, counted from 0.
         link: usize,
-        /// Our address on it.
+        /// The local address that could not be bound.
         address: SocketAddr,
         /// The system error.
         source: io::Error,
@@ -64,10 +64,10 @@ pub enum Error {
     /// The system provided no random numbers for the nonce salt.
     #[error("could not get random numbers: {0}")]
     Random(getrandom::Error),
-    /// The thread could not be made.
+    /// The heartbeat thread could not be spawned.
     #[error("the heartbeat thread could not be started")]
     Thread(#[source] io::Error),
-    /// The thread is gone.
+    /// The heartbeat thread has exited or does not respond.
     #[error("the daemon's heartbeat thread is unresponsive")]
     Gone,
 }
@@ -88,9 +88,9 @@ pub(crate) enum Command {
 /// The thread's answer to [`Handle::status`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetStatus {
-    /// Peers and links.
+    /// The status of all peers and their links.
     pub table: Status,
-    /// Datagrams in and out.
+    /// The counters of sent, received and rejected datagrams.
     pub counters: Counters,
     /// Whether datagrams failed authentication in the last few seconds.
     pub other_keys: bool,
@@ -130,7 +130,7 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
     let counter = progress.clone();
     let builder = std::thread::Builder::new().name("rota-heartbeat".into()).stack_size(STACK_SIZE);
     let thread = builder.spawn(move || {
-        // Before the first heartbeat: locking what is in use may take a while.
+        // Request the privileges before the first heartbeat, because locking memory may take a while.
         let _gone = granted
             .send(crate::privileges::request_privileges(config.realtime, config.lock_memory));
         HeartbeatThread::new(config, sockets, salt, inbox, listener, counter, report).run();
@@ -141,7 +141,7 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
     Ok(Handle { progress, commands, waker, privileges, unbound: Mutex::new(unbound), thread })
 }
 
-/// A link that cannot be bound is down. It is an error only if no other link can be bound.
+/// Binds a socket per link. A link that cannot be bound is marked as down; binding fails only if none succeeds.
 fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, UnboundLinks), Error> {
     let bound = links.iter().enumerate().map(|(link, &address)| bind(link, address));
     let bound: Vec<_> = bound.collect();
@@ -170,7 +170,7 @@ fn check_peers(peers: &[PeerAddresses]) -> Result<(), Error> {
     if peers.len() >= NODES_MAX { Err(Error::Peers(peers.len())) } else { Ok(()) }
 }
 
-/// A byte on the first end wakes the thread out of its poll on the second.
+/// Creates a socket pair. Writing a byte to the first socket wakes the thread that polls the second.
 fn waker_pair() -> io::Result<(UnixStream, UnixStream)> {
     let (ours, theirs) = UnixStream::pair()?;
     ours.set_nonblocking(true)?;
@@ -242,7 +242,7 @@ impl Handle {
         self.unbound.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The table of links and the counters. It waits for the thread, usually for microseconds.
+    /// Fetches the link status and the counters from the heartbeat thread, which usually takes microseconds.
     pub fn status(&self) -> Result<NetStatus, Error> {
         let (answer, answered) = mpsc::sync_channel(1);
         self.send(Command::Status(answer))?;

@@ -5,7 +5,7 @@ use std::io;
 use nix::sys::mman::{MlockAllFlags, mlockall};
 use nix::sys::resource::{RLIM_INFINITY, Resource, getrlimit};
 
-/// Above all ordinary threads, below the kernel's own real-time threads (which use 50 and 99).
+/// The heartbeat thread's real-time priority: above ordinary threads, below the kernel's own (50 and 99).
 const PRIORITY: i32 = 10;
 
 /// The bit of CAP_IPC_LOCK in a capability set (capability.h).
@@ -25,7 +25,7 @@ pub struct Privileges {
 pub enum PrivilegeOutcome {
     /// The privilege was granted.
     Granted,
-    /// Refused, and why. Heartbeats go on without it.
+    /// The privilege was refused, for the given reason. Heartbeats continue without it.
     Refused(String),
     /// Disabled in the configuration.
     NotAsked,
@@ -40,7 +40,7 @@ impl PrivilegeOutcome {
     }
 }
 
-/// Asks for both, for the calling thread (priority) and the whole process (memory).
+/// Requests real-time priority for the calling thread, and locked memory for the whole process.
 pub(crate) fn request_privileges(realtime: bool, lock_memory: bool) -> Privileges {
     Privileges {
         realtime: PrivilegeOutcome::request_if(realtime, set_realtime),
@@ -58,10 +58,9 @@ fn set_realtime() -> io::Result<()> {
     if rc == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Locks every page from the moment it is first used, and none before: thread stacks and arenas
-/// that are merely reserved stay out of memory.
+/// Locks each page into RAM on first use, so that merely reserved stacks and arenas take no memory.
 fn lock_all_memory() -> io::Result<()> {
-    // Under a finite limit a granted lock would make later allocations of the daemon fail.
+    // Do not lock under a finite `RLIMIT_MEMLOCK`, which would make later allocations fail.
     if !may_lock_without_limit()? {
         return Err(io::Error::other(
             "the process has a limit on locked memory (RLIMIT_MEMLOCK) and lacks the capability \

@@ -27,13 +27,13 @@ use crate::limits::{
     THROTTLE_REJECTIONS,
 };
 
-/// Everything the thread owns.
+/// The heartbeat thread's state: the membership state machine, the sockets and the ciphers.
 pub(crate) struct HeartbeatThread {
     membership: Membership,
     encryptor: Encryptor,
     decryptor: Decryptor,
     sockets: Vec<Option<UdpSocket>>,
-    /// The links that have an address. One without a socket stays in the table, where it shows as down.
+    /// The links that have a local address. A link without a socket is still listed in the status, as down.
     configured_links: BTreeSet<LinkId>,
     peers: BTreeMap<NodeId, PeerAddresses>,
     inbox: Receiver<Command>,
@@ -43,7 +43,7 @@ pub(crate) struct HeartbeatThread {
     counters: Counters,
     last_auth_failure_at: Option<Moment>,
     flood_detector: FloodDetector,
-    /// Since when the kernel filters what arrives, in a flood.
+    /// When the kernel flood filter was attached; `None` while it is detached.
     filter_attached_at: Option<Moment>,
     clock_origin: Instant,
     wake_at: Option<Moment>,
@@ -197,7 +197,7 @@ impl HeartbeatThread {
         }
         for (link, socket) in (0u8..).zip(&self.sockets) {
             let Some(socket) = socket else { continue };
-            // If the kernel lacks the memory, the flood takes this link down.
+            // Best effort: if the kernel has no memory for the filter, the flood takes this link down.
             let _best_effort =
                 flood_filter::attach(socket, &self.decryptor.valid_prefixes(LinkId(link)));
         }
@@ -210,7 +210,7 @@ impl HeartbeatThread {
         }
         self.filter_attached_at = None;
         for socket in self.sockets.iter().flatten() {
-            // There is no filter if attaching it failed.
+            // Ignore errors: there is no filter to detach if attaching it failed.
             let _none = flood_filter::detach(socket);
         }
     }
@@ -295,7 +295,7 @@ impl HeartbeatThread {
     }
 }
 
-/// What poll found.
+/// The sockets that `ppoll` reported as readable.
 struct ReadySockets {
     has_commands: bool,
     links: Vec<LinkId>,

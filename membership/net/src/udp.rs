@@ -10,10 +10,10 @@ use crate::limits::RECEIVE_BUFFER;
 /// DSCP class selector 6, network control (RFC 4594 §3.1), as the TOS byte holds it.
 const TOS_NETWORK_CONTROL: u32 = 48 << 2;
 
-/// The socket of a link, bound to our address on it.
+/// Creates a link's UDP socket, bound to the local address.
 ///
-/// An address that no interface has yet is bound all the same: an interface that is down at boot
-/// makes a silent link, not a daemon that does not start.
+/// Binding succeeds even if no interface has the address yet, so an interface that is down at boot does not keep the
+/// daemon from starting.
 pub(crate) fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
     let socket = Socket::new(Domain::for_address(local), Type::DGRAM, Some(Protocol::UDP))?;
     socket.set_nonblocking(true)?;
@@ -25,7 +25,7 @@ pub(crate) fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
         // Best effort: networks with QoS then prioritize heartbeats.
         let _best_effort = socket.set_tos_v4(TOS_NETWORK_CONTROL);
     }
-    // The kernel caps it; a smaller buffer serves too.
+    // Best effort: the kernel caps the receive buffer size, and a smaller buffer also works.
     let _best_effort = socket.set_recv_buffer_size(RECEIVE_BUFFER);
     socket.bind(&local.into())?;
     Ok(socket.into())

@@ -55,7 +55,7 @@ proptest! {
     }
 
     #[test]
-    fn every_changed_bit_is_noticed(bit in 0usize..(100 + OVERHEAD) * 8) {
+    fn a_datagram_with_any_changed_bit_is_rejected(bit in 0usize..(100 + OVERHEAD) * 8) {
         let mut datagram = encrypt(&mut new_encryptor(1, 7), &[42; 100]);
         datagram[bit / 8] ^= 1 << (bit % 8);
         prop_assert!(decrypt(&mut new_decryptor(&[7]), LINK, &datagram).is_err());
@@ -102,7 +102,7 @@ proptest! {
 }
 
 #[test]
-fn another_link_another_receiver_and_another_sender_are_refused() {
+fn a_datagram_with_the_wrong_link_receiver_or_sender_is_rejected() {
     let datagram = encrypt(&mut new_encryptor(1, 7), b"hello");
     assert_eq!(
         decrypt(&mut new_decryptor(&[7]), LinkId(0), &datagram),

@@ -33,7 +33,7 @@ impl DataState {
     }
 }
 
-/// The suffix written when the data is on a separate mount.
+/// The text appended to the marker file when the data is on a separate mount.
 const SEPARATE_MOUNT_SUFFIX: &str = ", on a disk of its own";
 
 /// The marker file.
@@ -69,7 +69,7 @@ impl DataMarker {
     /// Writes the marker. If that fails, removes it, because the old content would be wrong.
     ///
     /// # Errors
-    /// If the removal fails too.
+    /// If the marker can be neither written nor removed.
     pub fn write(&self, state: DataState) -> Result<(), Failure> {
         let suffix =
             if self.is_on_separate_mount().unwrap_or(false) { SEPARATE_MOUNT_SUFFIX } else { "" };

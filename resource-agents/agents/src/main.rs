@@ -2,7 +2,7 @@
 //! `ocf:rota:vip`. Called as `rota-agent`, it takes the agent as its first argument (`rota-agent vip monitor`).
 //! `rota-agent list` prints the names to link.
 //!
-//! They are plain OCF 1.1 agents, so they run under any cluster manager or by hand.
+//! All are plain OCF 1.1 agents, so they run under any cluster manager or by hand.
 
 use std::ffi::OsStr;
 use std::path::Path;

@@ -12,7 +12,7 @@ use crate::program::run;
 
 pub use crate::compat::node_attributes_aliases::*;
 
-/// How long a tool may take.
+/// The timeout of one call of `attrd_updater`, `crm_attribute` or `crm_node`.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Before a stop, each of two tool calls may take the remaining time divided by this.
@@ -28,7 +28,7 @@ const NO_SUCH_ATTRIBUTE_CODES: [i32; 2] = [105, 78];
 /// If the query fails.
 pub fn query_all_nodes(attribute: &str) -> Result<BTreeMap<String, String>, Failure> {
     let mut tool = Command::new("attrd_updater");
-    // If this is set, Pacemaker's tool reports only one node, even with -A.
+    // Unset `on_node`, which would make Pacemaker's attrd_updater report only one node, even with -A.
     tool.env_remove("OCF_RESKEY_CRM_meta_on_node");
     let result = run(tool.args(["-n", attribute, "-Q", "-A"]), TOOL_TIMEOUT)?;
     match result.status.code() {
@@ -38,7 +38,7 @@ pub fn query_all_nodes(attribute: &str) -> Result<BTreeMap<String, String>, Fail
     }
 }
 
-/// Lines of `name="..." host="..." value="..."`.
+/// Parses `name="..." host="..." value="..."` lines into each host's value.
 fn parse_attrd_output(output: &str) -> BTreeMap<String, String> {
     let part = |line: &str, name: &str| {
         let (_, rest) = line.split_once(&format!("{name}=\""))?;
@@ -86,13 +86,13 @@ pub fn log_and_ignore(result: Result<(), Failure>) {
     }
 }
 
-/// The names of all nodes of the cluster, those that are off as well.
+/// The names of all cluster nodes, including offline ones.
 ///
 /// # Errors
 /// When the cluster manager does not answer.
 pub fn cluster_nodes() -> Result<Vec<String>, Failure> {
     let output = run_checked(Command::new("crm_node").arg("-l"), TOOL_TIMEOUT)?;
-    // "1 node1 member"
+    // Each line has the form "1 node1 member".
     Ok(output
         .lines()
         .filter_map(|line| line.split_whitespace().nth(1))

@@ -1,4 +1,4 @@
-//! Servers that outlive the agent's call, and their processes.
+//! Starts, finds and stops the server processes that outlive an agent call.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -24,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The grace period for stopping an unresponsive server.
 const HUNG_SERVER_GRACE: Duration = Duration::from_secs(15);
 
-/// How long the kernel may take to end what was killed.
+/// How long to wait for a process to exit after SIGKILL.
 const SIGKILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The open file limit for servers, as set by the RabbitMQ packages.
@@ -33,7 +33,7 @@ const OPEN_FILES: u64 = 65_536;
 /// Runs a program to completion and returns its output.
 ///
 /// # Errors
-/// If it cannot be run, exceeds `timeout` or fails. A failure includes the last line of output.
+/// If the program cannot be run, exceeds `timeout` or fails. A failure includes its last line of output.
 pub fn run_checked(command: &mut Command, timeout: Duration) -> Result<String, Failure> {
     let ProgramOutput { status, said: output } = run(command, timeout)?;
     if status.success() {
@@ -64,7 +64,7 @@ pub fn spawn_detached(server: &Command, log: &Path) -> Result<Child, Failure> {
         };
     }
     command.current_dir(server.get_current_dir().unwrap_or(Path::new("/"))).stdin(Stdio::null());
-    // A server needs a higher limit than it inherits from the cluster manager's service.
+    // Raise the open file limit: a server needs more than it inherits from the cluster manager's service.
     let (_, hard_limit) = getrlimit(Resource::RLIMIT_NOFILE).unwrap_or((0, OPEN_FILES));
     if setrlimit(Resource::RLIMIT_NOFILE, hard_limit.max(OPEN_FILES), hard_limit.max(OPEN_FILES))
         .is_err()
@@ -81,13 +81,13 @@ fn spawn_failure(command: &Command, error: &std::io::Error) -> Failure {
     Failure::new(OcfCode::NotInstalled, format!("{program}: {error}"))
 }
 
-/// What /proc says of a process.
+/// A process, as read from `/proc`.
 pub struct Process {
     /// The process ID.
     pub pid: i32,
     /// The first 15 characters of the program name.
     pub name: String,
-    /// The user that it runs as.
+    /// The process's real user ID.
     pub user: u32,
     /// The session ID.
     pub session: i32,
@@ -128,7 +128,7 @@ impl Process {
             .any(|candidate| candidate == arg.as_ref().as_bytes())
     }
 
-    /// Whether it is this program, or an interpreter with this script.
+    /// Whether the process runs `program`, directly or as the script of a Python interpreter.
     pub fn runs_program(&self, program: &Path) -> bool {
         cmdline_runs_program(&self.cmdline(), program)
     }
@@ -138,7 +138,7 @@ fn cmdline_runs_program(line: &[u8], program: &Path) -> bool {
     let mut args = line.split(|byte| *byte == 0).map(|arg| Path::new(OsStr::from_bytes(arg)));
     let first = args.next().unwrap_or(Path::new(""));
     let is_python = first.file_name().is_some_and(|name| name.as_bytes().starts_with(b"python"));
-    // Packages may have options for the interpreter in a script's first line, such as -s.
+    // Skip interpreter options such as -s, which packages may put in a script's shebang line.
     let is_option = |arg: &&Path| arg.as_os_str().as_bytes().starts_with(b"-");
     first == program || is_python && args.find(|arg| !is_option(arg)) == Some(program)
 }
@@ -163,9 +163,9 @@ fn live_thread_dir(process: &Path) -> Option<PathBuf> {
 /// Identifies a server's processes by working directory and user. Using both excludes an administrator's shell.
 pub struct WorkdirMatcher {
     path: PathBuf,
-    /// `None` if the directory is missing or inaccessible.
+    /// The directory's device and inode; `None` if it is missing or inaccessible.
     inode: Option<DeviceInode>,
-    /// None when there is no such user.
+    /// The server's user ID; `None` if the user does not exist.
     uid: Option<u32>,
     /// A command-line argument that identifies the server while it still runs as root.
     identifying_arg: String,

@@ -19,10 +19,10 @@ pub use crate::compat::program_aliases::*;
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// How long a killed program may take to exit.
 const SIGKILL_TIMEOUT: Duration = Duration::from_secs(1);
-/// How much of the end of the output is kept.
+/// The maximum size of the captured output. Only the end of longer output is kept.
 const OUTPUT_BYTES_MAX: u64 = 64 * 1024;
 
-/// A program that has ended.
+/// The exit status and output of a finished program.
 pub struct ProgramOutput {
     /// The exit status.
     pub status: ExitStatus,
@@ -33,13 +33,13 @@ pub struct ProgramOutput {
 /// Runs a program to completion. Background children that keep its output open do not delay the result.
 ///
 /// # Errors
-/// If it cannot be started, or exceeds `timeout` and is killed.
+/// If the program cannot be started, or exceeds `timeout` and is killed.
 pub fn run(command: &mut Command, timeout: Duration) -> Result<ProgramOutput, Failure> {
     let name = command.get_program().to_string_lossy().into_owned();
     let to_failure = |error: std::io::Error| {
         Failure::new(OcfCode::NotInstalled, format!("{name} cannot be run: {error}"))
     };
-    // A pipe would need constant reading, and has no end of file while a child holds it open.
+    // Capture into a memfd: a pipe needs constant reading, and has no EOF while a child holds it open.
     let output = memfd_create("output", MFdFlags::MFD_CLOEXEC).map_err(|e| to_failure(e.into()))?;
     let mut output = File::from(output);
     command.stdin(Stdio::null()).process_group(0);
@@ -80,7 +80,7 @@ pub fn run(command: &mut Command, timeout: Duration) -> Result<ProgramOutput, Fa
 /// standard input. `identifying_args` only identify the process, to operators and to [`crate::cmdline_matcher`].
 ///
 /// # Errors
-/// If it cannot be started.
+/// If the task's process cannot be started.
 pub fn spawn_background_task(
     agent: &str,
     task: &str,
@@ -90,7 +90,7 @@ pub fn spawn_background_task(
     let to_failure =
         |error| Failure::generic(format!("could not start the background task '{task}': {error}"));
     let mut command = Command::new(std::env::current_exe().map_err(to_failure)?);
-    // This program may have been called through a link with the agent's name.
+    // Override argv[0], because this program may have been called through a link with the agent's name.
     command
         .arg0("rota-agent")
         .args([agent, task])

@@ -82,7 +82,7 @@ fn rejected_password_keeps_the_node_available() {
 }
 
 #[test]
-fn slow_callers_keep_nobody_waiting() {
+fn slow_http_clients_do_not_delay_other_health_checks() {
     let Some([host]) = create_hosts() else { return };
     let client = [("client", "true")];
     assert_eq!(host.run_agent("galera-health", "start", &client).code, SUCCESS);
@@ -118,7 +118,7 @@ fn start_reports_a_port_in_use() {
 }
 
 #[test]
-fn it_listens_only_on_the_address_of_its_node() {
+fn the_health_responder_listens_only_on_its_nodes_address() {
     let Some([host]) = create_hosts() else { return };
     let call = |action: &str, map: &str| {
         let parameters = [("address_map", map), ("CRM_meta_on_node", "a"), ("client", "false")];

@@ -120,7 +120,7 @@ fn start_and_stop_can_be_repeated_and_leave_nothing() {
 }
 
 #[test]
-fn no_request_fails_while_it_reloads() {
+fn no_request_fails_while_haproxy_reloads() {
     const RELOADS: usize = 3;
     let Some(balancer) = HaproxyFixture::new() else { return };
     assert_eq!(balancer.call("start", &[]).code, SUCCESS);

@@ -216,7 +216,7 @@ fn failed_join_is_retried_with_an_empty_database() {
 }
 
 #[test]
-fn a_node_whose_disk_is_not_mounted_is_not_forgotten() {
+fn a_broker_with_an_unmounted_disk_is_not_removed_from_rabbitmq() {
     let host = Host::new();
     fs::remove_dir_all(host.database()).unwrap();
     fs::write(host.path("home.rota"), "served, on a disk of its own\n").unwrap();
@@ -239,7 +239,7 @@ fn host_name_must_match_the_node_name() {
 }
 
 #[test]
-fn a_node_whose_list_of_members_is_damaged_is_not_forgotten() {
+fn a_broker_with_a_damaged_member_list_is_not_removed_from_rabbitmq() {
     let host = Host::new();
     // A power failure has emptied the file.
     fs::write(host.database().join("cluster_nodes.config"), "").unwrap();
@@ -255,7 +255,7 @@ fn a_node_whose_list_of_members_is_damaged_is_not_forgotten() {
 /// Regression: Khepri, the default since RabbitMQ 4.2, writes none of Mnesia's files. A node was treated as empty and
 /// waited forever for the bootstrap node, which waited for a majority.
 #[test]
-fn a_host_with_khepri_has_data() {
+fn a_khepri_database_is_recognised_as_existing_data() {
     let host = Host::new();
     fs::remove_file(host.database().join("schema.DAT")).unwrap();
     let store = host.database().join("coordination").join(&host.name).join("RABBIT1");

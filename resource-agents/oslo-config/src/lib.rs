@@ -1,7 +1,7 @@
 //! Reads OpenStack's configuration files as oslo.config does.
 //!
-//! General INI parsers disagree with it on quotes, colons, continuation lines and the case of
-//! section names. References to other options (`$name`) are not expanded.
+//! General INI parsers differ from oslo.config on quotes, colons, continuation lines and the case of section names.
+//! References to other options (`$name`) are not expanded.
 
 use std::collections::BTreeMap;
 

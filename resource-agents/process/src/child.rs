@@ -33,11 +33,11 @@ pub use crate::compat::child_aliases::*;
 pub struct Invocation {
     /// The program's path.
     pub program: PathBuf,
-    /// Its arguments.
+    /// The program's arguments.
     pub args: Vec<OsString>,
-    /// Its whole environment.
+    /// The program's complete environment; nothing is inherited.
     pub env: BTreeMap<String, String>,
-    /// How much of each stream is kept.
+    /// How many bytes are kept from the end of each output stream.
     pub output_limit: usize,
 }
 
@@ -48,13 +48,13 @@ pub enum ExitKind {
     Exited(i32),
     /// The process was killed by this external signal.
     Signaled(i32),
-    /// It was killed at its deadline.
+    /// The process was killed at its deadline.
     TimedOut,
-    /// It was killed since its result was no longer wanted.
+    /// The process was killed because its operation was cancelled.
     Cancelled,
-    /// It ended and left no result (its keeper was killed).
+    /// The exit status is unknown, because the keeper (the helper process that runs the agent) was killed.
     Lost,
-    /// It was never started.
+    /// The process could not be started, for the given reason.
     Failed(String),
 }
 
@@ -77,7 +77,7 @@ pub struct ProcessResult {
     pub stdout: String,
     /// The end of standard error.
     pub stderr: String,
-    /// How long it ran.
+    /// How long the process ran.
     pub ran: Duration,
     /// The process group, if part of it survived SIGKILL. It is blocked in the kernel, and its system call may still
     /// take effect.
@@ -133,7 +133,7 @@ pub async fn run_with_input(
             Err(exit) => return ProcessResult::not_started(exit),
         };
     let mut kill_guard = KillOnDrop(Some(group));
-    // Start the guard before the agent gets its input. Fencing must proceed even without a guard.
+    // Start the kill guard before the agent gets its input. Fencing must proceed even if that fails.
     let _guard = KillGuard::spawn(group, deadline).await.inspect_err(|error| {
         tracing::warn!(%error, "could not start the helper process that kills a running agent if Rota dies, so the agent could be left \
          running");
@@ -146,13 +146,13 @@ pub async fn run_with_input(
             () = streams.read_chunk() => {}
             () = sleep_until(deadline) => {
                 signal_group(group, Signal::SIGKILL);
-                // SIGKILL does not end a process that is blocked on a dead disk or server.
+                // Bound the wait: SIGKILL does not end a process that is blocked on a dead disk or server.
                 let _ = tokio::time::timeout(KILL_WAIT / 2, child.wait()).await;
                 break ExitKind::TimedOut;
             }
         }
     };
-    // The process group ID may now be reused.
+    // Do not kill the group on drop any more, because its ID may now be reused.
     kill_guard.0 = None;
     let (stdout, stderr) = streams.finish();
     ProcessResult { end: exit, stdout, stderr, ran: started_at.elapsed(), stuck: None }
@@ -219,8 +219,8 @@ pub async fn supervise(
                 return match stage {
                     TerminationStage::Running => {
                         if matches!(exit, ExitKind::Signaled(_)) {
-                            // The signal may have hit only the keeper. The action counts as finished, so anything that
-                            // continued could start the service twice.
+                            // Kill the group: the signal may have hit only the keeper (the agent's parent process). The
+                            // action counts as finished, so a survivor could start the service twice.
                             signal_group(group, Signal::SIGKILL);
                         }
                         exit
@@ -260,7 +260,7 @@ pub async fn surviving_group(exit: &ExitKind, group: Pid) -> Option<Pid> {
     (was_killed && survives_sigkill(group).await).then_some(group)
 }
 
-/// Whether something of a killed group is still there after [`KILL_WAIT`].
+/// Whether any process of a killed group is still alive after [`KILL_WAIT`].
 async fn survives_sigkill(group: Pid) -> bool {
     let deadline = Instant::now() + KILL_WAIT;
     while is_group_alive(group) {

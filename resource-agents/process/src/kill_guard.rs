@@ -14,23 +14,23 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::limits::GUARD_GRACE;
 
-/// `sh` cannot wait for a pipe and for a time at once.
+/// The guard runs in bash, because `sh` cannot read from a pipe with a timeout.
 const SHELL: &str = "/bin/bash";
 
-/// `read` returns when the caller's end of the pipe closes, or at the timeout. The guard is a member of the group, so
-/// the group ID cannot have been reused.
+/// The guard's script: it kills the group when the caller's pipe closes or the timeout expires. The guard is a member
+/// of the group, so the group ID cannot have been reused.
 const SCRIPT: &str = r#"read -r -t "$1"; kill -KILL 0"#;
 
 /// The guard process. Dropping it disarms the guard.
 pub(crate) struct KillGuard(Child);
 
 impl KillGuard {
-    /// Joins a group, and kills it when this process has ended, or a little after the deadline.
+    /// Spawns a guard in `group`, which kills the group when this process exits or shortly after the deadline.
     ///
     /// # Errors
-    /// When it cannot be started before the deadline.
+    /// If the guard cannot be started before the deadline.
     pub(crate) async fn spawn(group: Pid, deadline: Instant) -> io::Result<Self> {
-        // Use a blocking thread, for the reason given in `begin`.
+        // Use a blocking thread, because a spawn blocks while the kernel reads the program from disk.
         let spawning = spawn_blocking(move || {
             let timeout = deadline.saturating_duration_since(Instant::now()) + GUARD_GRACE;
             let seconds = format!("{:.3}", timeout.as_secs_f64());

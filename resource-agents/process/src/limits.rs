@@ -4,12 +4,12 @@ use std::time::Duration;
 
 pub use crate::compat::limits_aliases::*;
 
-/// How long a process group has between TERM and KILL. Agents that clean up on TERM do so in
-/// milliseconds; each moment more delays the recovery that waits for the timeout.
+/// The time between SIGTERM and SIGKILL. Agents clean up within milliseconds, and a longer wait would delay recovery
+/// after a timeout.
 pub const TERM_GRACE: Duration = Duration::from_millis(500);
 
-/// How long we wait for a killed agent to be gone. Only a process stuck in the kernel (a dead
-/// disk, a dead NFS server) takes longer; its action has failed all the same.
+/// How long to wait for a killed agent to exit. Only a process stuck in the kernel (on a dead disk or NFS server) takes
+/// longer, and its action fails either way.
 pub const KILL_WAIT: Duration = Duration::from_secs(2);
 
 /// The polling interval while waiting for a killed group to exit.

@@ -28,9 +28,9 @@ pub struct Metadata {
 /// One parameter of an agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name.
+    /// The parameter's name.
     pub name: String,
-    /// Whether it must be given.
+    /// Whether the parameter must be set.
     pub required: bool,
     /// No two resources of this agent may have the same value.
     pub unique: bool,
@@ -38,15 +38,15 @@ pub struct Parameter {
     pub unique_group: Option<String>,
     /// `reload-agent` can apply a changed value.
     pub reloadable: bool,
-    /// Its value is a secret.
+    /// Whether the parameter's value is a secret.
     pub private: bool,
     /// Set if the parameter is deprecated, with the names of any replacements.
     pub deprecated: Option<Vec<String>>,
-    /// The older name that it replaces (fence agents).
+    /// The deprecated parameter name that this parameter replaces (fence agents only).
     pub obsoletes: Option<String>,
-    /// `string`, `integer`, `boolean`, `select`, ...
+    /// The value's type, such as `string`, `integer`, `boolean` or `select`.
     pub kind: String,
-    /// Its value when none is given.
+    /// The parameter's default value.
     pub default: Option<String>,
     /// The values that a `select` allows.
     pub choices: Vec<String>,
@@ -67,11 +67,11 @@ pub struct ActionSpec {
     pub interval: Option<Duration>,
     /// The monitor's check level.
     pub depth: Option<u32>,
-    /// For which role it is meant.
+    /// The resource role that the action's settings apply to.
     pub role: Option<String>,
-    /// The cluster does it when a node joins ("on" of fence agents: unfencing).
+    /// Whether the cluster runs the action when a node joins, as it does a fence agent's "on" for unfencing.
     pub automatic: bool,
-    /// It must run on the node that it is about (fence agents).
+    /// Whether the action must run on its target node (fence agents only).
     pub on_target: bool,
 }
 
@@ -81,7 +81,7 @@ pub struct ActionSpec {
 pub struct MetadataParseError {
     /// The byte offset of the error.
     pub at: u64,
-    /// What is wrong there.
+    /// A description of the parse error.
     pub what: String,
 }
 
@@ -97,7 +97,7 @@ pub enum ParameterFault {
     },
     /// A required parameter is missing.
     Missing(String),
-    /// It must be one of these values.
+    /// The parameter's value is not one of the allowed choices.
     NotAllowed {
         /// The name.
         name: String,
@@ -115,12 +115,12 @@ impl Metadata {
         parser::parse(xml)
     }
 
-    /// The parameter of this name.
+    /// Looks up a parameter by name.
     pub fn parameter(&self, name: &str) -> Option<&Parameter> {
         self.parameters.iter().find(|parameter| parameter.name == name)
     }
 
-    /// Whether it has this action.
+    /// Whether the agent's metadata lists this action.
     pub fn supports_action(&self, action: impl AsRef<str>) -> bool {
         self.actions.iter().any(|spec| spec.name == action.as_ref())
     }
@@ -147,15 +147,14 @@ impl Metadata {
         (is_legacy || self.supports_action("reload-agent")).then_some(fixed)
     }
 
-    /// Parameters that are secrets: those marked as `private` (OCF 1.1), and what older agents call
-    /// their passwords.
+    /// The names of secret parameters: those marked `private` (OCF 1.1), and `password` or `passwd` in older agents.
     pub fn secret_parameters(&self) -> impl Iterator<Item = &str> {
         let is_secret =
             |p: &&Parameter| p.private || matches!(p.name.as_str(), "password" | "passwd");
         self.parameters.iter().filter(is_secret).map(|p| p.name.as_str())
     }
 
-    /// Everything that is wrong with these parameters.
+    /// Checks the parameters against the metadata, and returns all errors.
     pub fn validate_params<'a>(
         &self,
         params: impl IntoIterator<Item = (&'a str, &'a str)>,

@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::child::{ExitKind, Invocation, signal_group};
 use crate::limits::SPAWN_RETRY_DELAY;
 
-/// A process, and the reading ends of its two outputs.
+/// A child process, with the read ends of its stdout and stderr pipes.
 pub(crate) type ChildWithPipes = (Child, Receiver, Receiver);
 
 /// Spawns the process, retrying transient errors until the deadline. The daemon running out of file descriptors is not
@@ -63,7 +63,7 @@ pub(crate) async fn spawn_with_retries(
     }
 }
 
-/// Whether the same call may well succeed a moment later.
+/// Whether a spawn error is transient, so that a retry may succeed.
 pub fn is_transient(error: &io::Error) -> bool {
     use nix::errno::Errno::{EAGAIN, EMFILE, ENFILE, ENOMEM, ETXTBSY};
     let transient = [EAGAIN, EMFILE, ENFILE, ENOMEM, ETXTBSY].map(|errno| errno as i32);

@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_end_is_kept() {
+    fn the_tail_buffer_keeps_only_the_last_bytes() {
         let mut tail = TailBuffer::new(5);
         tail.push(b"abc");
         tail.push(b"defg");

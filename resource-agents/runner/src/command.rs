@@ -27,7 +27,7 @@ pub(crate) enum ExecutionMethod {
     SystemdUnit,
 }
 
-/// Finds the program of a request; the error is the outcome of an action that cannot begin.
+/// Resolves how to execute a request. If it cannot be executed, the error is the outcome to report.
 pub(crate) fn resolve_method(
     config: &Config,
     request: &Request,
@@ -71,7 +71,7 @@ fn resolve_lsb(config: &Config, request: &Request) -> Result<ExecutionMethod, Bo
     Ok(ExecutionMethod::Lsb(invocation(config, request, program, action_name)))
 }
 
-/// The outcome of an action that this class of agents does not have.
+/// The "unimplemented" outcome, for an action that the agent's class does not support.
 pub(crate) fn unimplemented_outcome(request: &Request) -> Outcome {
     let reason = format!("{} has no action '{}'", request.agent, request.action);
     Outcome::new(OcfCode::Unimplemented, Status::Done, reason)
@@ -114,7 +114,7 @@ fn require_executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             missing(format!("{}: {error}", path.display()))
         }
-        // The agent may exist and its service may be running, which "not installed" would deny.
+        // Do not report "not installed" for other errors: the agent may exist, and its service may be running.
         Err(error) => {
             let process = ProcessResult::not_started(ExitKind::Failed(error.to_string()));
             Err(Box::new(build_outcome(wall_now(), process, |code| code)))
@@ -122,7 +122,7 @@ fn require_executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
     }
 }
 
-/// Wraps the invocation in a keeper, which runs the program and writes the result file.
+/// Wraps the invocation in a keeper: a helper process that runs the agent and writes the result file.
 pub(crate) fn wrap_in_keeper(
     config: &Config,
     request: &Request,
@@ -142,12 +142,12 @@ pub(crate) fn wrap_in_keeper(
     );
 }
 
-/// What an init script's exit code means. LSB Core 3.1 §20.2: `status` has codes of its own, the
-/// codes of the other actions are those of OCF up to 7.
+/// Maps an init script's exit code to an OCF code. In LSB Core 3.1 §20.2, `status` has its own codes, and those of
+/// other actions match OCF up to 7.
 pub(crate) fn lsb_code(action: Action, code: i32) -> i32 {
     match (action, code) {
         (Action::Monitor, 0) => OcfCode::Success.number(),
-        // Dead, with or without a pid file or a lock left behind.
+        // LSB status codes 1 to 3 all mean not running, with or without a leftover PID or lock file.
         (Action::Monitor, 1..=3) => OcfCode::NotRunning.number(),
         (Action::Monitor, _) => OcfCode::Error.number(),
         // "Not running" is a successful stop.

@@ -11,7 +11,7 @@ const NAME: &str = "50-rota.conf";
 
 const ORDER: &str = "# The cluster runs this unit.\n[Unit]\nBefore=rota-units.target\n";
 
-/// Valid only for service units (systemd.service(5)).
+/// The drop-in section that disables systemd's own restarts. It is valid only for services (systemd.service(5)).
 const NO_RESTART: &str = "[Service]\nRestart=no\n";
 
 /// Creates or removes the drop-in. Returns whether systemd needs a reload.
@@ -27,7 +27,7 @@ pub(crate) fn set_installed(units: &Path, unit: &str, is_managed: bool) -> std::
         std::fs::write(path, [ORDER, if is_service { NO_RESTART } else { "" }].concat())?;
     } else {
         std::fs::remove_file(path)?;
-        // This fails if the directory has other drop-ins.
+        // Ignore errors: the directory stays if it holds other drop-ins.
         let _ = std::fs::remove_dir(dir);
     }
     Ok(true)

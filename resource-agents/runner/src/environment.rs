@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use crate::request::{Class, Request};
 use crate::runner::Config;
 
-/// Value of `OCF_RESKEY_crm_feature_set`: from 3.10.0 on agents use `crm_attribute -p` and
-/// `--output-as=xml`. Equals what our compatible tools print.
+/// The value of `OCF_RESKEY_crm_feature_set`, which Rota's compatibility tools also report. From 3.10.0 on, agents use
+/// `crm_attribute -p` and `--output-as=xml`.
 pub const FEATURE_SET: &str = "3.16.1";
 
 /// A variable that every agent gets, which identifies agent processes.
 pub(crate) const AGENT_MARKER_VAR: (&str, &str) = ("PCMK_service", "pacemaker-execd");
 
-/// All variables of one call, by name. The process that is started gets these and no others.
+/// Builds the complete environment of one agent call. The agent inherits no other variables.
 pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     let mut set = |name: &str, value: &str| {
@@ -39,15 +39,15 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
     set("OCF_RESOURCE_PROVIDER", request.agent.provider());
     set("OCF_RESOURCE_TYPE", request.agent.name());
     set("OCF_RESKEY_crm_feature_set", FEATURE_SET);
-    // Agents call the cluster's tools by this directory and never by PATH (`ocf-shellfuncs`); left
-    // alone it is /usr/sbin, where the tools of another cluster manager may be.
+    // Agents find cluster tools through `HA_SBIN_DIR`, not PATH (`ocf-shellfuncs`). Its default, /usr/sbin, may hold
+    // another cluster manager's tools.
     if let Some(tools) = &config.tools {
         set("HA_SBIN_DIR", &tools.to_string_lossy());
     }
     set_logging_vars(config, &mut set);
     for (name, value) in &request.params {
         set(&format!("OCF_RESKEY_{name}"), value);
-        // OCF 1.1 §3.5.2: the depth of a monitor is a variable of its own.
+        // OCF 1.1 §3.5.2: the monitor depth is also passed without the `OCF_RESKEY_` prefix.
         if name == "OCF_CHECK_LEVEL" {
             set(name, value);
         }
@@ -56,10 +56,10 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
     all
 }
 
-/// With this prefix an agent marks the line of its error output that says why it failed.
+/// The prefix with which an agent marks its exit reason on standard error.
 pub const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
 
-/// Our own tools come first, so that agents talk to this cluster and to no other.
+/// The agents' `PATH`. Rota's tools come first, so that agents do not call another cluster manager's.
 fn search_path(config: &Config) -> String {
     let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/ucb";
     match &config.tools {
@@ -68,7 +68,7 @@ fn search_path(config: &Config) -> String {
     }
 }
 
-/// With neither a facility nor a file, agents log to their error output, which we keep.
+/// Sets the `HA_*` logging variables. Without a facility or a file, agents log to stderr, which is captured.
 fn set_logging_vars(config: &Config, set: &mut impl FnMut(&str, &str)) {
     set("HA_debug", "0");
     set("HA_mcp", "true");
@@ -94,7 +94,7 @@ fn set_meta_vars(request: &Request, set: &mut impl FnMut(&str, &str)) {
     for (name, value) in &request.meta {
         set_meta(name, value);
     }
-    // A probe must not have these: the agents' library takes a missing interval for 0.
+    // Set the interval and name only for recurring operations. Agents treat a missing interval as 0, a probe.
     if let Some(interval) = request.interval.filter(|interval| !interval.is_zero()) {
         set_meta("interval", &interval.as_millis().to_string());
         set_meta("name", request.action.as_str());

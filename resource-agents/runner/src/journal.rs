@@ -30,14 +30,14 @@ pub struct StartRecord {
     pub note: String,
     /// The resource.
     pub resource: Text,
-    /// The class of its agent, which says what an exit code means.
+    /// The agent's class, which determines the meaning of its exit codes.
     pub class: Class,
     /// The agent. Older daemons did not record it.
     #[serde(default)]
     pub agent: Option<Agent>,
     /// The action.
     pub action: Action,
-    /// Its time limit.
+    /// The operation's timeout.
     pub timeout: Duration,
     /// The start time on the monotonic clock, which all processes share.
     pub begun: Duration,
@@ -48,7 +48,7 @@ pub struct StartRecord {
 /// An operation whose result is not yet known to be in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The start record.
+    /// The record that was written when the operation started.
     pub begun: StartRecord,
     /// The outcome, if known.
     pub outcome: Option<Outcome>,
@@ -82,7 +82,7 @@ impl Journal {
     pub fn open(dir: &Path) -> io::Result<Self> {
         fs::create_dir_all(dir)?;
         let path = dir.join("journal");
-        // Agent input and output may contain secrets.
+        // Make the journal private, because agent input and output may contain secrets.
         let mut file =
             File::options().read(true).append(true).create(true).mode(0o600).open(&path)?;
         let mut bytes = Vec::new();
@@ -112,7 +112,7 @@ impl Journal {
         self.unreported.values()
     }
 
-    /// Where the keeper of an operation writes its result.
+    /// The file in which the keeper (the helper process that runs the agent) writes an operation's result.
     pub fn result_path(&self, op: OpId) -> PathBuf {
         self.dir.join(format!("{}.result", op.0))
     }
@@ -129,7 +129,7 @@ impl Journal {
         self.append(Record::Started(start))
     }
 
-    /// Records the outcome of an operation and removes its keeper's result file.
+    /// Records the outcome of an operation, and removes the result file that its helper process wrote.
     ///
     /// # Errors
     /// On an I/O error. The outcome is still kept in memory.
@@ -167,7 +167,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Replaces the file with one that holds only the open entries.
+    /// Compacts the journal by replacing it with a file that holds only the unreported operations.
     fn rewrite(&mut self) -> io::Result<()> {
         let path = self.dir.join("journal");
         let mut bytes = Vec::new();
@@ -201,7 +201,7 @@ fn apply_record(unreported: &mut BTreeMap<OpId, Entry>, record: Record) {
     }
 }
 
-/// Length and CRC-32 of the body, both little-endian, then the body in JSON.
+/// Encodes a record as its length and CRC-32, both little-endian, followed by the JSON body.
 fn encode(record: &Record) -> io::Result<Vec<u8>> {
     let body = serde_json::to_vec(record)?;
     let length = u32::try_from(body.len()).ok().filter(|length| *length <= RECORD_BYTES);
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_bit_is_noticed() {
+    fn a_flipped_bit_in_the_journal_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();

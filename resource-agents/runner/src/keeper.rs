@@ -1,7 +1,7 @@
 //! The keeper is the parent process of one agent. It outlives the daemon and records how the agent ended.
 //!
-//! It also holds the read ends of the agent's pipes, so that the agent gets no SIGPIPE if the daemon dies, and a new
-//! daemon can reopen them.
+//! The keeper also holds the read ends of the agent's pipes, so that the agent gets no SIGPIPE if the daemon dies, and
+//! a new daemon can reopen them.
 //!
 //! Called as `KEEPER RESULT-FILE PROGRAM ARGS...`. The daemon waits for it as if it were the agent.
 
@@ -25,7 +25,7 @@ const NOT_STARTED: u8 = 127;
 /// The prefix of the process group ID, which the result file holds until there is a result.
 const GROUP_PREFIX: &str = "group";
 
-/// A variable in the keeper's environment that tells a daemon without a journal the timeout and the resource.
+/// The environment variable from which a daemon without a journal learns a running agent's timeout and resource.
 pub(crate) const KEEPER_LABEL_VAR: &str = "ROTA_KEEPS";
 
 /// Runs the agent and returns its exit code. If the agent is killed, the keeper kills its whole group, including
@@ -37,14 +37,14 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
     let (Some(result), Some(program)) = (args.next(), args.next()) else {
         return NOT_STARTED;
     };
-    // Lets a new daemon find the agent if the keeper is killed.
+    // Record the process group, so that a new daemon can find the agent even if this process is killed.
     let _ = write_line(Path::new(&result), &format!("{GROUP_PREFIX} {}", std::process::id()));
     let _pipes = [File::open("/proc/self/fd/1"), File::open("/proc/self/fd/2")];
     let mut command = Command::new(program);
     command.args(args).env_remove(KEEPER_LABEL_VAR);
     let agent = loop {
         match command.spawn() {
-            // The daemon kills the keeper at the action's timeout.
+            // Retry without a limit, because the daemon kills this process at the action's timeout.
             Err(error) if is_transient(&error) => std::thread::sleep(SPAWN_RETRY_DELAY),
             done => break done,
         }
@@ -62,8 +62,8 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
     // A write error cannot be reported. The missing result then counts as lost.
     let _ = write_result(Path::new(&result), &exit);
     if matches!(exit, ExitKind::Signaled(_)) && getpgrp() == getpid() {
-        // The action counts as finished, so a surviving child such as `mount` could start the service after the
-        // following stop. The keeper's own death tells the daemon that the group was killed.
+        // Kill the group: the action counts as finished, so a surviving child such as `mount` could start the service
+        // after the next stop. This process dies too, which tells the daemon that the group was killed.
         let _ = killpg(getpgrp(), Signal::SIGKILL);
     }
     match exit {

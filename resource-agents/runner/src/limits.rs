@@ -11,8 +11,8 @@ pub use rota_agent_process::limits::{
 /// within this time; one that hangs must not keep a stop from running.
 pub const MONITOR_GRACE: Duration = Duration::from_millis(500);
 
-/// How long a post notification waits for a recurring monitor. It is not urgent, and some monitors change state: a
-/// PostgreSQL monitor that was killed between two steps never ran the second.
+/// How long a post notification waits for a recurring monitor. The notification is not urgent, and killing a monitor
+/// that changes state, such as PostgreSQL's, can leave the change half done.
 pub const POST_NOTIFY_MONITOR_GRACE: Duration = Duration::from_secs(5);
 
 /// How much of the end of an agent's output is kept. The cause of a failure is usually there.

@@ -31,7 +31,7 @@ pub enum MetadataError {
         /// The lookup error.
         reason: String,
     },
-    /// Agents of this class do not describe themselves.
+    /// The agent's class provides no metadata; only OCF agents do.
     #[error("{0} has no meta-data: only OCF agents provide it")]
     NoSuchThing(Agent),
     /// The `meta-data` action failed.

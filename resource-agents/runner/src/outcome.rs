@@ -6,18 +6,18 @@ use rota_ids::WallTime;
 use rota_instance::OcfCode;
 use serde::{Deserialize, Serialize};
 
-/// Whether the code came from the agent, and if not, why.
+/// The execution status: whether the exit code came from the agent, and if not, why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Status {
-    /// The agent ended by itself; the code is its own.
+    /// The agent exited normally, and the exit code is its own.
     Done,
-    /// It was killed at its timeout; the code is [`OcfCode::Error`].
+    /// The agent was killed at its timeout; the code is [`OcfCode::Error`].
     TimedOut,
     /// There is no such agent on this host; the code is [`OcfCode::NotInstalled`].
     NotInstalled,
     /// The agent was killed by a signal, or could not be executed because of a disk error.
     Error(String),
-    /// The system could not execute it: no program, no interpreter, too many arguments, no memory.
+    /// The agent could not be executed: a missing program or interpreter, too many arguments, or no memory.
     NotExecuted(String),
     /// The operation was cancelled or preempted by another action. No result is recorded.
     Cancelled,
@@ -25,24 +25,24 @@ pub enum Status {
     Lost,
 }
 
-/// How an action ended. Every time is measured on this host.
+/// The result of an agent action. All times are measured on this host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The agent's exit code, or a substitute (see [`Status`]). Its released type keeps non-standard numbers.
+    /// The agent's exit code, or a substitute (see [`Status`]). This type preserves non-standard codes.
     pub code: crate::OcfCode,
-    /// Where the code comes from.
+    /// The execution status, which tells whether the exit code is the agent's own.
     pub status: Status,
     /// The agent's last `ocf-exit-reason:` line, or a reason supplied by the runner.
     pub exit_reason: String,
-    /// The end of its standard output.
+    /// The tail of the agent's standard output.
     pub stdout: String,
-    /// The end of its error output.
+    /// The tail of the agent's standard error.
     pub stderr: String,
-    /// When it was started.
+    /// When the action started.
     pub started: WallTime,
-    /// How long it ran.
+    /// How long the action ran.
     pub exec_time: Duration,
-    /// How long it waited for another action of the same resource.
+    /// How long the action waited for other actions of the same resource.
     pub queue_time: Duration,
 }
 

@@ -16,7 +16,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_reason_counts() {
+    fn the_last_exit_reason_in_the_output_is_used() {
         let text = "noise\nocf-exit-reason:first\nocf-exit-reason: disk is gone \nmore noise\n";
         assert_eq!(exit_reason(text), Some("disk is gone"));
         assert_eq!(exit_reason("nothing said"), None);

@@ -155,7 +155,7 @@ impl Drop for ResourceLock {
         queue.holder = operation.clone();
         drop(by_resource);
         let (queues, resource) = (self.queues.clone(), self.resource.clone());
-        // If the receiver is gone, the returned turn is dropped and passes to the next waiter.
+        // If the waiter is gone, the returned lock is dropped and so passes to the next waiter.
         let _ =
             sender.send(ResourceLock { queues, resource, cancel_signal: operation.cancel_signal });
     }

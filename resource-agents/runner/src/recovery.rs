@@ -46,7 +46,7 @@ pub struct RecoveredOutcome {
     pub agent: Option<Agent>,
     /// The action.
     pub action: Action,
-    /// How it ended.
+    /// The operation's result.
     pub outcome: Outcome,
 }
 
@@ -127,7 +127,7 @@ impl InFlightOperation {
 
 async fn poll_for_exit(keeper: Pid, result_file: &Path) -> ExitKind {
     loop {
-        // Check the process first: a keeper that is gone has already written its result.
+        // Check the process before the file, because the keeper (the agent's parent) writes its result before it exits.
         let gone = !is_keeper_of(keeper, result_file);
         if let Some(end) = read_result(result_file) {
             return end;
@@ -139,20 +139,20 @@ async fn poll_for_exit(keeper: Pid, result_file: &Path) -> ExitKind {
     }
 }
 
-/// Reopens the output pipes of a keeper's agent.
+/// Reopens a running agent's output pipes through its keeper (the helper process that runs it).
 pub(crate) fn reopen_pipes(keeper: Pid) -> OutputPipes {
     let pipe = |fd: u8| open_pipe(keeper, fd).ok();
     OutputPipes::new(pipe(1), pipe(2), OUTPUT_BYTES)
 }
 
-/// A second reading end of a pipe that another process holds.
+/// Opens a second read end of a pipe that another process holds.
 fn open_pipe(pid: Pid, fd: u8) -> io::Result<Receiver> {
     let path = format!("/proc/{pid}/fd/{fd}");
     // Non-blocking, or the open of a pipe without writers would hang.
     tokio::net::unix::pipe::OpenOptions::new().open_receiver(path)
 }
 
-/// All keepers that run on this host, by the result file that each will write.
+/// Finds the running keepers (the helper processes that run agents), keyed by their result files.
 pub(crate) fn find_keepers(result_files: &[PathBuf]) -> BTreeMap<PathBuf, Pid> {
     let mut found = BTreeMap::new();
     if result_files.is_empty() {
@@ -174,8 +174,9 @@ pub(crate) fn processes() -> impl Iterator<Item = Pid> {
     entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).map(Pid::from_raw)
 }
 
-/// Whether a process is the keeper for this result file. It must lead its group, which excludes its child between fork
-/// and exec. It must run as this user, because anyone can start a process with the same arguments.
+/// Whether a process is the keeper (an agent's parent process) for this result file. It must lead its group, which
+/// excludes its child between fork and exec. It must run as this user, because anyone can start a process with the same
+/// arguments.
 pub(crate) fn is_keeper_of(pid: Pid, result_file: &Path) -> bool {
     let owner = fs::metadata(format!("/proc/{pid}")).map(|found| found.uid());
     if owner.ok() != Some(nix::unistd::geteuid().as_raw()) {

@@ -5,7 +5,7 @@ use rota_cib::secret::{REDACTED, is_secret};
 
 use crate::child::ProcessResult;
 
-/// Shorter values, such as that of `use_token=yes`, occur in ordinary text.
+/// The minimum length of a redacted value. Shorter ones, as in `use_token=yes`, occur in ordinary text.
 const SECRET_BYTES_MIN: usize = 4;
 
 /// The secret values that an agent was given, longest first.
@@ -35,7 +35,7 @@ impl Secrets {
         Self(values)
     }
 
-    /// The secrets of an agent that an earlier daemon started. The journal does not store parameters.
+    /// Reads an adopted agent's secrets from its process environment, because the journal stores no parameters.
     pub(crate) fn from_process(pid: Pid) -> Self {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
         let environment = String::from_utf8_lossy(&environment);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 #[serde(transparent)]
 pub struct OpId(pub u64);
 
-/// Which kind of agent; `stonith` agents belong to fencing and are not run here.
+/// The resource agent class. `stonith` agents belong to fencing and are not run by this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Class {
     /// An Open Cluster Framework agent: `resource.d/PROVIDER/TYPE`.
@@ -30,13 +30,13 @@ pub enum Class {
 /// Why the name of an agent is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AgentError {
-    /// Not one of the classes that are run here.
+    /// The class is not `ocf`, `systemd`, `lsb` or `service`.
     #[error("class '{0}' is not one of ocf, systemd, lsb, service")]
     Class(String),
     /// An OCF agent needs a provider, the other classes have none.
     #[error("'{0}' is not CLASS:TYPE or ocf:PROVIDER:TYPE")]
     Form(String),
-    /// A name that is not a plain file name could lead out of the agents' directory.
+    /// The name is not a plain file name, and could escape the agent directory.
     #[error("'{0}' cannot be the name of an agent")]
     Name(String),
 }
@@ -50,7 +50,7 @@ pub struct Agent {
 }
 
 impl Agent {
-    /// Checks and joins the parts. `provider` is empty for every class but OCF.
+    /// Validates the parts and builds the agent name. `provider` is empty for every class but OCF.
     pub fn new(class: Class, provider: &str, name: &str) -> Result<Self, AgentError> {
         if (class == Class::Ocf) == provider.is_empty() {
             return Err(AgentError::Form(format!("{class}:{provider}:{name}")));
@@ -77,7 +77,7 @@ impl Agent {
         &self.provider
     }
 
-    /// The type: the agent's own name.
+    /// The agent's type, such as `IPaddr2`.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -191,7 +191,7 @@ impl Action {
         }
     }
 
-    /// Whether the result must survive a daemon crash. Other actions change nothing and can be repeated.
+    /// Whether the action changes state, so that its result must survive a daemon crash. Others can be repeated.
     pub fn is_mutating(self) -> bool {
         !matches!(self, Self::Monitor | Self::Status | Self::MetaData | Self::ValidateAll)
     }
@@ -200,7 +200,7 @@ impl Action {
 impl FromStr for Action {
     type Err = String;
 
-    /// The error is the unknown action name.
+    /// Parses an action name. The error holds the unknown name.
     fn from_str(text: &str) -> Result<Self, String> {
         use Action::*;
         [
@@ -233,16 +233,16 @@ impl fmt::Display for Action {
 /// One call of an agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Names this operation in the journal, for [`crate::Runner::cancel`] and in the answer.
+    /// The operation's ID, used in the journal, by [`crate::Runner::cancel`] and in the result.
     pub op: OpId,
     /// Opaque caller data that is returned with the result after a daemon restart, to identify the action request.
     pub note: String,
-    /// The resource, with its instance for clones (`web:0`). One action at a time for each.
+    /// The resource, with its instance number for clones (`web:0`). Each runs one action at a time.
     pub resource: Text,
-    /// What the agent knows as `OCF_RESOURCE_INSTANCE`: without the instance for anonymous clones
+    /// The value of `OCF_RESOURCE_INSTANCE`, which has no instance number for anonymous clones
     /// ([`Request::instance_name`]).
     pub instance: Text,
-    /// Which agent.
+    /// The resource agent to run.
     pub agent: Agent,
     /// The action.
     pub action: Action,
@@ -250,20 +250,20 @@ pub struct Request {
     pub interval: Option<Duration>,
     /// After this time the agent is killed.
     pub timeout: Duration,
-    /// Name of the node that this runs for.
+    /// The name of the node on whose behalf the agent runs.
     pub node_name: NodeName,
     /// The node's id as agents see it (`CRM_meta_on_node_uuid`).
     pub node_uuid: Text,
     /// Instance parameters: `OCF_RESKEY_NAME`.
     pub params: BTreeMap<Text, Text>,
-    /// Meta attributes that the agent sees as `OCF_RESKEY_CRM_meta_NAME`: clone, notify and role
-    /// values. Timeout, interval, name and node are added from the fields above.
+    /// The clone, notify and role attributes, passed as `OCF_RESKEY_CRM_meta_NAME`. The timeout, interval, name and
+    /// node are added from the request's other fields.
     pub meta: BTreeMap<Text, Text>,
 }
 
 impl Request {
-    /// `OCF_RESOURCE_INSTANCE` of a resource: instances of anonymous clones are all alike to their
-    /// agent, so they lose `:0`; globally unique ones keep it.
+    /// A resource's `OCF_RESOURCE_INSTANCE`. Anonymous clone instances are interchangeable, so they lose the `:N`
+    /// suffix; globally unique ones keep it.
     pub fn instance_name(resource: &str, globally_unique: bool) -> Text {
         match resource.rsplit_once(':') {
             Some((base, number))

@@ -35,7 +35,7 @@ pub struct Config {
     pub ocf_root: PathBuf,
     /// Where init scripts are.
     pub init_dir: PathBuf,
-    /// The program that talks to systemd.
+    /// The path of `systemctl`.
     pub systemctl: PathBuf,
     /// systemd's runtime unit directory.
     pub units: PathBuf,
@@ -43,24 +43,25 @@ pub struct Config {
     pub cgroups: PathBuf,
     /// Directory of the tools that agents call (`crm_attribute`...): first in their `PATH`.
     pub tools: Option<PathBuf>,
-    /// Facility for the agents' own logging; with neither this nor a file they log to stderr.
+    /// The syslog facility for agents' own logging. Without a facility or a log file, they log to stderr.
     pub agents_log_facility: Option<String>,
     /// File for the agents' own logging.
     pub agents_log_file: Option<PathBuf>,
-    /// Further variables for every agent (say, where our socket is).
+    /// Additional environment variables for every agent, such as the daemon's socket path.
     pub extra_env: BTreeMap<String, String>,
-    /// The keeper; without one the result of an action that outlives the daemon is lost.
+    /// The helper process that runs agents and records their exit. Without it, the result of an action that outlives
+    /// the daemon is lost.
     pub keeper: Option<Keeper>,
-    /// Directory of the journal (below /run); without one nothing is known after a restart.
+    /// The operation journal's directory, under `/run`. Without it, no operation is recovered after a restart.
     pub journal: Option<PathBuf>,
 }
 
-/// How the keeper is called: `PROGRAM ARGS... RESULT-FILE AGENT ACTION`.
+/// The command line of the helper process that runs an agent: `PROGRAM ARGS... RESULT-FILE AGENT ACTION`.
 #[derive(Clone, Debug)]
 pub struct Keeper {
     /// A program that calls [`crate::keeper::main`].
     pub program: PathBuf,
-    /// Arguments that precede the keeper's own.
+    /// The arguments that precede the result file and the agent's command line.
     pub args: Vec<String>,
 }
 
@@ -263,7 +264,7 @@ impl Runner {
         Err(Box::new(Outcome::new(OcfCode::Error, status, reason.to_owned())))
     }
 
-    /// Runs an agent, under a keeper if its result must survive the daemon.
+    /// Runs an agent, under a keeper (a helper process) if its result must survive a daemon restart.
     async fn run_agent(
         &self,
         request: &Request,
@@ -318,7 +319,8 @@ impl Runner {
         self.0.journal.as_ref().map(|j| j.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Journal errors are only logged, because a full or broken /run must not prevent a stop.
+    /// Writes to the journal and returns whether that succeeded. Errors are only logged, because a full or broken /run
+    /// must not prevent a stop.
     fn with_journal(&self, write: impl FnOnce(&mut Journal) -> io::Result<()>) -> bool {
         let Some(mut journal) = self.journal() else { return false };
         match write(&mut journal) {
@@ -331,14 +333,14 @@ impl Runner {
     }
 }
 
-/// What is in a directory, by name; nothing when it cannot be read.
+/// The names and paths of a directory's entries; empty if it cannot be read.
 fn dir_entries(dir: &Path) -> Vec<(String, PathBuf)> {
     let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
     entries.filter_map(|e| Some((e.file_name().into_string().ok()?, e.path()))).collect()
 }
 
-/// Corrects the keeper's exit status from its result file. The status alone cannot express the agent's signal or a
-/// failed spawn.
+/// Reads the agent's real exit status from the result file. The status of the keeper (the agent's parent process)
+/// cannot express the agent's signal or a failed spawn.
 fn exit_from_result_file(result: &Path, end: child::ExitKind) -> child::ExitKind {
     match end {
         child::ExitKind::Exited(code) if code >= 127 => read_result(result).unwrap_or(end),
@@ -359,7 +361,7 @@ fn to_ocf_code(class: Class, action: Action, code: i32) -> i32 {
     }
 }
 
-/// Classifies journal entries as finished, finished under a keeper, still running, or lost.
+/// Classifies journal entries as finished, finished while the daemon was down, still running, or lost.
 fn recover(journal: &Journal, queues: &ResourceQueues, stuck: &StuckAgents) -> RecoveredOperations {
     let mut recovered = RecoveredOperations::default();
     let unfinished: Vec<PathBuf> = journal
@@ -399,7 +401,7 @@ fn outcome_from_result_file(
 ) -> Outcome {
     let result = journal.result_path(start.op);
     let end = read_result(&result).unwrap_or_else(|| {
-        // The agent may have survived its keeper, and would continue unsupervised.
+        // Kill an agent that has outlived its keeper (its parent process), or it would continue unsupervised.
         if let Some(group) = read_group(&result).filter(|group| child::is_agent_group(*group)) {
             child::signal_group(group, Signal::SIGKILL);
             stuck.record_if_activating(&start.resource, start.action, Some(group));

@@ -27,7 +27,7 @@ type GroupsByResource = BTreeMap<Text, Vec<i32>>;
 #[derive(Debug, Default)]
 pub(crate) struct StuckAgents {
     process_groups: Mutex<GroupsByResource>,
-    /// The file that preserves them across daemon restarts.
+    /// The file that preserves the list of blocked process groups across daemon restarts.
     file: Option<PathBuf>,
 }
 
@@ -59,8 +59,8 @@ impl StuckAgents {
         self.save(&by_resource);
     }
 
-    /// Waits for blocked processes until a stop's timeout. A dead path may return within seconds, and a failed stop
-    /// causes fencing.
+    /// After a stop or demote, waits until blocked processes exit or the action times out. A dead storage path may
+    /// return within seconds, and a failed stop causes fencing.
     pub(crate) async fn wait_until_exited(
         &self,
         request: &Request,

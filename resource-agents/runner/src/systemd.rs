@@ -1,6 +1,6 @@
 //! Controls systemd units with `systemctl`, which waits for the job as an agent would.
 //!
-//! No keeper is needed, because systemd runs the job and the unit's state can be queried at any time.
+//! No keeper (helper process) is needed, because systemd runs the job and can always be queried for the unit's state.
 
 use std::time::Duration;
 
@@ -114,7 +114,7 @@ pub(crate) async fn run(
     if let Some(job) = job {
         let mut argv = [&[job], units.as_slice()].concat();
         if request.action == Action::Stop && call.is_host_stopping().await {
-            // The unit's stop job is otherwise ordered after the daemon's exit (see `drop_in`).
+            // During host shutdown, the stop job would otherwise wait for the daemon's exit (see `drop_in`).
             argv.push("--job-mode=ignore-dependencies");
         }
         let result = call.systemctl(&argv).await;

@@ -1,7 +1,7 @@
 //! Handles running agents of an earlier daemon that have no journal entry, because the run directory was emptied.
 //!
-//! Their results are discarded, but new operations on their resources wait for them. Otherwise a probe during a start
-//! would find nothing, and the service would end up running on two nodes.
+//! The results of such agents are discarded, but new operations on their resources wait for them. Otherwise a probe
+//! during a start would find nothing, and the service would end up running on two nodes.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -25,7 +25,7 @@ use crate::stuck_agents::StuckAgents;
 /// An ID that no daemon assigns, so the operation cannot be cancelled.
 const UNASSIGNED_OP: OpId = OpId(u64::MAX);
 
-/// A running keeper, as described by its arguments and environment.
+/// A running agent without a journal entry, identified by its parent process's arguments and environment.
 #[derive(Debug)]
 pub(crate) struct UnjournaledAgent {
     keeper_pid: Pid,
@@ -34,12 +34,12 @@ pub(crate) struct UnjournaledAgent {
     timeout: Duration,
 }
 
-/// The value of [`KEEPER_LABEL_VAR`] for the keeper of this request.
+/// The value of [`KEEPER_LABEL_VAR`]: the request's timeout in milliseconds and its resource.
 pub(crate) fn keeper_label(request: &Request) -> String {
     format!("{} {}", request.timeout.as_millis(), request.resource)
 }
 
-/// Locks the resources of all keepers that write to this directory and are not `known`.
+/// Locks the resources of running agents that have a result file in `dir` but are not in `known`.
 pub(crate) fn lock_unjournaled(
     dir: &Path,
     known: &[InFlightOperation],
@@ -61,7 +61,7 @@ impl UnjournaledAgent {
         let mut paths =
             arguments.split(|byte| *byte == 0).map(|it| Path::new(OsStr::from_bytes(it)));
         let result_file = paths.find(|path| path.parent() == Some(dir))?.to_owned();
-        // A container on this host may have a cluster of its own, with the same paths.
+        // Compare PID namespaces, because a container on this host may run its own cluster with the same paths.
         let pid_namespace = |pid: Pid| fs::read_link(format!("/proc/{pid}/ns/pid")).ok();
         if !is_keeper_of(keeper_pid, &result_file)
             || pid_namespace(keeper_pid) != pid_namespace(Pid::this())

@@ -10,7 +10,7 @@ use rota_test_programs::skip;
 use crate::common::{RunnerFixture, eventually, is_alive, request};
 
 #[tokio::test]
-async fn exit_codes_reasons_and_output_come_back() {
+async fn the_outcome_has_the_agents_exit_code_exit_reason_and_output() {
     let fixture = RunnerFixture::new();
     fixture.install_agent("talk", "echo out; echo ocf-exit-reason:old >&2; echo ocf-exit-reason:new >&2; exit $OCF_RESKEY_code");
     let runner = fixture.runner();
@@ -29,7 +29,7 @@ async fn exit_codes_reasons_and_output_come_back() {
 }
 
 #[tokio::test]
-async fn a_missing_agent_is_not_installed() {
+async fn a_missing_agent_is_reported_as_not_installed() {
     let fixture = RunnerFixture::new();
     let runner = fixture.runner();
     for agent in ["ocf:test:nobody", "ocf:nobody:nobody", "lsb:nobody"] {

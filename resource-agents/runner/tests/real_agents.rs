@@ -105,7 +105,7 @@ async fn stateful_is_promoted_with_our_tools_first_in_its_path() {
 
 /// Re-executes itself under `unshare` to get its own network namespace.
 #[test]
-fn ipaddr2_in_its_own_network() {
+fn ipaddr2_works_in_a_separate_network_namespace() {
     const INSIDE: &str = "ROTA_TEST_INSIDE";
     if std::env::var_os(INSIDE).is_some() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -118,7 +118,11 @@ fn ipaddr2_in_its_own_network() {
     let inside = std::process::Command::new("unshare")
         .args(["--net", "--"])
         .arg(std::env::current_exe().unwrap())
-        .args(["--exact", "real_agents::ipaddr2_in_its_own_network", "--nocapture"])
+        .args([
+            "--exact",
+            "real_agents::ipaddr2_works_in_a_separate_network_namespace",
+            "--nocapture",
+        ])
         .env(INSIDE, "1")
         .output()
         .unwrap();
@@ -153,7 +157,7 @@ async fn check_ipaddr2() {
 }
 
 #[tokio::test]
-async fn every_installed_agent_describes_itself() {
+async fn every_installed_agent_returns_valid_metadata() {
     let fixture = RunnerFixture::new();
     let runner = system_agents_runner(&fixture);
     let mut read = 0;

@@ -98,7 +98,7 @@ fn all_clone_instances_are_notified_of_each_action() {
 /// and promoted again. Consecutive duplicates count once: monitors, and notifications that Pacemaker repeats after an
 /// aborted transition.
 #[test]
-fn an_agent_is_called_with_what_pacemaker_calls_it_with() {
+fn agent_calls_match_those_of_pacemaker() {
     if should_skip() || skip_if_missing(&["/usr/lib/ocf/resource.d/pacemaker/Stateful"]) {
         return;
     }

@@ -11,7 +11,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 const OUTAGE_MAX: Duration = Duration::from_secs(10);
 
 #[test]
-fn a_power_cut_moves_the_address() {
+fn the_virtual_ip_fails_over_after_a_power_cut() {
     if should_skip() {
         return;
     }

@@ -15,7 +15,7 @@ const ATTACK_DURATION: Duration = Duration::from_secs(40);
 const OUTAGE_MAX: Duration = Duration::from_secs(10);
 
 #[test]
-fn hostile_datagrams_during_failovers_move_counters_only() {
+fn invalid_datagrams_during_failovers_only_increment_counters() {
     if should_skip() {
         return;
     }

@@ -19,7 +19,7 @@ fn bytes_sent_per_link(host: &Host) -> [u64; 2] {
 }
 
 #[test]
-fn each_mode_uses_the_links_that_it_names_and_outlives_the_loss_of_either() {
+fn each_link_mode_uses_the_expected_links_and_survives_the_loss_of_either() {
     if should_skip() {
         return;
     }

@@ -103,7 +103,7 @@ fn boot_script_runs_at_boot() {
 }
 
 #[test]
-fn faults_break_what_they_name_and_nothing_else() {
+fn injected_faults_affect_only_their_targets() {
     if should_skip() {
         return;
     }
@@ -238,7 +238,7 @@ fn descendants(pid: u32) -> Vec<u32> {
 
 /// Processes hold the namespaces, and those the links and mounts: all go when the test does.
 #[test]
-fn nothing_is_left_when_the_test_panics_or_is_killed() {
+fn the_lab_is_cleaned_up_when_a_test_panics_or_is_killed() {
     if should_skip() {
         return;
     }

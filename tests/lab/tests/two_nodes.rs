@@ -254,7 +254,7 @@ fn a_restored_sole_voter_waits_for_its_running_peer() {
 }
 
 #[test]
-fn two_hosts_and_a_witness() {
+fn two_hosts_with_a_witness_survive_power_cuts_and_isolation() {
     if should_skip() {
         return;
     }

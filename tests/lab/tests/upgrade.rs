@@ -234,37 +234,37 @@ fn rolling_upgrade(commit: &str, level: u32, method: UpgradeMethod, dc_first: bo
 }
 
 #[test]
-fn from_f44fe766_with_the_dc_first() {
+fn rolling_upgrade_from_f44fe766_succeeds_with_the_dc_first() {
     rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, true);
 }
 
 #[test]
-fn from_f44fe766_with_the_dc_last() {
+fn rolling_upgrade_from_f44fe766_succeeds_with_the_dc_last() {
     rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, false);
 }
 
 #[test]
-fn from_deba5c04_with_the_dc_first() {
+fn rolling_upgrade_from_deba5c04_succeeds_with_the_dc_first() {
     rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, true);
 }
 
 #[test]
-fn from_deba5c04_with_the_dc_last() {
+fn rolling_upgrade_from_deba5c04_succeeds_with_the_dc_last() {
     rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, false);
 }
 
 #[test]
-fn from_bbe5289_with_the_dc_first() {
+fn rolling_upgrade_from_bbe5289_succeeds_with_the_dc_first() {
     rolling_upgrade("bbe5289", 0, UpgradeMethod::Kill, true);
 }
 
 #[test]
-fn from_bbe5289_with_the_dc_last() {
+fn rolling_upgrade_from_bbe5289_succeeds_with_the_dc_last() {
     rolling_upgrade("bbe5289", 0, UpgradeMethod::StopAndStart, false);
 }
 
 #[test]
-fn from_deba5c04_by_package_under_systemd() {
+fn package_upgrade_from_deba5c04_succeeds_under_systemd() {
     let Some(release) = release_dir("deba5c04") else { return };
     let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
     let (new, old) = (debian_package::build_package(lab.dir()), lab.dir().join("old"));

@@ -9,7 +9,7 @@ const UNSUPPORTED: &str = "<resources><clone id='c'>\
     <primitive id='r' class='ocf' provider='pacemaker' type='remote'/></clone></resources>";
 
 #[test]
-fn the_log_holds_the_leaders_verdict_and_replicas_do_not_judge_again() {
+fn the_log_holds_the_leaders_validation_result_and_replicas_do_not_revalidate() {
     let mut cluster = Cluster::empty().with_nodes(&["n1", "n2"]);
     let change = Change::Configure(edit_from_xml(UNSUPPORTED, true));
     for node in ["n1", "n2"] {

@@ -216,7 +216,7 @@ fn a_notification_that_cannot_be_executed_stops_nothing() {
 }
 
 #[test]
-fn a_notification_that_hangs_costs_no_more_than_its_time() {
+fn a_hung_notification_delays_the_transition_by_at_most_its_timeout() {
     assert_survives_notify_fault(AgentFault::Hang);
 }
 

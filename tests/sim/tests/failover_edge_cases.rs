@@ -313,7 +313,7 @@ fn replicas_are_notified_of_the_stop_of_a_primary_fenced_while_online() {
 
 /// The membership change aborts the transition just before the verdict.
 #[test]
-fn replicas_are_notified_when_the_verdict_and_the_membership_change_coincide() {
+fn replicas_are_notified_when_fencing_confirmation_and_membership_change_coincide() {
     let (mut world, primary) = primary_about_to_be_fenced();
     world.hosts[primary].card = BmcBehaviour::Good;
     let since = world.now;
@@ -330,7 +330,7 @@ fn replicas_are_notified_when_the_verdict_and_the_membership_change_coincide() {
 /// While the primary's host is being fenced, the stop fails on the others too. They are spared, and so need the
 /// notification.
 #[test]
-fn spared_nodes_are_notified_of_the_fenced_primary() {
+fn nodes_left_unfenced_after_a_failed_stop_are_notified_of_the_fenced_primary() {
     let (mut world, primary) = primary_about_to_be_fenced();
     let since = world.now;
     (1..3).for_each(|next| {

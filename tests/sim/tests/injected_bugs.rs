@@ -49,7 +49,7 @@ fn first_violation(
 }
 
 #[test]
-fn recovery_without_proof_is_caught() {
+fn recovery_without_confirmed_fencing_is_caught() {
     let profile = FaultProfile { cut: 4, pause: 4, ..FaultProfile::NO_FAULTS };
     let description = first_violation(1..=50, &ClusterSetup::SMALL, &profile, InjectedBug::NoProof);
     assert!(

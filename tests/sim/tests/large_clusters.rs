@@ -42,7 +42,7 @@ fn traffic_in_one_second(world: &mut World, changes: usize) -> Traffic {
 }
 
 #[test]
-fn a_failover_among_many_takes_no_longer_than_among_three() {
+fn failover_in_a_large_cluster_takes_no_longer_than_with_three_nodes() {
     let sizes = std::env::var("ROTA_SIM_HOSTS").unwrap_or_else(|_| "3,9".to_owned());
     for hosts in sizes.split(',').map(|size| size.parse::<usize>().unwrap()) {
         let mut world = cluster_of_size(hosts);

@@ -112,7 +112,7 @@ fn make_leader(world: &mut World, host: usize) {
 
 /// The target's history does not show the resource.
 #[test]
-fn a_target_that_leaves_has_left_running_what_may_have_arrived() {
+fn a_resource_counts_as_left_running_on_a_migration_target_that_shuts_down() {
     let (mut world, _, target) = cluster_in_migration(AgentFault::Lie, |_| {});
     world.run_admin_action(AdminAction::Maintenance(true));
     world.run_for(3 * SECOND);
@@ -153,7 +153,7 @@ fn the_target_is_probed_despite_resource_discovery_never() {
 
 /// The record of the first arrival must not count for the second.
 #[test]
-fn a_migration_is_not_over_because_an_earlier_one_went_the_same_way() {
+fn an_earlier_migration_between_the_same_nodes_does_not_complete_a_new_one() {
     let there_and_back = |world: &mut World| {
         let home = sole_host(world, "vm");
         world.run_admin_action(AdminAction::Ban(0, home, 5));
@@ -175,7 +175,7 @@ fn a_migration_is_not_over_because_an_earlier_one_went_the_same_way() {
 }
 
 #[test]
-fn a_minority_stops_what_arrives_after_it_has_stopped_everything() {
+fn a_minority_stops_a_resource_that_migrates_in_after_all_others_were_stopped() {
     let (mut world, ..) =
         cluster_in_migration(AgentFault::Slow, |world| world.net.migrates_apart = true);
     world.run_for(200 * MS);

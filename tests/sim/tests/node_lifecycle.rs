@@ -286,7 +286,7 @@ fn a_shutdown_requested_without_quorum_continues_when_quorum_returns() {
 
 /// "Pacemaker Explained", shutdown-lock.
 #[test]
-fn a_locked_service_waits_for_its_node() {
+fn a_resource_with_a_shutdown_lock_waits_for_its_node() {
     let mut world = cluster();
     set_property(&mut world, "shutdown-lock", "true");
     let host = db_host_as_follower(&mut world);

@@ -51,7 +51,7 @@ fn with_unreported_start_and_stop(monitor_on_fail: &'static str) -> (World, usiz
 /// Seed 6011: if the stop is reported first, the service appears to run, its monitor fails, and `on-fail=fence` fences
 /// the host.
 #[test]
-fn results_from_without_quorum_are_reported_in_order_after_a_restart() {
+fn results_obtained_without_quorum_are_reported_in_order_after_a_restart() {
     let (mut world, host) = with_unreported_start_and_stop("fence");
     world.crash(host, 300 * MS);
     (0..3).for_each(|each| set_isolated(&mut world, each, false));
@@ -61,7 +61,7 @@ fn results_from_without_quorum_are_reported_in_order_after_a_restart() {
 
 /// The same when the start's result has to be resent.
 #[test]
-fn results_from_without_quorum_are_reported_in_order_despite_a_lost_message() {
+fn results_obtained_without_quorum_are_reported_in_order_despite_a_lost_message() {
     let (mut world, _) = with_unreported_start_and_stop("restart");
     world.loses = Some(|message| {
         let Message::Propose(bytes) = message else { return false };

@@ -26,7 +26,7 @@ fn assert_program_succeeds(calls: &[&str]) {
 }
 
 #[test]
-fn short_runs_with_options() {
+fn regression_seeds_pass_short_runs_with_options() {
     assert_program_succeeds(&[
         "--tangled --seed 70000777 --until 40",
         "--hosts 5 --short-logs --regrets --seed 85001900 --until 160",
@@ -56,7 +56,7 @@ fn short_runs_with_options() {
 }
 
 #[test]
-fn runs_with_disk_faults() {
+fn regression_seeds_pass_runs_with_disk_faults() {
     assert_program_succeeds(&[
         "--disks --hosts 3 --seeds 3 --minutes 5",
         "--disks --hosts 3 --short-logs --watchdog 10 --seed 4 --minutes 5",
@@ -65,7 +65,7 @@ fn runs_with_disk_faults() {
 }
 
 #[test]
-fn long_runs_with_options() {
+fn regression_seeds_pass_long_runs_with_options() {
     assert_program_succeeds(&[
         "--hosts 3 --tangled --short-logs --seed 98000221 --until 260",
         "--hosts 3 --witness --seed 102003770 --until 450",
@@ -91,7 +91,7 @@ fn long_runs_with_options() {
 }
 
 #[test]
-fn long_runs_with_plain_resources() {
+fn regression_seeds_pass_long_runs_with_plain_resources() {
     let five_minutes = [3, 5, 90, 110, 141, 202, 215].map(|seed| (seed, 5));
     let ten_minutes = [5017, 20352, 20495, 20605, 20677, 30234].map(|seed| (seed, 10));
     for (seed, minutes) in five_minutes.into_iter().chain(ten_minutes) {
@@ -103,14 +103,14 @@ fn long_runs_with_plain_resources() {
 }
 
 #[test]
-fn long_runs_with_promotion_and_migration() {
+fn regression_seeds_pass_long_runs_with_promotion_and_migration() {
     for seed in [40112, 40334, 40410, 40572, 40584, 60490, 70556, 80996, 400_094] {
         assert_no_violation(&RunOptions::new(seed, 10));
     }
 }
 
 #[test]
-fn long_runs_with_misbehaving_agents() {
+fn regression_seeds_pass_long_runs_with_misbehaving_agents() {
     for seed in
         [700_017, 700_083, 1_080_045, 1_120_360, 12_000_092, 12_000_206, 13_002_652, 15_002_762]
     {

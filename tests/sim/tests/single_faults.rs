@@ -157,7 +157,7 @@ fn an_isolated_host_that_lost_its_store_stops_its_resources() {
 }
 
 #[test]
-fn the_leader_dies_in_the_middle_of_a_failover() {
+fn a_failover_completes_although_the_leader_dies_midway() {
     let mut world = cluster();
     let leader = world.leaders()[0].0;
     // The address is moved away from the leader first, so that both can be lost in turn.
@@ -300,7 +300,7 @@ fn a_power_on_request_is_not_repeated_by_later_leaders() {
 }
 
 #[test]
-fn a_node_is_removed_in_the_middle_of_a_failover() {
+fn a_failover_completes_although_a_node_is_removed_midway() {
     let mut world = World::new(7, ClusterSetup { hosts: 5, ..ClusterSetup::SMALL });
     world.profile = FaultProfile::from_seed(1);
     world.bootstrap();
@@ -558,7 +558,7 @@ fn a_node_that_was_just_switched_on_does_not_call_itself_online() {
 }
 
 #[test]
-fn a_node_that_lost_its_store_learns_before_it_votes_again() {
+fn a_node_that_lost_its_store_resynchronises_before_it_votes_again() {
     let mut world = cluster();
     world.schedule(0, SimEvent::Client(ClientAction::Change));
     world.run_for(2 * SECOND);

@@ -86,7 +86,7 @@ fn a_stalled_host_is_reset_before_its_virtual_ip_moves() {
 }
 
 #[test]
-fn an_empty_host_is_reset_only_when_it_learns_of_its_fencing() {
+fn a_host_without_resources_is_reset_only_when_it_learns_of_its_fencing() {
     let (mut world, holder) = cluster(setup(3));
     let since = world.now;
     isolate(&mut world, holder);
@@ -277,7 +277,7 @@ fn the_last_host_that_is_stopped_is_not_reset() {
 }
 
 #[test]
-fn a_host_to_which_something_may_migrate_never_counts_itself_empty() {
+fn a_possible_migration_target_never_assumes_that_it_runs_no_resources() {
     let (mut world, holder) = cluster(ClusterSetup { migratable: true, pieces: None, ..setup(3) });
     let since = world.now;
     isolate(&mut world, holder);

@@ -11,7 +11,7 @@ const MAGIC: &[u8] = b"rota backup ";
 const FORMAT_VERSION: &[u8] = b"1\n";
 const SALT_LEN: usize = 16;
 
-/// From OWASP's "Password Storage Cheat Sheet". Changing it needs a new format version.
+/// The iteration count from OWASP's "Password Storage Cheat Sheet". Changing it needs a new format version.
 const PBKDF2_ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("not zero");
 
 /// Why a backup cannot be made or read.

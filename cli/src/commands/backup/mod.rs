@@ -55,10 +55,10 @@ struct Backup {
     failure_timeout_ms: Option<u64>,
     #[serde(default)]
     link_priorities: BTreeMap<u32, u32>,
-    /// Empty for the default mode.
+    /// The name of the cluster's link mode; empty for the default mode.
     #[serde(default)]
     link_mode: String,
-    /// The host on which it was made, and its `rotad.toml`.
+    /// The node on which the backup was made. `settings` holds that node's `rotad.toml`.
     node: String,
     settings: String,
     cib: String,
@@ -141,7 +141,8 @@ fn write_backup_file(path: &Path, encrypted: &[u8]) -> std::io::Result<()> {
 /// `rota config restore FILE`
 ///
 /// # Errors
-/// When the file cannot be decrypted, its nodes are missing, or data would be lost without `--force`.
+/// When the backup cannot be decrypted, or, without `--force`, when it names nodes outside this cluster or would
+/// overwrite data.
 pub fn restore(args: &CommandArgs<'_>) -> Result<(), Error> {
     let [path] = args.positionals() else {
         return Err(Error::Usage("rota config restore FILE".to_owned()));
@@ -245,7 +246,7 @@ fn restore_timing_and_links(
                     "Link {link} of the backup was added; 'rota cluster link' shows its new number."
                 )
             }
-            // Not fatal: replacement hosts may have different addresses.
+            // Failing to add a link is not fatal: replacement hosts may have different addresses.
             Err(error) => eprintln!(
                 "link {link} of the backup was skipped, because adding it to this cluster \
                  failed: {error}"
@@ -284,7 +285,7 @@ fn restore_link_options(
     Ok(())
 }
 
-/// The backup's links of which no address is in use, with the addresses of the remaining nodes.
+/// The backup's links that the cluster lacks, each with the addresses of the nodes that are still members.
 fn missing_links(saved: &Roster, current: &Roster) -> BTreeMap<usize, HashMap<String, String>> {
     let mut links: BTreeMap<usize, HashMap<String, String>> = BTreeMap::new();
     let mut in_use = Vec::new();

@@ -50,11 +50,11 @@ pub const COMMANDS: &[Command] = &[
 /// The maximum number of attempts when other clients change the configuration concurrently.
 const MAX_ATTEMPTS: usize = 20;
 
-/// Prints the CIB or a part of it, or writes it to a file that only its owner reads: it holds the
-/// passwords of fence devices.
+/// Prints all or part of the CIB, or writes it to a file. Only the owner can read the file, because the CIB holds fence
+/// device passwords.
 ///
 /// # Errors
-/// When the daemon or the file refuses.
+/// When the CIB cannot be fetched or the file cannot be written.
 pub fn query(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (path, scope) = match args.positionals() {
         [] => (None, None),
@@ -77,7 +77,7 @@ pub fn query(args: &CommandArgs<'_>) -> Result<(), Error> {
     match path {
         Some(path) => write_private(path, &text).map_err(|e| Error::File(format!("{path}: {e}"))),
         None => match std::io::stdout().write_all(&text) {
-            // A reader that has gone away is no error.
+            // Ignore a broken pipe, which only means that the reader has exited.
             Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
                 Err(Error::File(error.to_string()))
             }
@@ -152,7 +152,7 @@ pub fn read_xml_file(path: &str) -> Result<Vec<u8>, Error> {
 /// Parses a CIB file.
 ///
 /// # Errors
-/// When it is invalid or has no configuration section.
+/// When the file is not a valid CIB or has no configuration section.
 pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let cib = xml::read(text).map_err(|error| Error::invalid_document(path, &error))?;
     let root = Element::from_xml(&String::from_utf8_lossy(text));
@@ -170,14 +170,14 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
 /// Commits the configuration that `build_config` derives from the current one. Retries after a concurrent change.
 ///
 /// # Errors
-/// When `build_config` or the cluster refuses.
+/// When `build_config` fails, or the cluster rejects the configuration.
 pub fn push_config(
     client: &mut Client,
     args: &CommandArgs<'_>,
     build_config: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
 ) -> Result<(), Error> {
     client.set_write_timeout(args.wait_timeout()?);
-    // The document may have been read at a node that is ahead of this one.
+    // Catch up with the leader first: the file may have been exported on a node that is ahead of this one.
     client.catch_up()?;
     for attempt in 1..=MAX_ATTEMPTS {
         let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
@@ -233,7 +233,7 @@ fn unknown_node_names(wanted: &Config, current: &Config) -> Option<String> {
 /// Checks that a new configuration does not cancel the fencing of lost nodes as a side effect.
 ///
 /// # Errors
-/// When it does, unless `force` is set.
+/// When `wanted` would cancel the fencing of a lost node and `force` is not set.
 pub fn check_fencing_preserved(current: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
     match disable_fencing_refusal(current, wanted, crate::host::clock::now()) {
         Some(reason) if !force => {

@@ -30,9 +30,9 @@ pub struct Scope(&'static str);
 
 /// A section from a file, merged into the current configuration.
 pub struct MergedSection {
-    /// The whole configuration with the part in it.
+    /// The full configuration, including the imported section.
     pub config: Config,
-    /// Which configuration the part was read from, if it says so.
+    /// The configuration version that the section was exported from, if the file records it.
     pub base_version: Option<String>,
 }
 
@@ -40,7 +40,7 @@ impl Scope {
     /// The section that `scope=NAME` or `--config` selects, if either is given.
     ///
     /// # Errors
-    /// When there is no such part.
+    /// When `arg` does not name a configuration section.
     pub fn from_args(arg: Option<&str>, config: bool) -> Result<Option<Self>, Error> {
         let Some(arg) = arg else { return Ok(config.then_some(Self("configuration"))) };
         let name = arg.strip_prefix("scope=").filter(|_| !config);
@@ -77,7 +77,7 @@ impl Scope {
     /// Merges the section from a document into the current configuration.
     ///
     /// # Errors
-    /// When the document does not hold it.
+    /// When the document does not contain this section.
     pub fn import_section(
         self,
         path: &str,

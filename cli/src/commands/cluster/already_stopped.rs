@@ -19,7 +19,7 @@ pub(super) fn is_stopped_cleanly() -> bool {
 /// Reports that this node is stopped, and checks other named hosts over ssh: a closed port does not prove a clean stop.
 ///
 /// # Errors
-/// When one of them is running, since only a member can stop others, or is unreachable.
+/// When another named host is unreachable, or is still running: a stopped node cannot stop other nodes.
 pub(super) fn report_already_stopped(args: &CommandArgs<'_>) -> Result<(), Error> {
     let config_dir = config_directory(None);
     let targets_other_hosts =

@@ -8,15 +8,15 @@ use crate::error::Error;
 /// Whether a port that is in use now is an error.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum PortRequirement {
-    /// The daemon starts next.
+    /// The ports must be free, because the daemon is about to start.
     MustBeFree,
-    /// The daemon starts later, or its predecessor still has them.
+    /// The ports may be in use, because the daemon starts later or the previous daemon still holds them.
     MayBeInUse,
 }
 
 /// Refuses a link whose heartbeat socket cannot be bound. The daemon itself waits for a TCP port that is in use.
 pub(super) fn check_bindable(links: &[SocketAddr], ports: PortRequirement) -> Result<(), Error> {
-    // The sockets stay open, so that a link that is given twice is found.
+    // Keep the sockets open, so that a duplicate link fails to bind.
     let mut bound = Vec::new();
     for link in links {
         match UdpSocket::bind(link) {

@@ -14,7 +14,7 @@ use crate::client::{Client, socket_path};
 use crate::error::Error;
 use crate::host::daemon_log;
 
-/// How long a daemon that has left may still answer.
+/// How long a daemon may keep answering after its node has left the cluster.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long a daemon may take to answer after its start.
@@ -33,7 +33,7 @@ pub(super) fn is_daemon_running(socket: &Path) -> bool {
             }
             Ok(_) | Err(_) => {}
         }
-        // It may have ended between these two calls: the next round says so.
+        // If the daemon has just exited, this call fails and the next iteration detects the exit.
         let report = Client::connect_to(socket).and_then(|mut client| client.status());
         let is_member = report.is_ok_and(|report| {
             let local_node = report.nodes.iter().find(|node| node.name == report.via);
@@ -49,7 +49,7 @@ pub(super) fn is_daemon_running(socket: &Path) -> bool {
     true
 }
 
-/// Starts the daemon below its own supervisor and waits until it answers.
+/// Starts the daemon under its supervisor and waits until the daemon answers.
 pub(super) fn start(config_dir: &ConfigDir) -> Result<(), Error> {
     if is_daemon_running(&socket_path()) {
         out!("The daemon is already running.");

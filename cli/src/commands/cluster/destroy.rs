@@ -1,4 +1,4 @@
-//! `rota cluster destroy`: removes Rota's files from this host, and no others.
+//! `rota cluster destroy`: removes Rota's files from this host and keeps all other files.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -46,8 +46,8 @@ const CONFIG_FILES: [&str; 18] = [
     "rotad.toml",
 ];
 
-/// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
-/// the new one, as `log.damaged-1`.
+/// The daemon's files in its state and run directories. A damaged Raft log is kept beside the current log, as
+/// `log.damaged-1`.
 const STATE_FILES: [&str; 19] = [
     rota_settings::formats::FILE,
     "log",
@@ -134,7 +134,7 @@ impl PreviousMembership {
     /// This host's previous membership, if any.
     ///
     /// # Errors
-    /// When its daemon or its resources are running.
+    /// When the daemon or any resource is still running on this host.
     pub(super) fn load(config_dir: &ConfigDir) -> Result<Option<Self>, Error> {
         let Some(data_dirs) = check_destroyable(config_dir, true)? else { return Ok(None) };
         let _supervisor_lock = lock_supervisor(config_dir)?;
@@ -170,7 +170,7 @@ impl PreviousMembership {
     }
 }
 
-/// Whether this directory's daemon is running and is the one that the environment selects.
+/// Whether the daemon of `config_dir` is running, and listens on the socket that this client uses.
 fn is_local_daemon_running(config_dir: &ConfigDir) -> bool {
     let run = config_dir
         .base_settings()
@@ -207,7 +207,7 @@ fn check_destroyable(
         || (state_dir(config_dir), run_dir(config_dir)),
         |settings| (settings.state_dir, settings.run_dir),
     );
-    // Check this directory's daemon, whichever socket the environment selects.
+    // Check the daemon of `config_dir`, even if the environment selects a different socket.
     if daemon::is_daemon_running(&run_dir.join("rota.sock")) {
         return Err(Error::Refused(
             "the daemon is running: stop it first, with 'rota cluster stop'".to_owned(),
@@ -230,9 +230,9 @@ fn delete_cluster_data(
     config_dir: &ConfigDir,
     DataDirs { state_dir: state, run_dir: run }: &DataDirs,
 ) -> Result<(), Error> {
-    // Stale runtime state would confuse the next cluster.
+    // Remove the run directory too: stale runtime state would affect the next cluster on this host.
     for (path, own) in [(state, state_dir(config_dir)), (run, run_dir(config_dir))] {
-        // A custom directory may contain other files.
+        // Delete a default directory entirely. In a custom directory, delete only Rota's files.
         if *path == own {
             remove_directory(path)?
         } else {

@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Waits until these hosts' daemons have exited.
 ///
 /// # Errors
-/// When one is still running after `timeout`, or is unreachable.
+/// When a daemon is still running after `timeout`, or its host is unreachable.
 pub(super) fn wait_for_daemons_exit(members: &[Member], timeout: Duration) -> Result<(), Error> {
     let started_at = Instant::now();
     let mut pending: Vec<(&Member, Instant)> =
@@ -60,7 +60,7 @@ pub(super) fn wait_for_daemons_exit(members: &[Member], timeout: Duration) -> Re
 /// Returns whether it exited.
 pub(super) fn wait_for_daemon_exit(member: &Member) -> bool {
     let started_at = Instant::now();
-    // No sleep is needed: checking a running daemon takes time.
+    // The loop needs no sleep, because probing a running daemon already takes time.
     while member.probe_daemon() == DaemonLiveness::Runs {
         if started_at.elapsed() > EXIT_TIMEOUT {
             return false;

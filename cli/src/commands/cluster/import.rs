@@ -29,7 +29,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 /// Reports unsupported settings and imports the rest. `--dry-run` needs no cluster.
 ///
 /// # Errors
-/// When a file cannot be read, the cluster has a configuration of its own, or a service might come to run twice.
+/// When a file cannot be read, the cluster is already configured, or a resource could be started twice.
 pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     let Some(path) = args.value("--cib") else {
         return Err(Error::Usage(
@@ -77,14 +77,14 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         _ => Ok(()),
     };
-    // Agents read their attributes in the first probe, so the state must be there before the resources.
+    // Validate, then restore attributes before adding resources: agents read them in the first probe.
     args.wait_timeout()?;
     check(&existing)?;
     let undo = state.restore(&mut client, &existing)?;
     if let Err(error) = cib::push_config(&mut client, args, |current| {
         check(current).map(|()| (config.clone(), current))
     }) {
-        // After a timeout the configuration may still be committed, and then needs the state.
+        // Roll back the attributes and tickets, unless the configuration may still commit after a timeout.
         if !matches!(error, Error::NoDaemon(_) | Error::TimedOut(_)) {
             undo.iter().try_for_each(|change| client.commit_change(change).map(drop))?;
         }
@@ -101,7 +101,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 /// Why the imported configuration `imported` should not replace `existing`, if there is a reason.
 fn refusal_reason(source: &Cib, imported: &Config, existing: &Config) -> Option<String> {
-    // Node ids differ between the clusters.
+    // Detect a repeated import. Ignore the nodes, whose ids differ between Pacemaker and Rota.
     let is_done = Config { nodes: existing.nodes.clone(), ..imported.clone() } == *existing;
     if !is_done && !cib::is_initial_config(existing) {
         return Some("this cluster has a configuration already; --force replaces all of it".into());

@@ -165,7 +165,7 @@ fn roster_from_reply(reply: &JoinReply) -> Result<Roster, Error> {
     Ok(Roster { members })
 }
 
-/// Tries each member in turn, trusting only the CA that the token identifies.
+/// Sends the join request to each member in turn, trusting only the CA that the token identifies.
 fn request_join(token: &JoinToken, request: &JoinRequest) -> Result<JoinReply, Error> {
     let runtime = crate::host::runtime::current_thread_runtime().map_err(|error| {
         Error::File(format!("could not initialise networking for this command: {error}"))

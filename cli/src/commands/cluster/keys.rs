@@ -28,7 +28,7 @@ const ROTATION_TIMEOUT: Duration = Duration::from_secs(10);
 /// Rotates the keys and waits for all nodes.
 ///
 /// # Errors
-/// When it is refused, or there is no quorum.
+/// When the key rotation is refused, or the cluster has no quorum.
 pub fn rotate_keys() -> Result<(), Error> {
     let mut client = Client::connect()?;
     client.update_cluster_setting(What::Keys(NewKeys {}))?;

@@ -18,7 +18,7 @@ pub fn check_link_order(links: &[SocketAddr], peer_links: &[SocketAddr]) -> Resu
     }
 }
 
-/// The first address that is in the network of another link than its own, and that link.
+/// Finds the first local address that lies in another link's subnet. Returns its link and that other link.
 fn find_swapped_link(
     local: &[IpAddr],
     peer_links: &[IpAddr],
@@ -33,7 +33,7 @@ fn find_swapped_link(
     )
 }
 
-/// Whether another address is in the network of one of ours (IPv4; others are not compared).
+/// Whether `other` is in the subnet of this host's address `local`. Always false for IPv6.
 fn in_same_subnet(local: IpAddr, other: IpAddr) -> bool {
     let (IpAddr::V4(local), IpAddr::V4(other)) = (local, other) else { return false };
     let interfaces = nix::ifaddrs::getifaddrs().into_iter().flatten();

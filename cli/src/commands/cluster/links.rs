@@ -61,7 +61,7 @@ pub fn add_link(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// `rota cluster link remove LINK…`
 ///
 /// # Errors
-/// When it is the last link, or the only working link between two nodes.
+/// When a link to remove is the last one, or the only working link between two nodes.
 pub fn remove_links(args: &CommandArgs<'_>) -> Result<(), Error> {
     if args.positionals().is_empty() {
         return Err(Error::Usage("rota cluster link remove LINK…".to_owned()));
@@ -146,7 +146,7 @@ fn set_link_priority(link: u32, priority: u8) -> Result<(), Error> {
 /// Sets the link mode for all nodes.
 ///
 /// # Errors
-/// When the cluster refuses it.
+/// When the cluster refuses the link mode.
 pub fn set_link_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
     client.update_cluster_setting(What::LinkMode(mode.name().to_owned()))?;
     out!("{}", describe_link_mode(mode));

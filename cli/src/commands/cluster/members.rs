@@ -56,7 +56,7 @@ pub fn show_config(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// Settings that are stored in the Raft log and not in local files.
 struct ClusterOptions {
     link_priorities: BTreeMap<u32, u32>,
-    /// `None` for the default mode.
+    /// The name of the cluster's link mode; `None` for the default mode.
     link_mode: Option<String>,
     failure_timeout_ms: Option<u64>,
 }
@@ -92,7 +92,8 @@ impl ClusterOptions {
         }
     }
 
-    /// The commands that set these options, each preceded by a newline. A new cluster has no gaps in link numbers.
+    /// The commands that set these options, each preceded by a newline. Links are renumbered, because a new cluster
+    /// numbers them without gaps.
     fn render_commands(&self, roster: &Roster) -> String {
         let in_use = roster.members.first().into_iter().flat_map(numbered_links).enumerate();
         let links = in_use.filter_map(|(new_number, (link, _))| {
@@ -185,7 +186,7 @@ pub fn setup_commands(cluster: &str, roster: &Roster, witnesses: &[String]) -> S
     let is_witness = |member: &&Member| witnesses.contains(&member.name);
     let (witness_members, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
     let others: String = others.into_iter().map(host).collect();
-    // A witness cannot create a cluster.
+    // If all members are witnesses, print a placeholder node: a witness cannot create a cluster.
     let others = if others.is_empty() { " NODE addr=ADDRESS" } else { &others };
     let witness_members = witness_members.into_iter().map(host);
     let witness_members =

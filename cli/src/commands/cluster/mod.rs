@@ -73,7 +73,7 @@ fn init(args: &CommandArgs<'_>) -> Result<(), Error> {
             config_dir.base_settings()?.cluster == name.unwrap_or("rota"),
         );
     }
-    // Before the links are checked: the daemon of an existing cluster has their ports.
+    // Check for an existing cluster before checking the links, whose ports its daemon would hold.
     check_not_provisioned(config_dir)?;
     bootstrap_cluster(
         config_dir,
@@ -97,7 +97,8 @@ fn init(args: &CommandArgs<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// `--if-needed` on a host that is a member: succeeds only if it is the requested node of the requested cluster.
+/// Implements `--if-needed` on a host that is already a member: fails unless the cluster, node name and links match the
+/// command line.
 fn verify_existing_membership(
     config_dir: &ConfigDir,
     args: &CommandArgs<'_>,
@@ -193,7 +194,7 @@ fn print_join_token(args: &CommandArgs<'_>) -> Result<(), Error> {
 fn stop_local_node(timeout: Duration) -> Result<(), Error> {
     match Client::connect()?.shut_down_node() {
         Ok(()) => out!("Moving resources away …"),
-        // Without a quorum a node leaves when it has stopped what runs on it.
+        // Without quorum, the node stops its own resources and then leaves.
         Err(Error::NoDaemon(reason)) => out!("{reason}\nStopping the resources on this node …"),
         Err(error) if Client::connect().is_ok() => return Err(error),
         // The daemon has already exited.
@@ -225,7 +226,7 @@ fn check_not_provisioned(config_dir: &ConfigDir) -> Result<(), Error> {
     )))
 }
 
-/// The name that was given, or this host's.
+/// The validated node name: `given`, or else this host's name.
 fn node_name(given: Option<&str>) -> Result<String, Error> {
     let name = match given {
         Some(name) => name.to_owned(),
@@ -267,7 +268,8 @@ fn parse_local_links(args: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     }
 }
 
-/// The first link whose address is not in `local_ips`. Binding is no test: load balancers often enable non-local binds.
+/// The first link whose address is not in `local_ips`. A trial bind would prove nothing, because load balancers often
+/// enable non-local binds.
 fn first_nonlocal_link<'l>(
     links: &'l [SocketAddr],
     local_ips: &[IpAddr],
@@ -276,7 +278,7 @@ fn first_nonlocal_link<'l>(
     links.iter().find(|link| !link.ip().is_loopback() && !local_ips.contains(&link.ip()))
 }
 
-/// The addresses given, or the first address of this host that others can reach.
+/// Parses `--link` addresses. The default is this host's first non-loopback IPv4 address.
 fn parse_links(args: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     if args.is_empty() {
         return default_local_address().map(|ip| vec![SocketAddr::new(ip, DEFAULT_PORT)]);
@@ -298,7 +300,7 @@ fn default_local_address() -> Result<IpAddr, Error> {
     })
 }
 
-/// All addresses of this host, by its interfaces.
+/// The addresses of all network interfaces on this host.
 fn local_addresses() -> Result<Vec<IpAddr>, Error> {
     let interfaces = nix::ifaddrs::getifaddrs()
         .map_err(|error| Error::File(format!("could not list this host's addresses: {error}")))?;

@@ -27,7 +27,7 @@ pub(super) fn orphaned_resources(run_dir: &Path) -> Option<String> {
         return None;
     }
     let state = match std::fs::read(run_dir.join("memory")) {
-        // The file is written before any resource starts.
+        // A missing file means that no resource ran: the daemon writes it before the first start.
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         read => read.ok().and_then(|bytes| rmp_serde::from_slice::<RuntimeState>(&bytes).ok()),
     };

@@ -1,4 +1,4 @@
-//! Commands on this host's Raft store. `rotad` carries them out, as only it can read a store.
+//! Commands on this host's Raft store. They delegate to `rotad`, the only program that can read the store.
 
 use std::process::{Command, ExitCode};
 
@@ -46,7 +46,7 @@ pub fn recover(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
     run_rotad(args, ["recover"].into_iter().chain(flags))
 }
 
-/// `rota cluster restore`
+/// Runs `rota cluster restore`, which restores the newest saved configuration after all Raft logs are lost.
 fn restore(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
     run_rotad(args, ["restore"])
 }

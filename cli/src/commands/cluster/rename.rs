@@ -79,7 +79,7 @@ pub fn rename_node_in_cib(args: &CommandArgs<'_>) -> Result<(), Error> {
         out!("No constraint, fencing level or fence device names {old}. Nothing was changed.");
         return Ok(());
     }
-    // A typo would give the node another machine's plug.
+    // Require --force for an unknown old name: a typo would give the node another machine's plug.
     if !references::references_node(&cib.config, old, new) {
         let problem = format!(
             "the configuration does not refer to {old}, and {new} would be fenced through this plug"
@@ -99,8 +99,8 @@ pub fn rename_node_in_cib(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// `rota cluster node rename OLD NEW`
 ///
 /// # Errors
-/// Before any change, when OLD is not another member, is unreachable by ssh, or as [`rename_node_in_cib`]. Later errors
-/// list the remaining steps.
+/// When OLD is not another member, is unreachable by ssh, or fails the checks of [`rename_node_in_cib`]; nothing is
+/// changed in these cases. Later errors list the remaining steps.
 pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (old, new) = parse_old_and_new(args)?;
     let mut client = Client::connect()?;
@@ -134,13 +134,13 @@ pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
 
     let node = Arguments { tail: vec![(*old).to_owned()], ..Arguments::default() };
     super::start_stop::stop(&node.view())?;
-    // Agents write attributes while they stop.
+    // Read the node's attributes only after the stop, because agents write attributes while stopping.
     let mut client = Client::connect()?;
     client.catch_up()?;
     let nodes = client.cib_and_local_node(OpHistory::Omit)?.0.config.nodes;
     let entry = nodes.into_iter().find(|entry| entry.uname == old).unwrap_or_default();
     let entry = Node { uname: new.into(), ..entry };
-    // After the removal only this process has the node's entry, and it may be killed at any moment.
+    // Print recovery steps first: after the removal, killing this process would lose the node's attributes.
     out!("{}", manual_recovery_steps(old, &join, &entry));
     if let Err(error) = client.remove_node(old) {
         ssh::run_on_host(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
@@ -177,7 +177,7 @@ fn check_can_rejoin(report: &StatusReport, old: &str, new: &str) -> Result<bool,
         ));
     }
     setup::check_stoppable(report, &[old])?;
-    // No node can join until all have completed the key rotation that follows the removal.
+    // An offline node would block the key rotation that follows the removal, and therefore the rejoin.
     let offline = report.nodes.iter().find(|node| is_offline(node.state));
     match (find(old), find(new), offline) {
         (None, ..) => refused(format!("there is no node '{old}'; 'rota status' lists them")),
@@ -202,7 +202,7 @@ fn manual_recovery_steps(old: &str, join: &[String], entry: &Node) -> String {
     )
 }
 
-/// The configuration with the new name.
+/// A copy of `config` in which references to the node use its new name.
 fn renamed_config(args: &CommandArgs<'_>, config: &Config) -> Result<Config, Error> {
     let (old, new) = parse_old_and_new(args)?;
     let mut after = config.clone();
@@ -219,7 +219,7 @@ fn renamed_config(args: &CommandArgs<'_>, config: &Config) -> Result<Config, Err
     Ok(after)
 }
 
-/// The error for a name in use, whose plugs and bans the node would inherit.
+/// The error for a new name that the configuration already uses; the node would inherit its plugs and bans.
 fn name_in_use_error(new: &str) -> Error {
     Error::Refused(format!(
         "cannot rename the node: constraints, fencing levels or fence devices already use the name {new}. Nothing \
@@ -251,7 +251,8 @@ fn require_force(args: &CommandArgs<'_>, problem: &str, ids: &[String]) -> Resul
     )))
 }
 
-/// The join command. It does not start the daemon: rules may need the node's attributes, which are restored first.
+/// The `cluster join` arguments for the renamed host. They include `--no-start`, because the node's attributes must be
+/// restored before rules evaluate them.
 fn join_args(old: &str, new: &str, is_witness: bool) -> Result<Vec<String>, Error> {
     let roster = config_directory(None).roster()?;
     let links =

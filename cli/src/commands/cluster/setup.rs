@@ -54,7 +54,7 @@ pub const COMMANDS: &[Command] = &[
     .with_implied_flags(&["--skip-offline"]),
 ];
 
-/// A host that is to be a node, with an address for each of its networks.
+/// A host to add as a node, with an address for each cluster network.
 #[derive(Debug, PartialEq, Eq)]
 struct NewNode<'a> {
     name: &'a str,
@@ -73,7 +73,7 @@ impl<'a> NewNode<'a> {
     }
 }
 
-/// `HOST [addr=ADDRESS]… HOST …`
+/// Parses a host list of the form `HOST [addr=ADDRESS]… HOST …`.
 fn parse_new_nodes<'a>(args: &[&'a str]) -> Result<Vec<NewNode<'a>>, Error> {
     let mut all: Vec<NewNode<'a>> = Vec::new();
     for word in args.iter().copied() {
@@ -109,11 +109,11 @@ fn parse_new_nodes<'a>(args: &[&'a str]) -> Result<Vec<NewNode<'a>>, Error> {
 /// `rota cluster setup NAME [HOST [addr=ADDRESS]…]…`
 ///
 /// # Errors
-/// Before any change, when this host is not listed, is already in a cluster, or cannot reach all others by ssh. If a
-/// host fails to join, those before it remain members.
+/// When this host is not listed, is already in a cluster, or cannot reach all other hosts by ssh; nothing is changed in
+/// these cases. If a host fails to join, the hosts that joined earlier remain members.
 pub fn setup(args: &CommandArgs<'_>) -> Result<(), Error> {
     let config_dir = config_directory(args.value("--config"));
-    // The older form has the name in an option.
+    // The older pcs syntax gives the cluster name with `--name`.
     let (name, hosts) = match (args.value("--name"), args.positionals()) {
         (Some(name), hosts) => (name, hosts),
         (None, [name, hosts @ ..]) => (*name, hosts),
@@ -197,7 +197,7 @@ fn print_even_voters_hint() -> Result<(), Error> {
     Ok(())
 }
 
-/// `--enable` and `--wait`, for hosts that have joined.
+/// Applies `--enable` and `--wait` to the hosts that have just joined.
 fn enable_and_wait(args: &CommandArgs<'_>, names: &[String]) -> Result<(), Error> {
     print_even_voters_hint()?;
     if args.has_option("--enable") {
@@ -247,7 +247,7 @@ fn strip_credentials<'a>(args: &[&'a str]) -> Vec<&'a str> {
 /// `rota cluster node add HOST [addr=ADDRESS]…`
 ///
 /// # Errors
-/// When it cannot be reached or does not join.
+/// When the host is unreachable or fails to join.
 pub fn add_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     match parse_new_nodes(args.positionals())?.as_slice() {
         [host] => {
@@ -258,7 +258,8 @@ pub fn add_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
 }
 
-/// Joins a host. The token goes through standard input, because any user there can read arguments.
+/// Adds a host to the cluster over ssh. The token is sent on standard input, because any user on that host can read
+/// command-line arguments.
 fn join_over_ssh(host: &NewNode<'_>, is_witness: bool) -> Result<(), Error> {
     let line = Client::connect()?.create_join_token(super::DEFAULT_TOKEN_LIFETIME)?;
     let mut join = vec!["cluster", "join", "-", "--node", host.name];
@@ -347,7 +348,7 @@ pub(super) fn check_stoppable(report: &StatusReport, targets: &[&str]) -> Result
         let node = report.nodes.iter().find(|node| node.name.as_str() == **name);
         node.is_some_and(|node| node.state == NodeCondition::Pending)
     };
-    // The node would leave with the resource running, and could then not be removed.
+    // Refuse if an unmanaged resource runs on a target: it would keep running and block the node's removal.
     if let Some((resource, node)) =
         super::unmanaged::unmanaged_on_nodes(report, |node| targets.contains(&node)).first()
     {

@@ -1,5 +1,6 @@
-//! Keeps concurrent stop commands from losing quorum together. Each commits a claim on its nodes and then rechecks, so
-//! the later command sees the earlier. A command that finds too many claims withdraws its own.
+//! Prevents concurrent `cluster stop` commands from jointly causing a loss of quorum. Each command commits a claim on
+//! the nodes it will stop and then rechecks quorum, so the later command sees the earlier claim. A command that finds
+//! too many claims withdraws its own.
 
 use std::time::Duration;
 
@@ -11,13 +12,14 @@ use crate::client::{Client, OpHistory};
 use crate::error::Error;
 use crate::host::clock::now;
 
-/// The claim: a private transient attribute of the node to stop, holding a timestamp.
+/// The private transient attribute that marks a node as about to be stopped. Its value is a timestamp.
 const CLAIM_ATTRIBUTE: &str = "#rota-about-to-leave";
 
 /// A claim expires after this many seconds, in case its command was killed.
 const CLAIM_TTL_S: u64 = 30;
 
-/// Both commands may have withdrawn. Each retries once, after this delay times its node's position.
+/// Concurrent stop commands may both withdraw their claims. Each retries once, after this delay times its node's
+/// position in the node list.
 const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 
 /// Claims these nodes for shutdown, if `check_quorum` allows that given the nodes already leaving.
@@ -36,7 +38,7 @@ pub(super) fn claim_for_shutdown(
         write_claims(client, names, &NewValue::Set(now().0.to_string().into()))?;
         let mut others = leaving_nodes(client)?;
         others.retain(|name| !names.contains(&name.as_str()));
-        // A node may have left meanwhile.
+        // Recheck quorum with a fresh status, because a node may have left since the first check.
         check_quorum(&client.status()?.nodes, &others)
             .or_else(|reason| write_claims(client, names, &NewValue::Unset).and(Err(reason)))
     };
@@ -56,7 +58,7 @@ fn write_claims(client: &mut Client, names: &[&str], value: &NewValue) -> Result
         .try_for_each(|name| client.set_private_attribute(name, CLAIM_ATTRIBUTE, value).map(drop))
 }
 
-/// The nodes that are claimed or shutting down.
+/// The nodes that are shutting down, or that a stop command has claimed for shutdown.
 fn leaving_nodes(client: &mut Client) -> Result<Vec<String>, Error> {
     let is_fresh = |at: &str| at.parse().is_ok_and(|at| now().0.abs_diff(at) <= CLAIM_TTL_S);
     let claimed = client.private_attributes()?.attributes.into_iter();

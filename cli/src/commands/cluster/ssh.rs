@@ -11,7 +11,7 @@ use crate::host::config_directory;
 
 pub use crate::compat::commands_cluster_ssh_aliases::*;
 
-/// The variable that names another program than ssh, as `RSYNC_RSH` does; words are split at blanks.
+/// The environment variable that names a replacement for ssh, like `RSYNC_RSH`. It is split at whitespace.
 pub const RSH_ENV_VAR: &str = "ROTA_RSH";
 
 /// The default ssh connection timeout.
@@ -38,12 +38,12 @@ const RESOLVE_ERROR: &str = "Could not resolve hostname";
 pub struct SshHost<'a> {
     /// The name passed to ssh, so that per-host ssh settings apply.
     pub name: &'a str,
-    /// The fallback if the name does not resolve.
+    /// The address to connect to if the host name does not resolve.
     pub address: Option<IpAddr>,
 }
 
 impl<'a> SshHost<'a> {
-    /// The host of this name, with the address that the cluster has for it, if it is a node.
+    /// The ssh destination for `name`, with the node's first link address as a fallback if it is a member.
     pub fn from_roster(name: &'a str) -> Self {
         let roster = config_directory(None).roster().unwrap_or_default();
         let member = roster.members.iter().find(|member| member.name == name);
@@ -54,13 +54,13 @@ impl<'a> SshHost<'a> {
 
 /// The result of a command on one host.
 pub struct HostResult {
-    /// The host.
+    /// The name of the host that the command ran on.
     pub host: String,
-    /// The command's output, or the error.
+    /// The command's standard output on success, or its error message on failure.
     pub said: Result<String, String>,
 }
 
-/// Runs `rota WORDS` on all these hosts at once.
+/// Runs `rota` with `args` on all `hosts` in parallel, over ssh.
 pub fn run_on_nodes(hosts: &[String], args: &[&str]) -> Vec<HostResult> {
     run_on_nodes_with_timeout(connect_timeout(), hosts, args)
 }
@@ -87,7 +87,7 @@ pub fn run_in_parallel(timeout: Duration, hosts: &[SshHost<'_>], args: &[&str]) 
     })
 }
 
-/// Runs `rota WORDS` on a host with `input` on standard input, and returns its output.
+/// Runs `rota` with `args` on a host, with `input` on standard input, and returns its output.
 ///
 /// # Errors
 /// The error output, if the command fails or the host is unreachable.

@@ -1,4 +1,4 @@
-//! `rota cluster start | stop [NODE… | --all]`: this host and others.
+//! `rota cluster start | stop [NODE… | --all]`: starts or stops the daemon on this host and on other hosts.
 
 use std::time::{Duration, Instant};
 
@@ -31,7 +31,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// How long nodes may take to be members after their daemons came up, unless `--wait=TIME` says so.
+/// How long nodes may take to become members after their daemons start. `--wait=TIME` overrides it.
 pub(super) const JOIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The polling interval.
@@ -41,7 +41,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) struct TargetHosts {
     /// Whether the local host is included.
     pub(super) includes_local: bool,
-    /// The other hosts.
+    /// The selected hosts other than the local host.
     pub(super) other_hosts: Vec<String>,
 }
 
@@ -83,11 +83,11 @@ impl TargetHosts {
 /// Starts daemons, on other hosts over ssh.
 ///
 /// # Errors
-/// When one fails to start or is unreachable. The others are still started.
+/// When a daemon fails to start or its host is unreachable. The other daemons are still started.
 pub fn start(args: &CommandArgs<'_>) -> Result<(), Error> {
     let config_dir = config_directory(args.value("--config"));
     if !config_dir.is_provisioned() {
-        // Fails with advice.
+        // This host has no cluster, so this call fails and explains how to create or join one.
         return super::start(&config_dir);
     }
     let (local_node, known_nodes) = local_and_member_names(&config_dir)?;
@@ -190,7 +190,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
     }
     unmanaged::warn_about_unmanaged(&report, is_leaving);
-    // Those that are down already need not be asked.
+    // Nodes that are already offline need no shutdown request.
     let is_up = |name: &String| {
         let node = report.nodes.iter().find(|node| node.name.as_str() == name);
         node.is_some_and(|node| node.state != NodeCondition::Offline)
@@ -239,7 +239,7 @@ fn check_none_fenced(report: &rota_status::StatusReport, others: &[String]) -> R
     Ok(())
 }
 
-/// Stops each host directly, because a shutdown request cannot be committed.
+/// Stops each host directly over ssh. Used when the cluster cannot commit a shutdown request.
 fn stop_over_ssh(
     args: &CommandArgs<'_>,
     others: &[String],
@@ -261,7 +261,7 @@ fn stop_over_ssh(
 
 /// Reports whether each daemon has exited, which happens some time after its node has left.
 fn report_daemon_exits(targets: &[String], requested: &[String]) {
-    // A user who may stop a node cannot always read the roster.
+    // Tolerate an unreadable member list: a user who may stop a node may lack access to that file.
     let members = config_directory(None).roster().unwrap_or_default().members;
     for name in targets {
         let member = members.iter().find(|member| member.name == *name && requested.contains(name));
@@ -273,7 +273,7 @@ fn report_daemon_exits(targets: &[String], requested: &[String]) {
     }
 }
 
-/// Waits for hosts that leave together with this one, whose daemon has ended.
+/// Waits for the daemons of the other stopping nodes to exit, after the local daemon has exited.
 fn wait_for_peer_exits(
     nodes: &[NodeReport],
     names: &[String],
@@ -282,7 +282,7 @@ fn wait_for_peer_exits(
     if names.is_empty() {
         return Ok(());
     }
-    // Pending nodes, and unclean nodes that still run, do not receive the request.
+    // Pending nodes, and unclean nodes that are still running, do not receive the shutdown request.
     let is_unreachable = |member: &Member| {
         let node = nodes.iter().find(|node| node.name.as_str() == member.name);
         match node.map(|node| node.state) {
@@ -332,7 +332,7 @@ fn count_remaining_votes(
     (remaining.count(), voters.len())
 }
 
-/// Whether `remaining` voters keep quorum. One of two does, because the other leaves gracefully.
+/// Whether `remaining` voters keep quorum. In a two-node cluster, one voter does if its peer leaves gracefully.
 const fn retains_quorum(remaining: usize, voters: usize) -> bool {
     remaining * 2 > voters || remaining == 1 && voters == 2
 }
@@ -357,7 +357,7 @@ fn check_quorum_after_stop(
     )))
 }
 
-/// Refuses a stop after which a majority would remain, but too few of its disks work.
+/// Refuses a stop that would leave a majority online, but too few nodes that can write their Raft log.
 fn check_writable_majority(
     nodes: &[NodeReport],
     is_leaving: impl Fn(&str) -> bool,
@@ -376,7 +376,8 @@ fn check_writable_majority(
     )))
 }
 
-/// A removal needs quorum. Without it, `--force` would stop all services and remove no node.
+/// Refuses a node removal that would lose quorum. `--force` does not override this: the cluster would stop all
+/// resources and could not commit the removal.
 pub(super) fn check_quorum_after_removal(
     nodes: &[NodeReport],
     removed: &[&str],

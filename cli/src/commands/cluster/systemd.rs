@@ -47,7 +47,7 @@ fn is_unit_installed(config_dir: &ConfigDir) -> bool {
     is_default && UNIT_DIRECTORIES.iter().any(|folder| Path::new(folder).join(UNIT_NAME).exists())
 }
 
-/// Switches the start at boot on or off.
+/// Enables or disables starting the daemon at boot on the selected hosts.
 ///
 /// # Errors
 /// When a host has no systemd, or cannot be reached.

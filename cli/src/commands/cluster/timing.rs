@@ -62,10 +62,10 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// `rota cluster config update [transport link_mode=MODE] [totem token=MILLISECONDS]`
 ///
 /// # Errors
-/// When any other option is given. Nothing is changed then.
+/// When an option other than `link_mode` or `token` is given; nothing is changed in that case.
 pub fn update_config(args: &CommandArgs<'_>) -> Result<(), Error> {
     let ConfigUpdate { token_timeout_ms, link_mode } = parse_config_update(args.positionals())?;
-    // Make the change that may be refused first.
+    // Set the timeout first: the cluster may refuse it, and the link mode must then stay unchanged.
     token_timeout_ms.map_or(Ok(()), set_failure_timeout)?;
     link_mode.map_or(Ok(()), |mode| super::links::set_link_mode(&mut Client::connect()?, mode))
 }
@@ -156,7 +156,7 @@ fn print_timing_advice(client: &mut Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// Advice for a heartbeat gap, assuming that the next may be twice as long.
+/// Advises whether `timeout` is long enough, assuming that a heartbeat gap may reach twice `longest_gap`.
 fn heartbeat_gap_advice(longest_gap: Duration, timeout: Duration) -> String {
     let wanted = (longest_gap * 2).min(LOST_AFTER_MAX);
     if wanted <= timeout {
@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_token_and_link_mode_are_accepted() {
+    fn config_update_accepts_only_token_and_link_mode() {
         let read = |line: &str| parse_config_update(&line.split_whitespace().collect::<Vec<_>>());
         for (line, token_timeout_ms, link_mode) in [
             ("totem token=5000", Some(Some(5_000)), None),
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn longer_timeout_is_advised_after_a_gap_of_over_half() {
+    fn longer_timeout_is_advised_when_a_heartbeat_gap_exceeds_half_of_it() {
         let hint = |longest_gap, timeout| {
             heartbeat_gap_advice(Duration::from_millis(longest_gap), Duration::from_millis(timeout))
         };

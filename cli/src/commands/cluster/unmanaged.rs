@@ -18,7 +18,7 @@ pub(super) fn unmanaged_on_nodes(
     locations.filter(|(_, node)| is_leaving(node.as_str())).collect()
 }
 
-/// Prints the resources that stay behind on each node, since users assume that a stopped node runs none.
+/// Warns about resources that keep running on leaving nodes, since users assume that a stopped node runs none.
 pub(super) fn warn_about_unmanaged(report: &StatusReport, is_leaving: impl Fn(&str) -> bool) {
     let unmanaged = unmanaged_on_nodes(report, is_leaving);
     for node in &report.nodes {

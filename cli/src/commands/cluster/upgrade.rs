@@ -1,4 +1,4 @@
-//! `rota upgrade`: the progress of a rolling upgrade, and its last step.
+//! `rota upgrade`: shows the progress of a rolling upgrade, and finalizes it.
 
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
@@ -58,7 +58,7 @@ pub fn finalize() -> Result<(), Error> {
     Ok(())
 }
 
-/// The highest level that any member has.
+/// The highest feature level that any member supports.
 fn highest_feature_level(cluster_settings: &AgreedReply) -> u32 {
     cluster_settings.nodes.iter().filter_map(|node| node.level).max().unwrap_or_default()
 }

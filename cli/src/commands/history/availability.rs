@@ -184,7 +184,7 @@ fn availability_json(
     })
 }
 
-/// A length of time in its two largest units.
+/// Formats a duration using its two largest units.
 fn format_duration(ms: i64) -> String {
     let units = [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000)];
     let Some(at) = units.iter().position(|(_, unit)| ms >= *unit) else {

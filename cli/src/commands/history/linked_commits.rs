@@ -1,4 +1,4 @@
-//! Folds the steps of one command into one history entry; see [`crate::client::linked_commits`].
+//! Merges the commits of one command into one history entry; see [`crate::client::linked_commits`].
 
 use std::collections::HashMap;
 
@@ -13,7 +13,7 @@ pub fn command_key(change: &ConfigChange) -> ((u64, u64), Text) {
     (first_step_epochs(&change.by).unwrap_or(change.to), change.by.user.clone())
 }
 
-/// Replaces the steps of each command with one record, at the place of the last step.
+/// Merges the commits of each command into one record, at the position of its last commit.
 pub fn merge_command_steps(
     records: Vec<(RecordPosition, Record)>,
 ) -> Vec<(RecordPosition, Record)> {
@@ -40,14 +40,14 @@ fn combine_changes(mut first: ConfigChange, second: &ConfigChange) -> ConfigChan
     };
     let (edits, inverse) = (net(&edits, &inverse), net(&inverse, &edits));
     if edits.is_empty() {
-        // A move or restart leaves nothing behind. Its temporary constraints show what it did.
+        // A move or restart has no net change, so show its temporary constraints instead.
         first.by.client = "rota, temporarily,".into();
         return ConfigChange { to: second.to, ..first };
     }
     ConfigChange { to: second.to, edits, back: inverse, ..first }
 }
 
-/// The edits of both, with only the later one for each item.
+/// Combines two lists of edits. Where both edit the same item, only the edit from `later` is kept.
 fn overlay_edits(earlier: &[Edit], later: &[Edit]) -> Vec<Edit> {
     let replaced: Vec<_> = later.iter().filter_map(edit_key).collect();
     let kept =

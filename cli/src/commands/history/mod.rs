@@ -210,7 +210,7 @@ pub fn show_entry(args: &CommandArgs<'_>) -> Result<(), Error> {
     };
     let wanted = parse_entry_number(number)?;
     let records = read_records(&mut Client::connect()?, RecordPosition::default())?;
-    // `rota events` also shows the numbers of single steps.
+    // Also accept the number of one commit within a merged entry, because `rota events` shows those numbers.
     let step = records.iter().find(|(position, _)| *position == wanted).cloned();
     let Some((position, record)) = linked_commits::merge_command_steps(records)
         .into_iter()
@@ -252,7 +252,7 @@ pub fn show_entry(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// `rota history diff A [B]`
 ///
 /// # Errors
-/// When the history does not reach back that far.
+/// When the history does not reach back to a requested entry.
 pub fn diff_entries(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (first, second) = match args.positionals() {
         [first] => (*first, None),

@@ -30,7 +30,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     undo,
 )];
 
-/// A change with the configurations around it.
+/// A configuration change, with the full configuration before and after it.
 struct ChangeSnapshot {
     change: ConfigChange,
     before: Config,
@@ -48,7 +48,7 @@ pub fn config_after_entry(
     rewind_config(current, &later, |_| false).map(|(config, _)| config)
 }
 
-/// The configuration changes since `from`, provided that the history has reached `entry`.
+/// Reads the configuration changes since `from`. Fails if this node's history does not reach `entry` yet.
 fn read_config_changes(
     client: &mut Client,
     from: RecordPosition,
@@ -67,7 +67,8 @@ fn read_config_changes(
     Ok(changes.collect())
 }
 
-/// The configuration before all of `changes`, and the selected ones, newest first.
+/// Reverts `changes` on a copy of the configuration. Returns the result, and snapshots of the changes that
+/// `is_selected` accepts, newest first.
 fn rewind_config(
     current: &Cib,
     changes: &[(RecordPosition, ConfigChange)],
@@ -96,7 +97,7 @@ fn rewind_config(
     Ok((config, steps))
 }
 
-/// The current configuration without any step of the command that `number` belongs to.
+/// The current configuration after reverting every commit of the command that entry `number` belongs to.
 fn revert_command(
     client: &mut Client,
     number: RecordPosition,
@@ -198,7 +199,8 @@ pub fn undo(args: &CommandArgs<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_requested(&mut client, args)
 }
 
-/// Refuses to revert a redacted password: the current one would stay, and would not work with the old address.
+/// Refuses an undo that needs a redacted password: the fence device would keep its new password, which would not work
+/// with the restored address.
 fn check_no_redacted_password(change: &ConfigChange, later: &[ConfigChange]) -> Result<(), Error> {
     let devices = change.unrevertible_devices(later.iter());
     if devices.is_empty() {
@@ -214,7 +216,7 @@ fn check_no_redacted_password(change: &ConfigChange, later: &[ConfigChange]) -> 
 
 /// Refuses to revert a change of the member list, which the cluster would restore at once.
 fn check_members_unchanged(current: &Config, after: &Config) -> Result<(), Error> {
-    // Remote nodes are ordinary configuration.
+    // Ignore remote nodes: they are ordinary configuration, so changes to them can be undone.
     let is_member = |node: &&Node| node.kind != Some(NodeKind::Remote);
     let names = |config: &Config| -> BTreeSet<Text> {
         config.nodes.iter().filter(is_member).map(|node| node.uname.clone()).collect()

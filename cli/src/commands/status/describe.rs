@@ -26,7 +26,7 @@ pub fn render_totals(report: &StatusReport) -> String {
     let disabled = report.resources.iter().filter(|one| problems::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
-    // Otherwise a cluster in standby or maintenance would look offline.
+    // Count standby and maintenance nodes separately, so that they do not appear to be offline.
     let count_in_state = |state: NodeCondition, keyword: &str| {
         let count = report.nodes.iter().filter(|it| it.state == state && !it.is_healthy()).count();
         if count == 0 { String::new() } else { format!(", {count} in {keyword}") }
@@ -72,7 +72,7 @@ fn no_vote_suffix(node: &NodeReport) -> &'static str {
 pub fn describe_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
-        // The record is from an earlier incarnation of the node.
+        // The resource's state was recorded during an earlier incarnation of the node.
         Some(state) if !state.is_member() => " (before it went offline)",
         _ => "",
     };

@@ -13,9 +13,9 @@ const FAILURES_KEYWORD: &str = "failures";
 /// Restricts the report to one node or resource.
 ///
 /// # Errors
-/// When there is neither of that name.
+/// When no node or resource has that name.
 pub fn filter_report(report: &mut StatusReport, name: &str) -> Result<(), Error> {
-    // A resource id, which must match exactly, takes precedence over a node in another case.
+    // An exact resource id takes precedence over a case-insensitive match with a node name.
     let is_resource = |resource: &ResourceReport| {
         strip_instance_suffix(&resource.id) == name
             || resource.parents.iter().any(|parent| parent == name)
@@ -42,7 +42,7 @@ pub fn filter_report(report: &mut StatusReport, name: &str) -> Result<(), Error>
     } else if report.resources.iter().any(is_match) {
         let ids: Vec<_> =
             report.resources.iter().filter(|resource| is_match(resource)).cloned().collect();
-        // A failure may be recorded without an instance number, or with an earlier one.
+        // Ignore clone instance numbers: a failure may be recorded with none, or with an outdated one.
         let is_selected = |id: &str| {
             ids.iter()
                 .any(|resource| strip_instance_suffix(&resource.id) == strip_instance_suffix(id))

@@ -23,7 +23,10 @@ use crate::error::Error;
 use crate::output::{Colour, StyledText};
 
 /// All problems, with times in the local time zone.
-pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> Vec<StatusProblem> {
+pub(crate) fn list_status_problems(
+    report: &StatusReport,
+    conditions: &Conditions,
+) -> Vec<StatusProblem> {
     let obstacles = rota_status::impact::fencing_blockers(report, conditions).into_iter();
     let obstacles = obstacles.map(|what| StatusProblem { what: what.into(), command: None });
     obstacles
@@ -69,7 +72,7 @@ pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, 
     }
 }
 
-/// The state of the cluster, with the reasons why things do not run.
+/// Fetches the cluster status, including the reasons why resources are not running.
 ///
 /// # Errors
 /// When the daemon cannot answer.
@@ -84,7 +87,7 @@ pub fn fetch_status(client: &mut Client) -> Result<(StatusReport, Conditions), E
     Ok((report, conditions))
 }
 
-/// Computes the reasons locally, because a daemon without quorum reports none.
+/// Computes locally why resources are stopped, because a daemon without quorum reports no reasons.
 fn compute_stop_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
     let reasons = crate::transaction::verify::stop_reasons(cib, report);
     for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
@@ -157,7 +160,7 @@ fn write_text(
         render_headline(full_report, conditions),
         render_totals(full_report)
     )?;
-    write_problems(out, &list_troubles(report, conditions))?;
+    write_problems(out, &list_status_problems(report, conditions))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
         writeln!(
@@ -204,7 +207,7 @@ fn write_problems(out: &mut StyledText, problems: &[StatusProblem]) -> std::fmt:
     }
 }
 
-/// With `summarize`, healthy instances on many remote nodes take one line.
+/// Writes the resource list. With `summarize`, healthy instances on many remote nodes share one line.
 fn write_resources(
     out: &mut StyledText,
     report: &StatusReport,

@@ -1,4 +1,4 @@
-//! Remote and guest nodes in `rota status`. There may be thousands, so the healthy ones are counted.
+//! Remote and guest nodes in `rota status`. There may be thousands, so healthy nodes are summarized as a count.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -22,7 +22,7 @@ pub fn describe_any_node(node: &NodeReport, report: Option<&StatusReport>) -> St
 }
 
 fn describe_remote(remote: &RemoteReport) -> String {
-    // The lack of a vote is normal here.
+    // Suppress the "no vote yet" suffix, because remote nodes never vote.
     let mut text = describe_node(&NodeReport { votes: true, ..remote.node.clone() });
     let kind = match (remote.kind, &remote.parent) {
         (RemoteKind::Remote, _) | (_, None) => "remote".to_owned(),

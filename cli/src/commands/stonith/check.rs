@@ -1,4 +1,4 @@
-//! `rota stonith check [DEVICE|NODE]`: whether each node could be fenced now, tried from each node.
+//! `rota stonith check [DEVICE|NODE]`: tests from every node whether each node could be fenced now.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
@@ -13,7 +13,7 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Colour, StyledText};
 
-/// The exit code where a node could not be fenced.
+/// The exit code when the check finds a node that cannot be fenced.
 const EXIT_UNFENCEABLE: u8 = 2;
 
 /// What to check.
@@ -31,7 +31,7 @@ struct QueryFailure {
     reason: String,
 }
 
-/// The result, also used as JSON output.
+/// The result of `rota stonith check`, also used as its JSON output.
 #[derive(Serialize)]
 struct CheckReport {
     #[serde(flatten)]
@@ -102,7 +102,7 @@ fn parse_scope<'a>(
     )))
 }
 
-/// Queries nodes sequentially, because BMCs allow few sessions.
+/// Tests the fence devices from one node at a time, because BMCs allow few concurrent sessions.
 fn test_from_all_nodes(
     client: &mut Client,
     report: &StatusReport,

@@ -17,7 +17,7 @@ const VERIFIED_OFF_FLAG: &str = "--i-verified-it-is-off";
 /// `rota stonith confirm NODE --i-verified-it-is-off`. `--force` skips the checks, for scripts.
 ///
 /// # Errors
-/// When it is refused.
+/// When a safety check fails, or the daemon refuses the confirmation.
 pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
     let node = single_node_arg(args)?;
     let mut client = Client::connect()?;
@@ -75,7 +75,7 @@ fn query_power_status(client: &mut Client, report: &StatusReport, node: &str) ->
         .filter(|check| targets_node(check))
         .map(|check| check.device.to_string())
         .collect();
-    // The daemon queries devices during fencing only if they are named.
+    // Name all devices if none is known for the node: during fencing, the daemon queries only named devices.
     if devices.is_empty() {
         let all = report.resources.iter().filter(|it| it.agent.starts_with("stonith:"));
         devices.extend(all.map(|it| it.id.to_string()));

@@ -1,5 +1,5 @@
-//! `rota stonith fence | confirm | check | history`: fencing by hand, and whether it would work. Devices are configured by the
-//! commands in [`crate::edit`].
+//! `rota stonith fence | confirm | check | history`: manual fencing and fence device tests. Devices are configured by
+//! the commands in [`crate::edit`].
 
 mod check;
 mod confirm;
@@ -65,7 +65,7 @@ fn single_node_arg<'a>(args: &CommandArgs<'a>) -> Result<&'a str, Error> {
 /// `rota stonith fence NODE [--off | --on | --cancel] [--timeout TIME]`
 ///
 /// # Errors
-/// When it is refused, or not done in time.
+/// When the fencing request is refused or times out.
 pub fn fence(args: &CommandArgs<'_>) -> Result<(), Error> {
     let node = single_node_arg(args)?;
     let action =

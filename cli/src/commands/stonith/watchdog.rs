@@ -87,7 +87,7 @@ fn refuse_if_in_use(settings: &Settings) -> Result<(), Error> {
     reason.map_or(Ok(()), |reason| Err(Error::Refused(reason)))
 }
 
-/// Why the node that made the report must not be reset for a test.
+/// The reason, if any, why a watchdog test must not reset the local node.
 fn reset_refusal_reason(report: &StatusReport) -> Option<String> {
     let node = &report.via;
     let running = report.resources.iter().filter(|resource| {

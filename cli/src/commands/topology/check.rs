@@ -1,4 +1,4 @@
-//! `rota topology check`: gives `rota-topology` the facts of this host, and prints its findings.
+//! `rota topology check`: lets `rota-topology` inspect this host, and prints the problems found.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -11,14 +11,14 @@ use rota_topology::check::{HostInspector, UnitFileState, find_problems};
 use super::SpecFile;
 use crate::error::Error;
 
-/// The `PATH` of systemd's units, which is the one that matters to the services.
+/// The directories in the `PATH` of systemd units, where the services look for programs.
 const SERVICE_PATH: [&str; 6] =
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /// Prints the problems of this host.
 ///
 /// # Errors
-/// When there are any.
+/// When the check finds a problem on this host.
 pub fn check_host(spec: &SpecFile<'_>, host: &str) -> Result<(), Error> {
     let found = find_problems(spec.topology, &spec.text, host, &LocalSystem)
         .map_err(|m| spec.located_error(&m))?;
@@ -85,7 +85,7 @@ impl HostInspector for LocalSystem {
             capture_stdout("rabbitmqctl", &[&options[..], &["list_vhosts"]].concat())?.lines()
         {
             let list = [&options[..], &["list_queues", "-p", vhost, "name", "type"]].concat();
-            // RabbitMQ 4 has no mirrored queues, and rejects the column.
+            // Try the `slave_pids` column first. RabbitMQ 4 rejects it, because it has no mirrored queues.
             let with_mirrors =
                 capture_stdout("rabbitmqctl", &[&list[..], &["slave_pids"]].concat());
             queues += &with_mirrors.or_else(|_| capture_stdout("rabbitmqctl", &list))?;

@@ -1,4 +1,4 @@
-//! Writes the generated files: those of all hosts into a directory, or this host's in place.
+//! Writes the generated files: exports those of all hosts to a directory, or installs this host's own.
 
 use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
@@ -16,7 +16,7 @@ use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::host::files::write_private;
 
-/// No service reads files with this suffix.
+/// The suffix for backups of replaced files. No service reads files with this suffix.
 const BACKUP_SUFFIX: &str = "before-rota";
 
 /// A generated file whose destination is missing or has other content.
@@ -92,7 +92,7 @@ pub fn write_tree(directory: &Path, plan: &DeploymentPlan, dry_run: bool) -> Res
     Ok(())
 }
 
-/// `rota topology install`. It restarts no service.
+/// Runs `rota topology install`, which writes this host's generated files without restarting any service.
 pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Result<(), Error> {
     let plan = spec.generate_plan()?;
     let files: Vec<&GeneratedFile> = plan.files.iter().filter(|file| file.host == host).collect();
@@ -108,13 +108,13 @@ pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Resul
         updates.iter().for_each(|update| out!("would write {}", update.path.display()));
         return Ok(());
     }
-    // Looked up first, so that a missing package leaves the host unchanged.
+    // Resolve all groups before writing, so that a missing package leaves the host unchanged.
     let groups: Vec<Option<u32>> =
         updates.iter().map(|update| reader_gid(update.file)).collect::<Result<_, _>>()?;
     for (update, group) in updates.iter().zip(groups) {
         replace_file(update, group).map_err(file_error(&update.path))?;
     }
-    // Also without updates, because an earlier run may have failed here.
+    // Load the sysctl settings even if no file changed, because an earlier run may have failed at this step.
     for file in files.iter().filter(|file| file.path.starts_with("/etc/sysctl.d/")) {
         run_program("sysctl", &["--quiet", "--load", file.path])?;
     }
@@ -141,7 +141,7 @@ fn reader_gid(file: &GeneratedFile) -> Result<Option<u32>, Error> {
     Ok(Some(group.gid.as_raw()))
 }
 
-/// Replaces a file atomically. A file that Rota did not generate is kept beside it.
+/// Replaces a file atomically. If Rota did not generate the old file, that file is kept as a backup.
 fn replace_file(
     FileUpdate { file, path, old_content }: &FileUpdate<'_>,
     group: Option<u32>,

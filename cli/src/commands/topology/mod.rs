@@ -31,7 +31,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )
 .with_target(CommandTarget::Any)];
 
-/// The password in the examples.
+/// The placeholder password in the example topology specs.
 const EXAMPLE_PASSWORD: &str = "CHANGE-ME";
 
 fn run(args: &CommandArgs<'_>) -> Result<(), Error> {

@@ -90,7 +90,8 @@ pub fn commit(
     })
 }
 
-/// Reads an edited document. It may keep faults that the old one had, so that they can be fixed one by one.
+/// Parses and validates an edited CIB. Errors that `old` already had are allowed, so that they can be fixed one at a
+/// time.
 fn validate_edited(old: &Element, before: &Config, new: &Element) -> Result<Cib, Failure> {
     let after = parse_cib(&new.text()).or_else(|reason| match parse_cib(&old.text()) {
         Ok(_) => Err(reason),

@@ -7,11 +7,11 @@ use rota_xml::XPath;
 
 /// The arguments of an edit.
 pub struct EditRequest<'a> {
-    /// The XML given.
+    /// The XML input from `--xml-text`, `--xml-file` or `--xml-pipe`.
     pub input: Option<Element>,
-    /// The section.
+    /// The CIB section selected with `--scope`.
     pub scope: Option<&'a str>,
-    /// The expression.
+    /// The XPath expression given with `--xpath`.
     pub xpath: Option<&'a str>,
     /// Whether a missing object is created.
     pub may_create: bool,
@@ -24,7 +24,7 @@ pub enum EditError {
     NotFound,
     /// The object already exists.
     Exists(Element),
-    /// The expression is invalid or exceeds a limit.
+    /// The XPath expression is invalid or exceeds a limit.
     XPath(rota_xml::XPathError),
     /// A required argument is missing.
     Usage(&'static str),
@@ -41,7 +41,7 @@ impl EditRequest<'_> {
             .ok_or(EditError::Usage("Please supply XML to process with -X, -x or -p"))
     }
 
-    /// The elements that the expression selects; none without an expression.
+    /// The paths of the elements that `--xpath` selects; `None` if the option was not given.
     fn xpath_matches(&self, root: &Element) -> Result<Option<Vec<Vec<usize>>>, EditError> {
         let Some(expression) = self.xpath else { return Ok(None) };
         XPath::try_parse(expression)
@@ -50,7 +50,7 @@ impl EditRequest<'_> {
             .map_err(EditError::XPath)
     }
 
-    /// Whether the XML given is a whole section, or more.
+    /// Whether `input` is a whole CIB section or a whole CIB.
     fn is_section(&self, input: &Element) -> bool {
         input.name == "cib" || SECTIONS.contains(&input.name.as_str())
     }
@@ -177,7 +177,7 @@ pub fn patch(root: &mut Element, request: &EditRequest<'_>) -> EditResult {
     patchset::apply(root, request.require_input()?).map_err(EditError::Patch)
 }
 
-/// Puts the XML given in place of the object that is there.
+/// Replaces the matching CIB object with the request's XML input.
 pub fn replace(root: &mut Element, request: &EditRequest<'_>) -> EditResult {
     let input = request.require_input()?.clone();
     let path = match request.xpath_matches(root)? {
@@ -211,7 +211,7 @@ pub fn replace(root: &mut Element, request: &EditRequest<'_>) -> EditResult {
 pub fn delete(root: &mut Element, request: &EditRequest<'_>, all: bool) -> EditResult {
     if let Some(found) = request.xpath_matches(root)? {
         let count = if all { found.len() } else { 1 };
-        // In reverse, so that earlier paths stay valid.
+        // Remove the matches in reverse order, so that the paths of earlier matches stay valid.
         found.iter().take(count).rev().for_each(|path| remove(root, path));
         return Ok(());
     }
@@ -223,7 +223,7 @@ pub fn delete(root: &mut Element, request: &EditRequest<'_>, all: bool) -> EditR
     Ok(())
 }
 
-/// The objects to delete, each with its section. A section or a whole document stands for its content.
+/// The objects to delete, each with its section. A section or a whole CIB expands to the objects it contains.
 fn objects_to_delete<'g>(
     input: &'g Element,
     scope: Option<&'g str>,

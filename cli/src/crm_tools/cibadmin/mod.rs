@@ -98,7 +98,7 @@ const SECTIONS: &[&str] = &[
 /// Runs the tool.
 pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse("cibadmin", argv, OPTION_SPECS)?;
-    // Some commands win over others, whatever their order.
+    // `--upgrade` and `--erase` override other commands, regardless of their position.
     let command = ["upgrade", "erase"].into_iter().find(|command| args.has(command));
     let command = command.or_else(|| args.last_of(COMMANDS).map(|(command, _)| command));
     if let Some(word) = args.positionals.get(usize::from(command == Some("empty"))) {
@@ -145,14 +145,15 @@ pub fn empty_cib(schema: Option<&str>) -> Result<String, Failure> {
 
 const SCHEMA_NAME: &str = "pacemaker-3.9";
 
-/// `--upgrade` and `--bump`. A cluster's CIB is always upgraded, and only changes raise its version.
+/// Runs `--upgrade` or `--bump` on a file. Both are no-ops on a live cluster, whose CIB is always upgraded and gets a
+/// new version only when it changes.
 fn upgrade_or_bump(command: &str) -> ToolResult {
     let mut source = CibSource::open()?;
     if source.client().is_some() {
         return Ok(());
     }
     let mut root = load_document(&mut source)?;
-    // The reader converts the old syntax.
+    // Parsing the CIB converts old syntax to the current schema.
     let mut cib = parse_cib(&root.text())?;
     if command == "upgrade" {
         let minor = cib
@@ -187,11 +188,11 @@ fn not_found_failure(source: &mut CibSource, operation: &str) -> Failure {
 /// The CIB in Pacemaker's format.
 ///
 /// # Errors
-/// When it cannot be read.
+/// When the CIB cannot be read.
 pub fn load_document(source: &mut CibSource) -> Result<Element, Failure> {
     let mut root = Element::from_xml(&source.cib_xml()?)
         .map_err(|reason| Failure::new(EXIT_BAD_DATA, reason.to_string()))?;
-    // Monitoring tools expect a digit here.
+    // Monitoring tools expect `have-quorum` to be 1 or 0.
     let digit = match root.get("have-quorum") {
         Some("true") => "1",
         Some("false") => "0",

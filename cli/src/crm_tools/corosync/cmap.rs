@@ -11,7 +11,7 @@ use crate::client::{Client, socket_path};
 /// The options of `corosync-cmapctl`.
 pub const CMAPCTL_OPTIONS: &[FlagSpec] = &[("binary", "b", &[], Flag), ("get", "g", &[], Value)];
 
-/// All keys with their types and values, by name.
+/// The emulated Corosync cmap entries, each as key, type and value.
 fn cmap_entries(report: &StatusReport) -> Vec<(String, &'static str, String)> {
     let mut keys = vec![
         ("quorum.provider".to_owned(), "str", "corosync_votequorum".to_owned()),
@@ -33,7 +33,7 @@ fn cmap_entries(report: &StatusReport) -> Vec<(String, &'static str, String)> {
     keys
 }
 
-/// Runs `corosync-cmapctl`: all keys, those that begin with a word, or one.
+/// Runs `corosync-cmapctl`, which prints all keys, the keys with a given prefix, or one key.
 pub fn cmapctl(argv: &[String]) -> ToolResult {
     let args = Args::parse("corosync-cmapctl", argv, CMAPCTL_OPTIONS)?;
     let mut keys = cmap_entries(&fetch_status()?);
@@ -61,7 +61,7 @@ pub fn cmapctl(argv: &[String]) -> ToolResult {
     }
 }
 
-/// `rota compat corosync.conf`: for clients that look for the nodes in that file.
+/// Prints a `corosync.conf` for clients that read the node list from that file (`rota compat corosync.conf`).
 pub fn print_corosync_conf() -> ToolResult {
     let report = fetch_status()?;
     out!("# Written by 'rota compat corosync.conf' for programs that read it; Rota does not.");

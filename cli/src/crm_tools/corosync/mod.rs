@@ -100,7 +100,7 @@ fn print_quorum(report: &StatusReport) {
 pub fn cfgtool(argv: &[String]) -> ToolResult {
     let args = Args::parse("corosync-cfgtool", argv, CFGTOOL_OPTIONS)?;
     if args.has("reload") {
-        // There is no file that could have changed.
+        // Only report success, because Rota has no corosync.conf to reload.
         out!("Reloading corosync.conf...\nDone");
         return Ok(());
     }

@@ -15,7 +15,7 @@ use super::{OutputFormat, write_output};
 /// The default refresh interval.
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Set in the background process.
+/// The environment variable that marks the background process of `crm_mon --daemonize`.
 const DAEMON_ENV_VAR: &str = "ROTA_CRM_MON_DAEMON";
 
 fn is_daemon() -> bool {
@@ -31,7 +31,7 @@ pub fn is_continuous(args: &Args, format: OutputFormat) -> bool {
     is_daemon() || on_terminal
 }
 
-/// Starts the same command in the background, and writes its pid file.
+/// Restarts this `crm_mon` command as a background process, and writes its pid file.
 pub fn spawn_daemon(args: &Args, argv: &[String]) -> ToolResult {
     if !["output-to", "as-html", "agent"].iter().any(|key| args.has(key)) {
         let argv = "crm_mon: --daemonize requires at least one of --output-to and \
@@ -45,14 +45,14 @@ pub fn spawn_daemon(args: &Args, argv: &[String]) -> ToolResult {
         .map_err(|error| failed("could not find the path of the running executable", error))?;
     let mut command = Command::new(program);
     command.args(["compat", "crm_mon"]).args(without_daemonize(argv)).env(DAEMON_ENV_VAR, "1");
-    // A separate process group, so that signals to the caller's do not reach it.
+    // Use a new process group, so that signals to the caller's group do not reach the child.
     command.process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child =
         command.spawn().map_err(|error| failed("could not start the background process", error))?;
     if let Some(path) = args.value("pid-file") {
         std::fs::write(path, format!("{}\n", child.id())).map_err(|error| {
-            // Without a pid file, the caller could not stop it.
+            // Kill the child, because the caller could not stop it without a pid file.
             let _ = child.kill();
             failed(path, error)
         })?;

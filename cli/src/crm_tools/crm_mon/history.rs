@@ -14,12 +14,12 @@ use crate::status_view::StatusView;
 /// `OCF_NOT_RUNNING` (OCF 1.1, chapter 3.7).
 const OCF_NOT_RUNNING: i32 = 7;
 
-/// A resource's failures on a node, as its node's attributes count them.
+/// A resource's fail count and last failure time on one node, read from the node's attributes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct FailCount {
     /// The fail count.
     pub count: Option<Score>,
-    /// The time of the last one, in seconds since 1970.
+    /// The time of the last failure, in seconds since the Unix epoch.
     pub last_failure_at: Option<i64>,
 }
 
@@ -54,7 +54,7 @@ pub fn displayed_operations(history: &ResourceHistory) -> Vec<&OperationRecord> 
 }
 
 fn is_uneventful_probe(op: &OperationRecord) -> bool {
-    // 7: not running, 5: not installed, 0: found running.
+    // OCF exit codes: 7 is "not running", 5 is "not installed", and 0 is "running".
     matches!(op.rc, 7 | 5) || op.rc == op.expected_rc()
 }
 
@@ -89,7 +89,8 @@ pub fn failed_operations(view: &StatusView) -> Vec<FailedOperation<'_>> {
             if ops.is_empty() {
                 continue;
             }
-            // An unmanaged resource may be stopped by hand. A blocked instance must not hide the others' failures.
+            // Hide "not running" for unmanaged resources, which may be stopped by hand. Blocked instances do not count
+            // as unmanaged here, or they would hide the failures of other instances.
             let id = strip_instance_suffix(&history.id);
             let is_unmanaged = view
                 .instances()

@@ -43,7 +43,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("attributes", "A", &["show-node-attributes"], Flag),
     ("hide-headers", "D", &["hide-headers"], Flag),
     ("detail", "R", &["show-detail"], Flag),
-    // Pending actions are always shown.
+    // `--pending` has no effect, because pending actions are always shown.
     ("pending", "j", &["pending"], Flag),
     ("interval", "i", &["interval"], Value),
     ("daemonize", "d", &["daemonize"], Flag),
@@ -83,7 +83,7 @@ pub struct MonitorOptions {
 }
 
 impl MonitorOptions {
-    /// Everything about resources, and nothing else.
+    /// Options for listing all resources, including inactive ones, and no other section.
     pub fn resources_only() -> Self {
         let sections = Sections::default();
         let (group_by_node, brief, show_detail, show_timing) = (false, false, false, false);
@@ -108,9 +108,9 @@ impl MonitorOptions {
 /// The resource and node filters. The default selects everything.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StatusFilter<'a> {
-    /// A resource, or a tag.
+    /// Shows only this resource, or the resources in this tag.
     pub resource: Option<&'a str>,
-    /// A node, or a tag.
+    /// Shows only this node, or the nodes in this tag.
     pub node: Option<&'a str>,
 }
 
@@ -145,7 +145,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     if code == 0 { Ok(()) } else { Err(Failure::silent(code)) }
 }
 
-/// The output, and the code with which the tool ends.
+/// Renders the status in `format`. Returns the text and the tool's exit code.
 fn render_status(
     args: &Args,
     format: OutputFormat,
@@ -220,7 +220,7 @@ impl OutputFormat {
     }
 }
 
-/// The result without a daemon. Monitoring tools match this text and exit code.
+/// The output when the daemon is unreachable. Monitoring tools match this text and exit code.
 fn disconnected_output(format: OutputFormat, argv: &[String]) -> Result<(String, u8), Failure> {
     const CONNECTION_ERROR: &str = "crm_mon: Connection to cluster failed: Connection refused";
     match format {
@@ -242,7 +242,7 @@ fn disconnected_output(format: OutputFormat, argv: &[String]) -> Result<(String,
     }
 }
 
-/// A time as ISO 8601 with a blank and `Z`.
+/// Formats a Unix time as ISO 8601 in UTC, with a space before the time and a trailing `Z`.
 pub fn format_iso8601(seconds: i64) -> String {
     rota_cib::date::format_iso8601(seconds).unwrap_or_default()
 }

@@ -6,7 +6,7 @@ const EXIT_WARNING: u8 = 1;
 /// The exit code when the cluster is unreachable.
 pub const EXIT_CRITICAL: u8 = 2;
 
-/// The line and the code.
+/// Returns the one-line Nagios status and its exit code.
 pub fn render_simple_status(view: &StatusView) -> (String, u8) {
     let mut problems = Vec::new();
     if view.dc.is_none() {
@@ -21,7 +21,7 @@ pub fn render_simple_status(view: &StatusView) -> (String, u8) {
             node if !node.online => "offline",
             _ => continue,
         };
-        // Standby and maintenance are deliberate.
+        // Standby and maintenance are deliberate, so they are not reported as problems.
         if !matches!(state, "standby" | "maintenance") {
             problems.push(format!("{state} node: {}", node.name));
         }

@@ -30,12 +30,12 @@ const SECTION_GROUPS: &[(&str, &[&str])] = &[
     ("fencing", &["fencing-failed", "fencing-pending", "fencing-succeeded"]),
 ];
 
-/// The parts that are shown.
+/// The output sections that `crm_mon` shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sections(Vec<&'static str>);
 
 impl Sections {
-    /// Every part there is.
+    /// Selects all output sections.
     pub fn all() -> Self {
         Self(SECTIONS.iter().map(|(name, _)| *name).collect())
     }
@@ -45,12 +45,12 @@ impl Sections {
         Self(SECTIONS.iter().filter(|(_, is_default)| *is_default).map(|(name, _)| *name).collect())
     }
 
-    /// Whether a part is shown.
+    /// Whether the named section is shown.
     pub fn has(&self, name: &str) -> bool {
         self.0.contains(&name)
     }
 
-    /// Whether any of some parts is shown.
+    /// Whether any of the named sections is shown.
     pub fn has_any(&self, names: &[&str]) -> bool {
         names.iter().any(|name| self.has(name))
     }
@@ -65,7 +65,7 @@ impl Sections {
     /// Applies the options in the order in which they were given.
     ///
     /// # Errors
-    /// When there is no such part; the message names all.
+    /// When a section name is unknown; the message lists the valid names.
     pub fn apply_args(mut self, args: &Args) -> Result<Self, Failure> {
         for (key, value) in args.options() {
             let parts: &[&'static str] = match key {
@@ -92,7 +92,7 @@ impl Sections {
                 "include" | "exclude" => {
                     for keyword in value.unwrap_or_default().split(',') {
                         self.apply_keyword(keyword, key == "include")?;
-                        // In text, "all" leaves the options out; they must be named.
+                        // In text output, "all" excludes the "options" section, which must be named.
                         if keyword == "all" && !args.wants_xml() && !args.has("as-xml") {
                             self.set_included(&["options"], false);
                         }
@@ -106,7 +106,7 @@ impl Sections {
         Ok(self)
     }
 
-    /// The level of `--fence-history`.
+    /// Selects the fencing sections for a `--fence-history` level.
     fn set_fence_history_level(&mut self, level: &str) {
         self.set_included(SECTION_GROUPS[1].1, false);
         match level {

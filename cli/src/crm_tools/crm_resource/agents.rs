@@ -1,4 +1,4 @@
-//! Which agents this host has.
+//! The `crm_resource` commands that list this host's agent standards, providers and agents.
 
 use std::path::Path;
 
@@ -10,12 +10,12 @@ use super::super::xml_output;
 
 pub use crate::agents::ocf_root;
 
-/// The agents of a provider, or the providers.
+/// Lists the OCF agents of `provider`, or lists the providers if `provider` is empty.
 fn ocf_entries(provider: &str) -> Vec<String> {
     directory_entries(&ocf_root().join("resource.d").join(provider))
 }
 
-/// `--list-standards`.
+/// Prints the supported agent standards, for `--list-standards`.
 pub fn list_standards() -> ToolResult {
     let standards = ["lsb", "ocf", "service", "systemd", "stonith"];
     xml_output::print_names(
@@ -26,7 +26,7 @@ pub fn list_standards() -> ToolResult {
     Ok(())
 }
 
-/// `--list-ocf-providers`.
+/// Prints the installed OCF providers, for `--list-ocf-providers`.
 pub fn list_providers() -> ToolResult {
     xml_output::print_names(
         element("providers", &[("standard", "ocf")]),
@@ -48,7 +48,7 @@ pub fn list_alternatives(agent: &str) -> ToolResult {
     if found.is_empty() { Err(Failure::silent(EXIT_NOT_FOUND)) } else { Ok(()) }
 }
 
-/// `--list-agents CLASS[:PROVIDER]`.
+/// Prints the installed agents of a class, for `--list-agents CLASS[:PROVIDER]`.
 pub fn list_agents(spec: &str) -> ToolResult {
     let (class, provider) = match spec.split_once(':') {
         Some((class, provider)) => (class, Some(provider)),

@@ -64,7 +64,7 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
             count += 1;
             clear_history(source, state, resource, &filter)?;
         }
-        // A resource without history may have a probe in flight, whose result would be stale.
+        // Also refresh resources without history: a probe may be in flight, and its result would be stale.
         if is_refresh && source.client().is_some() {
             for resource in targets.iter().filter(|id| !counts(id)).cloned() {
                 let (node, filter) = (Some(state.id.clone()), filter.clone());

@@ -10,7 +10,7 @@ use crate::crm_tools::args::Args;
 use crate::crm_tools::failure::ToolResult;
 use crate::crm_tools::xml_output;
 
-/// A member of a group or clone shows the constraints of the whole, except with `--force`.
+/// Prints a resource's constraints. Without `--force`, a group or clone member shows those of its top-level parent.
 pub fn print_constraints(cib: &Cib, id: &str, args: &Args) -> ToolResult {
     let id = if args.has("force") { id } else { super::find_top_level(cib, id)?.id() };
     let is_recursive = args.has("stack") || args.has("recursive");
@@ -27,9 +27,9 @@ pub fn print_constraints(cib: &Cib, id: &str, args: &Args) -> ToolResult {
 /// The direction in which colocations are followed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ColocationSide {
-    /// To the resources that are placed with this one.
+    /// Follow colocations to the dependent resources, which are placed with the given resource.
     Dependents,
-    /// To the resources that this one is placed with.
+    /// Follow colocations to the primary resources, which the given resource is placed with.
     Primaries,
 }
 

@@ -12,7 +12,7 @@ use super::resolved_agent::resolve_parameters;
 use super::{TOOL_NAME, find_top_level};
 use rota_xml::element;
 
-/// Runs `--digests`; words of the form `NAME=VALUE` stand for changed parameters.
+/// Runs `--digests`. Positional `NAME=VALUE` arguments override the resource's parameters.
 pub fn run(cib: &Cib, id: &str, args: &Args, argv: &[String]) -> ToolResult {
     let node = args.value("node").ok_or_else(|| {
         Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: --digests needs a node: --node NAME"))

@@ -174,7 +174,7 @@ fn execute_agent(
     let mut command = Command::new(path);
     command.arg(action.as_str()).env_clear().envs(environment(&config, &request));
     if args.has("verbose") {
-        // These enable debug output and tracing in the OCF shell library.
+        // These variables enable debug output and tracing in the OCF shell library.
         command.env("HA_debug", "1").env("OCF_TRACE_RA", "1");
     }
     foreground::run_agent(command, timeout, echo).map_err(|_| unknown())
@@ -230,7 +230,7 @@ fn print_result(
     if code == 0 { Ok(()) } else { Err(Failure::new(code, message)) }
 }
 
-/// The result as an XML element.
+/// Builds the `resource-agent-action` XML element that reports an agent's result.
 fn result_element(
     command: &str,
     target: &ResolvedAgent,

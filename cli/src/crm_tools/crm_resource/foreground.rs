@@ -14,15 +14,15 @@ const KILL_GRACE_PERIOD: Duration = Duration::from_millis(500);
 /// How long to keep reading after the agent exits. A service that it started may hold the pipes open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// How an agent ended.
+/// The exit status and captured output of an agent run.
 pub struct AgentOutput {
-    /// Its exit code; none if it did not end by itself.
+    /// The agent's exit code; `None` if the agent was killed.
     pub exit_code: Option<u8>,
-    /// Whether it timed out or was interrupted.
+    /// Whether the agent was killed after a timeout or Ctrl-C.
     pub was_killed: bool,
-    /// Its standard output.
+    /// The agent's standard output.
     pub stdout: String,
-    /// Its error output.
+    /// The agent's standard error.
     pub stderr: String,
 }
 
@@ -30,7 +30,7 @@ pub struct AgentOutput {
 struct OutputPipe<R> {
     pipe: Option<R>,
     buffer: Vec<u8>,
-    /// How much of it was shown.
+    /// How many bytes of `buffer` have already been printed.
     printed_bytes: usize,
 }
 
@@ -64,7 +64,7 @@ impl<R: AsyncRead + Unpin> OutputPipe<R> {
 /// Runs an agent until it exits, `timeout` expires or Ctrl-C is pressed. `echo` streams its output.
 ///
 /// # Errors
-/// When it cannot be started.
+/// When the agent process cannot be started.
 pub fn run_agent(command: Command, timeout: Duration, echo: bool) -> std::io::Result<AgentOutput> {
     let runtime = crate::host::runtime::current_thread_runtime()?;
     runtime.block_on(supervise_agent(command, timeout, echo))
@@ -76,7 +76,7 @@ async fn supervise_agent(
     echo: bool,
 ) -> std::io::Result<AgentOutput> {
     let mut command = tokio::process::Command::from(command);
-    // A separate process group, so that its children can be killed with it.
+    // Give the agent its own process group, so that its children can be killed with it.
     command.process_group(0).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn()?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
@@ -98,7 +98,7 @@ async fn supervise_agent(
         was_killed = true;
     };
     if was_killed {
-        // Its children may have ignored the TERM.
+        // Kill the whole process group, because the agent's children may have ignored SIGTERM.
         signal(Signal::SIGKILL);
     }
     let drain_deadline = Instant::now() + DRAIN_TIMEOUT;

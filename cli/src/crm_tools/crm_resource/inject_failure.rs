@@ -1,4 +1,4 @@
-//! `--fail`: the cluster is told that a resource has failed.
+//! `crm_resource --fail`: injects a resource failure into the running cluster.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, RecordedOperation,
@@ -49,7 +49,7 @@ pub fn run(source: &mut CibSource, cib: &Cib, id: &str, args: &Args) -> ToolResu
     };
     let monitor =
         history.operations.iter().find(|op| op.operation == "monitor" && op.interval_ms > 0);
-    // An unmonitored resource can fail too; the interval then only names the record.
+    // Without a recurring monitor, use an arbitrary interval, which only serves to name the record.
     let interval = monitor.map_or(10_000, |op| op.interval_ms);
     let mut after = cib.clone();
     let key = format!("{}_monitor_{interval}", history.id);
@@ -60,7 +60,7 @@ pub fn run(source: &mut CibSource, cib: &Cib, id: &str, args: &Args) -> ToolResu
     let known = after.history.iter().find(|known| known.id == history.id);
     let records = known.into_iter().flat_map(|known| known.operations.iter().cloned());
     for mut record in records.filter(|record| !history.operations.contains(record)) {
-        // Record it as a result that the agent returned.
+        // Mark the operation as completed, as if the agent had returned the failure.
         record.op_status = rota_cib::status::DONE;
         let recorded =
             RecordedOperation { node: state.id.clone(), resource: history.clone(), record };

@@ -130,7 +130,7 @@ const COMMANDS: &[&str] = &[
 
 const TOOL_NAME: &str = "crm_resource";
 
-/// How long `--wait` waits, unless told otherwise.
+/// The timeout of `--wait` when `--timeout` is not given.
 const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Runs the tool.
@@ -150,7 +150,7 @@ pub fn run(argv: &[String]) -> ToolResult {
             format!("{TOOL_NAME}: --{key} needs --validate or a --force-* command"),
         ));
     }
-    // `--cleanup vip`, without -r, would apply to all resources.
+    // Reject stray arguments: `--cleanup vip`, without -r, would apply to all resources.
     let stray = args
         .positionals
         .first()
@@ -170,7 +170,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     }
 }
 
-/// The commands for which `-r` is optional.
+/// Runs a command for which `-r` is optional, or else delegates to `run_resource_command`.
 fn run_cluster_command(command: &str, parameter: &str, args: &Args, argv: &[String]) -> ToolResult {
     let mut source = CibSource::open()?;
     let args = &with_canonical_node(&mut source, args)?;
@@ -198,7 +198,7 @@ fn run_cluster_command(command: &str, parameter: &str, args: &Args, argv: &[Stri
     }
 }
 
-/// The commands that require `-r`.
+/// Runs a command that requires a resource to be named with `-r`.
 fn run_resource_command(
     source: &mut CibSource,
     command: &str,
@@ -224,7 +224,7 @@ fn run_resource_command(
         "remove" => delete_resource(source, id, args),
         "get" => parameters::get_parameter(&cib, id, parameter, args, argv),
         "set" => {
-            // An empty value is probably an unset script variable.
+            // Reject an empty value, which probably comes from an unset script variable.
             let value = args.value("value").filter(|value| !value.is_empty()).ok_or_else(|| {
                 Failure::new(
                     EXIT_USAGE,
@@ -265,7 +265,7 @@ fn check_node_exists(view: &StatusView, args: &Args) -> ToolResult {
 
 /// Refuses an unknown resource or node.
 fn check_targets_exist(view: &StatusView, args: &Args) -> ToolResult {
-    // An orphan is in the status but not in the configuration.
+    // Check the status first, to accept orphaned resources, which are not in the configuration.
     if let Some(id) = args.value("resource").filter(|id| matching_instances(view, id).is_empty()) {
         find_top_level(&view.cib, id)?;
     }
@@ -281,7 +281,7 @@ fn unknown_node_failure(name: &str) -> Failure {
 /// The top-level resource that contains `id`.
 ///
 /// # Errors
-/// With code 105, if there is none.
+/// With exit code 105, if the resource does not exist.
 fn find_top_level<'c>(cib: &'c Cib, id: &str) -> Result<&'c Resource, Failure> {
     let top_level = cib.config.top_level_resource(id);
     top_level.or_else(|| cib.config.top_level_resource(strip_instance_suffix(id))).ok_or_else(
@@ -315,7 +315,7 @@ fn wait_until_idle(source: &mut CibSource, args: &Args) -> ToolResult {
     }
 }
 
-/// `--delete`: removes the element and nothing else, so references to it make it fail.
+/// `--delete`: removes only the resource's XML element, and so fails if anything still refers to the resource.
 fn delete_resource(source: &mut CibSource, id: &str, args: &Args) -> ToolResult {
     let old = cibadmin::load_document(source)?;
     let mut new = old.clone();
@@ -336,7 +336,7 @@ fn delete_resource(source: &mut CibSource, id: &str, args: &Args) -> ToolResult 
     cibadmin::commit(source, "delete", &old, new)
 }
 
-/// A change that the real tool would call an invalid configuration.
+/// The "Invalid configuration" failure, in the wording of Pacemaker's `crm_resource`.
 fn invalid_config_failure() -> Failure {
     let message = format!("{TOOL_NAME}: Error performing operation: Invalid configuration");
     Failure::new(EXIT_BAD_CONFIG, message)

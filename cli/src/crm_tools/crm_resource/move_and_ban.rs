@@ -1,4 +1,4 @@
-//! Constraints that move a resource, keep it away, and are cleared again.
+//! `--move`, `--ban` and `--clear`: create and remove location constraints for a resource.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit, InsertPosition, Item};
 use rota_cib::constraint::{Constraint, Location, Role};
@@ -14,7 +14,7 @@ use crate::edit::RESTART_BAN_PREFIX;
 use crate::host::clock::now;
 use crate::status_view::{Instance, StatusView, matching_instances};
 
-/// The end of a `--lifetime`; none for constraints that last until they are cleared.
+/// The expiry time that `--lifetime` gives; `None` if the constraint lasts until it is cleared.
 fn lifetime_end(args: &Args) -> Result<Option<Text>, Failure> {
     let Some(text) = args.value("lifetime") else { return Ok(None) };
     let end = iso8601::parse_duration_parts(text)
@@ -60,7 +60,7 @@ fn with_expiry(mut location: Location, names: [String; 3], end: Text) -> Locatio
     location
 }
 
-/// `--move` and `--ban`; without a node, away from where it is.
+/// Runs `--move` or `--ban`. Without `--node`, both ban the resource from its current node.
 pub fn move_or_ban(
     source: &mut CibSource,
     view: &StatusView,
@@ -100,7 +100,7 @@ pub fn move_or_ban(
         Some(end) => with_expiry(location, names, end),
         None => location,
     };
-    // A ban on the target node would override the preference.
+    // Remove any ban on the target node, which would override the new preference.
     let ban = Text::from(format!("cli-ban-{id}-on-{node}"));
     let is_banned = view.cib.config.constraints.iter().any(|one| *one.id() == ban);
     let unban = is_banned.then_some(Edit::Remove { list: ConfigSection::Constraints, id: ban });
@@ -121,7 +121,7 @@ fn active_nodes<'v>(view: &'v StatusView, id: &str, role: Role) -> Vec<&'v Text>
     nodes
 }
 
-/// The resource's only node, or else that of its only promoted instance.
+/// The only node on which the resource is active, or else the node of its only promoted instance.
 fn single_active_node<'v>(view: &'v StatusView, id: &str, role: Role) -> Result<&'v Text, Failure> {
     let (all, promoted) = (active_nodes(view, id, role), active_nodes(view, id, Role::Promoted));
     match (all.as_slice(), promoted.as_slice()) {
@@ -181,7 +181,7 @@ fn ban_from_node(
     Ok(())
 }
 
-/// Commits a constraint, preceded by `first`.
+/// Commits a location constraint. The optional edit `first` is applied before it, in the same change.
 fn commit_constraint(
     source: &mut CibSource,
     location: Location,

@@ -65,7 +65,7 @@ fn cloned_group_sets_mut(resource: &mut Resource, kind: SetKind) -> Option<&mut 
     }
 }
 
-/// The sets of resource `id`, at any depth in `resource`.
+/// The attribute sets of resource `id`, which may be nested at any depth in `resource`.
 fn resource_sets_mut<'r>(
     resource: &'r mut Resource,
     id: &str,
@@ -124,7 +124,7 @@ fn find_pair_index(
     Ok(found.first().copied())
 }
 
-/// The sets that give a resource its values, the nearest first.
+/// A resource's own and inherited attribute sets, highest precedence first.
 fn inherited_sets(cib: &Cib, top_level: &Resource, id: &str, kind: SetKind) -> Vec<Vec<NvSet>> {
     let mut copy = top_level.clone();
     let mut sets_for = |id: &str| {
@@ -143,7 +143,7 @@ fn inherited_sets(cib: &Cib, top_level: &Resource, id: &str, kind: SetKind) -> V
     layers
 }
 
-/// The effective value, or the one in the set that `--set-name` selects.
+/// The attribute's effective value, or its value in the set that `--set-name` selects.
 fn effective_value(
     cib: &Cib,
     top_level: &Resource,
@@ -166,7 +166,7 @@ fn effective_value(
     layers.iter().find_map(|sets| resolve(sets, None, &context).get(name).cloned())
 }
 
-/// `--get-parameter`.
+/// Prints a resource's parameter, meta attribute or utilization value, for `--get-parameter`.
 pub fn get_parameter(cib: &Cib, id: &str, name: &str, args: &Args, argv: &[String]) -> ToolResult {
     let top_level = find_top_level(cib, id)?;
     let value = effective_value(cib, top_level, strip_instance_suffix(id), name, args);
@@ -190,7 +190,8 @@ pub fn get_parameter(cib: &Cib, id: &str, name: &str, args: &Args, argv: &[Strin
     Ok(())
 }
 
-/// The resources to change. A meta attribute must also change where a member's own value would override it.
+/// The ids of the resources to update. For a meta attribute, these include members whose own value would override the
+/// new one.
 fn update_targets(top_level: &Resource, id: &str, name: &str, args: &Args) -> Vec<Text> {
     if !args.has("meta") || args.has("force") {
         return vec![id.into()];
@@ -211,7 +212,7 @@ fn update_targets(top_level: &Resource, id: &str, name: &str, args: &Args) -> Ve
     members.filter(|id| has_own(id)).chain([target]).collect()
 }
 
-/// The resource, and with `--recursive` all that are colocated with it, directly or not.
+/// The resource `id`, plus, with `--recursive --meta`, all resources directly or indirectly colocated with it.
 fn with_dependents<'c>(cib: &'c Cib, id: &'c str, args: &Args) -> Vec<&'c str> {
     let (mut ids, mut next) = (vec![id], 0);
     while args.has("recursive") && args.has("meta") && next < ids.len() {

@@ -20,7 +20,7 @@ use crate::host::clock::ctime;
 use crate::status_view::{StatusView, matching_instances};
 use rota_xml::{Element, element};
 
-/// `--list`.
+/// Prints the status of all resources, for `--list`.
 pub fn list_resources(view: &StatusView) -> ToolResult {
     let lines = text::render_resources(view, &MonitorOptions::resources_only(), false);
     xml::resources_element(view, &MonitorOptions::resources_only())
@@ -31,7 +31,7 @@ pub fn list_resources(view: &StatusView) -> ToolResult {
     Ok(())
 }
 
-/// `--list-raw`.
+/// Prints the ids of all resource instances, for `--list-raw`.
 pub fn list_raw(view: &StatusView) -> ToolResult {
     let ids = Vec::from_iter(view.instances().map(|one| &one.full_id));
     xml_output::print_names(
@@ -42,7 +42,7 @@ pub fn list_raw(view: &StatusView) -> ToolResult {
     Ok(())
 }
 
-/// `--locate`.
+/// Prints the nodes on which a resource is running, for `--locate`.
 pub fn locate(view: &StatusView, id: &str, args: &Args, argv: &[String]) -> ToolResult {
     let mut locations: Vec<(&str, Role)> = Vec::new();
     for one in matching_instances(view, id) {
@@ -52,7 +52,7 @@ pub fn locate(view: &StatusView, id: &str, args: &Args, argv: &[String]) -> Tool
             }
         }
     }
-    // Promoted instances come first, as they do in the real tool.
+    // List promoted instances first, as Pacemaker's `crm_resource` does.
     locations.sort_by_key(|(_, role)| *role != Role::Promoted);
     if args.wants_xml() {
         let node_element = |(node, role): &(&str, Role)| {
@@ -79,7 +79,7 @@ pub fn locate(view: &StatusView, id: &str, args: &Args, argv: &[String]) -> Tool
     Ok(())
 }
 
-/// `--query-xml`.
+/// Prints a resource's XML configuration, for `--query-xml`.
 pub fn print_resource_xml(view: &StatusView, document: &str, id: &str, expand: bool) -> ToolResult {
     if let Some(one) = matching_instances(view, id).first() {
         out!("{}", render_instance(one, text::RENDER_OPTIONS));
@@ -122,7 +122,7 @@ fn expand_template(primitive: &Element, root: &Element) -> Option<Element> {
     Some(merged)
 }
 
-/// `--list-operations` and `--list-all-operations`.
+/// Prints the operation history, for `--list-operations` and `--list-all-operations`.
 pub fn list_operations(view: &StatusView, args: &Args) -> ToolResult {
     let mut list = element("operations", &[]);
     let (node, resource) = (args.value("node"), args.value("resource"));
@@ -141,7 +141,7 @@ pub fn list_operations(view: &StatusView, args: &Args) -> ToolResult {
             let mut ops: Vec<_> = known.operations.iter().collect();
             ops.sort_by_key(|op| op.call_id);
             if args.has("operations") {
-                // Only the operations since the resource was last inactive.
+                // Keep only the operations after the resource's last successful stop.
                 let inactive = ops.iter().rposition(|op| op.operation == "stop" && op.rc == 0);
                 ops.drain(..inactive.map_or(0, |at| at + 1));
             }
@@ -177,9 +177,9 @@ pub fn list_operations(view: &StatusView, args: &Args) -> ToolResult {
     Ok(())
 }
 
-/// `--show-metadata`.
+/// Prints an agent's metadata, for `--show-metadata`.
 pub fn print_metadata(spec: &str) -> ToolResult {
-    // Clients tell by the code that there is no such agent.
+    // Fail with `EXIT_NOT_FOUND`, which clients use to detect a missing agent.
     let failed = |reason: &dyn std::fmt::Display| {
         let message = format!(
             "{TOOL_NAME}: Metadata query for {spec} failed: {reason}\nError performing operation: No such \

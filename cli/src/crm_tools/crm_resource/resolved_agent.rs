@@ -25,7 +25,7 @@ pub struct ResolvedAgent {
     pub provider: String,
     /// The agent's name.
     pub agent: String,
-    /// Its parameters.
+    /// The resolved parameters to pass to the agent.
     pub params: BTreeMap<Text, Text>,
     /// The configured operation timeout, if any.
     pub timeout: Option<Duration>,
@@ -60,7 +60,7 @@ fn find_template<'c>(cib: &'c Cib, primitive: &Primitive) -> Option<&'c Primitiv
     cib.config.templates.iter().find(|template| template.id == *template_id)
 }
 
-/// Class, provider and name.
+/// The agent's class, provider and name, taken from the primitive or else from its template.
 fn agent_name_parts<'p>(
     primitive: &'p Primitive,
     template: Option<&'p Primitive>,
@@ -71,7 +71,7 @@ fn agent_name_parts<'p>(
     (class, provider, both().find_map(|one| one.agent.as_deref()).unwrap_or_default())
 }
 
-/// The parameters of a resource on a node, as they are now.
+/// The effective parameters of a resource on a node, with rules evaluated at the current time.
 pub fn resolve_parameters(cib: &Cib, primitive: &Primitive, node: &str) -> BTreeMap<Text, Text> {
     let levels = inherited_parameter_sets(cib, primitive);
     let attributes = node_attributes(cib, node);
@@ -91,7 +91,7 @@ pub fn resolve_parameters(cib: &Cib, primitive: &Primitive, node: &str) -> BTree
     all
 }
 
-/// The sets that give a resource its parameters, the nearest first.
+/// A resource's own and inherited parameter sets, highest precedence first.
 fn inherited_parameter_sets(cib: &Cib, primitive: &Primitive) -> Vec<Vec<NvSet>> {
     // With equal scores the last set wins, so the resource's own sets follow the template's.
     let template_sets = find_template(cib, primitive).map(|template| template.parameters.clone());

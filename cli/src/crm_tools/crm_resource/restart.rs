@@ -37,11 +37,11 @@ pub fn run(source: &mut CibSource, cib: &Cib, id: &str, args: &Args) -> ToolResu
             format!("{TOOL_NAME}: --restart needs a running cluster, not a file"),
         ));
     };
-    // A resource that is not cloned would move if banned from only one node.
+    // Ignore the node unless this is a clone or bundle: other resources would move instead of restarting.
     let node = node.filter(|_| matches!(top_level, Resource::Clone(_) | Resource::Bundle(_)));
     let timeout = args.duration("timeout")?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
     let result = restart(client, id, node, timeout);
-    // A retry would restart the resource twice.
+    // Never retry after a failure, because that could restart the resource twice.
     result.map_err(|error| Failure { is_retryable: false, ..Failure::from(error) })
 }
 
@@ -72,7 +72,7 @@ fn restart(
     verify::verify_result(client, &message, &before).map(drop)
 }
 
-/// Whether it is active, on this node or anywhere.
+/// Whether the resource is active on `node`, or on any node if `node` is `None`.
 fn is_active(view: &StatusView, id: &str, node: Option<&str>) -> bool {
     let mut nodes = matching_instances(view, id).into_iter().flat_map(|one| &one.nodes);
     nodes.any(|location| node.is_none_or(|node| *location == node))

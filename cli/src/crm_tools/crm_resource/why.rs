@@ -1,4 +1,4 @@
-//! `--why`: whether resources run, and what in the configuration keeps them from it.
+//! `--why`: reports whether resources are running, and which settings prevent them from running.
 
 use super::super::args::Args;
 use super::super::failure::ToolResult;
@@ -7,11 +7,11 @@ use super::TOOL_NAME;
 use crate::status_view::{Instance, StatusView, matching_instances};
 use rota_xml::{Element, element};
 
-/// One answer.
+/// The result of `--why` for one resource.
 struct ResourceCheck {
     id: String,
     is_running: bool,
-    /// The node that was asked about.
+    /// The node given with `--node`, if any.
     node: Option<String>,
     is_disabled: bool,
     is_managed: bool,

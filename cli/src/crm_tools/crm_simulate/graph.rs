@@ -1,5 +1,4 @@
-//! A transition graph as Pacemaker writes it (`<transition_graph>`): clients read from it what
-//! would be done where.
+//! Renders a transition in Pacemaker's `<transition_graph>` format, from which clients read actions and their nodes.
 
 use rota_cib::Cib;
 use rota_transition::graph::{Action, Graph, Task};
@@ -8,7 +7,7 @@ use crate::crm_tools::FEATURE_SET;
 use crate::status_view::node_id;
 use rota_xml::{Element, element};
 
-/// The whole graph.
+/// Renders the transition graph as Pacemaker's XML.
 pub fn render_graph_xml(cib: &Cib, graph: &Graph) -> String {
     let seconds = |ms: u32| format!("{}s", ms / 1000);
     let offset = |fatal: bool| if fatal { "INFINITY" } else { "1" };

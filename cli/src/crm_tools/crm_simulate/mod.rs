@@ -140,7 +140,7 @@ fn extra_status_sections(cib: &Cib, args: &super::args::Args) -> String {
     }
 }
 
-/// `--save-output` and `--in-place`.
+/// Saves the resulting CIB if `--save-output` or `--in-place` was given.
 fn save_output(cib: &Cib, args: &super::args::Args) -> ToolResult {
     let text = || rota_cib::xml::write(cib);
     args.value("output").map_or(Ok(()), |path| write_file(path, text()))?;
@@ -172,7 +172,8 @@ fn apply_modifications(
     each.collect()
 }
 
-/// The modified CIB and the time that these options select. `fetch_live_cib` supplies the CIB if they name no file.
+/// Returns the modified CIB and the effective time that `args` select. `fetch_live_cib` supplies the CIB if `args` name
+/// no file.
 ///
 /// # Errors
 /// When an option or the CIB is invalid.

@@ -18,7 +18,7 @@ pub(super) enum ModifyError {
     Injection { spec: String, error: simulate::InjectError },
 }
 
-/// Whether there is such a node: also a remote one, or one inside of a container.
+/// Whether a cluster, remote or guest node has this name.
 fn node_exists(cib: &Cib, name: &str, now: WallTime) -> bool {
     cib.config.nodes.iter().any(|node| node.uname == name) || {
         let picture = status_tree::from_cib(cib, now, &Options::default());
@@ -43,7 +43,7 @@ fn add_node_if_missing(cib: &mut Cib, name: &str, now: WallTime) {
 /// Applies one modification, and returns its description.
 ///
 /// # Errors
-/// When it is invalid or names an unknown node.
+/// When the modification is invalid or names an unknown node.
 pub(super) fn apply_modification(
     cib: &mut Cib,
     change: &Modification,

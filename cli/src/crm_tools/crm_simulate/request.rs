@@ -18,7 +18,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("scores", "s", &["show-scores"], Flag),
     ("utilization", "U", &["show-utilization"], Flag),
     ("quiet", "Q", &["quiet"], Flag),
-    // Pending actions are always shown.
+    // `--pending` has no effect, because pending actions are always shown.
     ("pending", "j", &["pending"], Flag),
     ("date", "t", &["set-datetime", "set-date"], Value),
     ("node-up", "u", &["node-up"], Value),
@@ -56,7 +56,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
 pub struct SimulationRequest {
     /// The options as they were given.
     pub args: Args,
-    /// The time to take for now, in seconds since 1970.
+    /// The simulated current time from `--set-datetime`, in seconds since the Unix epoch.
     pub effective_time: Option<i64>,
     /// Operations that fail in simulation.
     pub injected_failures: InjectedFailures,
@@ -64,7 +64,7 @@ pub struct SimulationRequest {
     pub modifications: Vec<Modification>,
 }
 
-/// A modification of the state before planning.
+/// A simulated change to the cluster state, applied before the scheduler runs.
 #[derive(Clone, Debug)]
 pub enum Modification {
     /// A node comes online.
@@ -166,7 +166,7 @@ pub fn input_failure(reason: impl std::fmt::Display) -> Failure {
     tool_failure(EXIT_BAD_DATA, &reason.to_string())
 }
 
-/// `web_start_0@node1=1`: an operation, where it runs, its exit code.
+/// Parses a specification such as `web_start_0@node1=1` into operation key, node and exit code.
 pub fn parse_operation_spec(spec: &str) -> Option<(String, String, i32)> {
     let (key, rest) = spec.split_once('@')?;
     let (node, rc) = rest.rsplit_once('=')?;

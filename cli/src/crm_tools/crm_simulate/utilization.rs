@@ -5,7 +5,7 @@ use rota_cib::nvset::NvSet;
 use rota_ids::strip_instance_suffix;
 use rota_policy::Plan;
 
-/// Names with amounts.
+/// Utilization attributes, each as a name and an amount.
 type Capacities = Vec<(String, i64)>;
 
 fn parse_capacities(sets: &[NvSet]) -> Capacities {

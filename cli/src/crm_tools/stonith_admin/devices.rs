@@ -38,7 +38,7 @@ pub fn agent_metadata(agent: &str) -> Result<String, Failure> {
     loaded.map(|metadata| render_xml(&metadata)).map_err(tool_failure)
 }
 
-/// The agents of this host.
+/// The names of the fence agents available on this host.
 pub fn installed_agents() -> Vec<Text> {
     Registry::default().list_agents()
 }
@@ -107,7 +107,7 @@ pub fn list_registered(host: Option<&str>, args: &Args, argv: &[String]) -> Tool
     if is_none { Err(Failure::silent(EXIT_NOT_FOUND)) } else { Ok(()) }
 }
 
-/// A list as text with its length, or as XML.
+/// Prints a list of names, either as text followed by a count, or as XML.
 pub fn print_list(
     noun: &str,
     title: &str,
@@ -132,7 +132,7 @@ pub fn print_list(
     xml_output::print_envelope(root, 0, "")
 }
 
-/// `--list-targets DEVICE` and `--query DEVICE`.
+/// Lists a fence device's targets (`--list-targets`), or checks that the device works (`--query`).
 pub fn query_device(command: &str, id: &str) -> ToolResult {
     let cib = CibSource::connect()?.cib_without_history()?;
     let Some(device) = configured_devices(&cib).into_iter().find(|device| device.id.0 == *id)
@@ -164,7 +164,7 @@ pub fn query_device(command: &str, id: &str) -> ToolResult {
     }
 }
 
-/// `--validate --agent AGENT [--option NAME=VALUE]…`.
+/// Validates fence agent parameters: `--validate --agent AGENT [--option NAME=VALUE]…`.
 pub fn validate(agent: &str, args: &Args, argv: &[String]) -> ToolResult {
     let mut params = Params::default();
     for pair in args.options().filter(|(key, _)| *key == "option").filter_map(|(_, value)| value) {

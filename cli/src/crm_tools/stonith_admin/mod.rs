@@ -76,7 +76,7 @@ const COMMANDS: &[&str] = &[
     "validate",
 ];
 
-/// How long fencing is waited for, as the real tool does.
+/// The default fencing timeout in seconds, as in Pacemaker's `stonith_admin`.
 const DEFAULT_TIMEOUT_S: u64 = 120;
 
 /// The exit code for unsupported features.
@@ -112,7 +112,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     }
 }
 
-/// Has a node fenced, unfenced or confirmed as off.
+/// Asks the daemon to fence or unfence a node, or to record a manual fencing confirmation.
 fn fence(command: &str, node: &str, args: &Args) -> ToolResult {
     let action = match command {
         "fence" => "off",
@@ -135,8 +135,8 @@ fn fence(command: &str, node: &str, args: &Args) -> ToolResult {
     }
 }
 
-/// Whether a node was fenced within `tolerance`. The event's clock may be slightly ahead, but a time far in the future
-/// says nothing about its age.
+/// Whether a node was fenced within `tolerance` of `now`. Timestamps slightly in the future count, to allow for clock
+/// skew; those beyond `tolerance` do not.
 fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Duration) -> bool {
     let mut result = events.iter().filter(|event| event.proven && event.target.as_str() == name);
     result.any(|event| now.0.abs_diff(event.at.0) <= tolerance.as_secs())

@@ -28,7 +28,7 @@ pub enum PatchError {
     NotFound(String),
 }
 
-/// Applies a patch. One with versions applies only to its base version.
+/// Applies a patch to `document`. A patch that records versions applies only to its source version.
 ///
 /// # Errors
 /// When the patch does not apply.

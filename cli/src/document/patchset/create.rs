@@ -6,9 +6,9 @@ use rota_xml::{Element, element};
 /// Whether a patch records its source and target versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VersionInfo {
-    /// It does, and is refused by any other version.
+    /// The patch records both versions, and applies only to its source version.
     Include,
-    /// It does not, and leaves the version alone.
+    /// The patch records no versions, and does not change the document's version.
     Omit,
 }
 
@@ -55,7 +55,7 @@ fn find_same_element<'e>(target: &Element, candidates: &'e [Element]) -> Option<
     candidates.iter().find(|other| is_same_element(target, other))
 }
 
-/// Deletions come before creations, because an id may reappear elsewhere.
+/// Collects the patch's deletions. They must precede creations, because a deleted id may reappear elsewhere.
 fn collect_deletions(old: &Element, new: &Element, path: &str, changes: &mut Vec<Element>) {
     for child in &old.children {
         let path = child_xpath(path, child);
@@ -74,7 +74,7 @@ fn collect_modifications(
     changes: &mut Vec<Element>,
 ) {
     changes.extend(attribute_changes(old, new, path, versions));
-    // The children after the changes so far.
+    // Track the list of children as it will be after the changes collected so far.
     let mut current: Vec<&Element> = old
         .children
         .iter()

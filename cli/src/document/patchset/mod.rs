@@ -1,5 +1,5 @@
-//! Differences between documents as Pacemaker writes them (`<diff format="2">`): made by
-//! `crm_diff`, applied by it and by `cibadmin --patch`.
+//! CIB patches in Pacemaker's `<diff format="2">` format. `crm_diff` creates them; `crm_diff` and `cibadmin --patch`
+//! apply them.
 
 mod apply;
 mod create;

@@ -41,7 +41,7 @@ pub(super) fn remove_colocation(
     })
 }
 
-/// `[ROLE] RESOURCE`
+/// Parses `[ROLE] RESOURCE`, one side of a colocation constraint.
 fn parse_role_and_resource<'a>(args: &[&'a str]) -> Result<(Option<Role>, &'a str), UserError> {
     match args {
         [resource] => Ok((None, resource)),
@@ -65,7 +65,7 @@ pub(super) fn add_colocation(
     let (second_role, second) = parse_role_and_resource(second)?;
     check_resource(session, first)?;
     check_resource(session, second)?;
-    // A bare score is the older syntax, and still common.
+    // Accept a score without `score=`, an older pcs syntax that is still common.
     let (bare, options): (Vec<&str>, Vec<&str>) = options.iter().partition(|w| !w.contains('='));
     let mut options = name_value::parse_pairs(&options)?;
     let text = match (name_value::take_option(&mut options, "score"), &bare[..]) {

@@ -1,4 +1,4 @@
-//! Constraints as JSON, with the names that `pcs` 0.12 has.
+//! Renders constraints as JSON, using the field names of `pcs` 0.12.
 
 use rota_cib::constraint::{
     Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Role,
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::super::json::rule_json;
 
-/// Constraints by kind.
+/// Renders constraints as a JSON object with one list per constraint kind.
 pub fn constraints_json<'c>(constraints: impl Iterator<Item = &'c Constraint>) -> Value {
     const KINDS: [&str; 8] = [
         "location",
@@ -29,7 +29,7 @@ pub fn constraints_json<'c>(constraints: impl Iterator<Item = &'c Constraint>) -
     found.into_iter().map(|(kind, list)| (kind.to_owned(), json!(list))).collect()
 }
 
-/// The kind of a constraint, and what is known of it.
+/// Returns a constraint's kind, such as `order_set`, and its JSON representation.
 fn constraint_json(constraint: &Constraint) -> (&'static str, Value) {
     let (kinds, sets, attributes, mut value) = match constraint {
         Constraint::Location(c) => {

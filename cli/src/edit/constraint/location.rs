@@ -49,7 +49,7 @@ fn parse_subject(
     Ok((Location { rsc: Some(id.into()), ..Location::default() }, id.to_owned()))
 }
 
-/// pcs only warns about an unknown node, and its scripts configure nodes before they join.
+/// Checks that a node exists. When run as `pcs` this only warns, because pcs scripts configure nodes before they join.
 fn check_node(session: &mut EditSession<'_>, name: &str) -> Result<(), UserError> {
     match super::super::node::check_node(session, name) {
         Err(unknown) if session.args.is_pcs() => {
@@ -130,7 +130,7 @@ pub(super) fn add_with_id(session: &mut EditSession<'_>, args: &[&str]) -> Resul
     check_node(session, node)?;
     let ids = session.id_allocator();
     super::super::resource::check_new_id(id, &ids)?;
-    // A bare score is the older syntax.
+    // Accept a score without `score=`, which is the older pcs syntax.
     let options: Vec<String> = options
         .iter()
         .map(|word| if word.contains('=') { (*word).to_owned() } else { format!("score={word}") })
@@ -143,7 +143,7 @@ pub(super) fn add_with_id(session: &mut EditSession<'_>, args: &[&str]) -> Resul
         .transpose()?;
     let role = name_value::take_option(&mut options, "role").map(parse_role_arg).transpose()?;
     name_value::reject_unknown_options(&options, &["score", "role", "resource-discovery"])?;
-    // A role-specific constraint replaces none.
+    // A role-specific constraint does not replace earlier constraints for the same node.
     let before = if role.is_none() { remove_superseded(session, &location, node) } else { None };
     let new = Location {
         role,

@@ -162,7 +162,7 @@ fn delete_by_id(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserE
             let Constraint::Location(location) = constraint else { return true };
             let had_rules = !location.rules.is_empty();
             location.rules.retain(|rule| rule.id.as_deref() != Some(*id));
-            // A constraint is deleted with its last rule.
+            // Delete the whole constraint when its last rule is deleted.
             !had_rules || !location.rules.is_empty()
         });
         if session.config.constraints == before {
@@ -173,7 +173,7 @@ fn delete_by_id(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserE
     Ok(())
 }
 
-/// Deletes the constraints for which `is_selected` holds; there must be one.
+/// Deletes the constraints that match `is_selected`. Fails if none matches.
 fn delete_where(
     session: &mut EditSession<'_>,
     description: &str,
@@ -190,7 +190,7 @@ fn delete_where(
     Ok(())
 }
 
-/// Checks that `id` is a tag or a resource. One inside a clone or bundle needs `--force`.
+/// Checks that `id` is a tag or a resource. A resource inside a clone or bundle needs `--force`.
 fn check_resource(session: &mut EditSession<'_>, id: &str) -> Result<(), UserError> {
     if session.config.tags.iter().any(|tag| tag.id == id) {
         return Ok(());
@@ -216,7 +216,7 @@ fn add_constraint(session: &mut EditSession<'_>, constraint: Constraint) -> Resu
     } else if let Some(other) =
         session.config.constraints.iter().find(|other| relates_same_resources(other, &constraint))
     {
-        // Both would apply, and the stricter one would win.
+        // Require --force, because both constraints would apply and the stricter one would win.
         let id = other.id();
         let description = format!(
             "the constraint '{id}' already covers the same resources: rota constraint delete {id}"

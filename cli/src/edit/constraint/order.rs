@@ -19,7 +19,7 @@ pub(super) fn add_set_order(session: &mut EditSession<'_>, args: &[&str]) -> Res
     add_constraint(session, Constraint::Order(new))
 }
 
-/// `[ACTION] RESOURCE`
+/// Parses `[ACTION] RESOURCE`. The action defaults to `start`.
 fn parse_action_and_resource<'a>(args: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
     match args {
         [resource] => Ok(("start", resource)),
@@ -47,7 +47,7 @@ fn take_options<'a>(
             )
         })?);
     }
-    // A score is the older syntax for the kind.
+    // Accept `score=`, the older syntax for `kind=`: a positive score means Mandatory.
     let old = name_value::take_option(options, "score").map(super::parse_score_arg).transpose()?;
     order.kind = order.kind.or(old.map(|score| match score > rota_cib::Score::ZERO {
         true => OrderKind::Mandatory,

@@ -26,7 +26,7 @@ pub(super) fn write_locations(
     by_node: bool,
 ) -> Result<(), UserError> {
     let expired = super::show::expired_location_ids(session);
-    // For each heading: positive scores, negative scores and rules.
+    // Collect three text blocks per heading: positive scores, negative scores and rules.
     let mut groups: BTreeMap<String, [String; 3]> = BTreeMap::new();
     for constraint in &session.config.constraints {
         let Constraint::Location(c) = constraint else { continue };
@@ -163,7 +163,7 @@ pub(super) fn write_tickets(session: &mut EditSession<'_>) -> Result<(), UserErr
     })
 }
 
-/// The layout lists XML attributes, so it is written from the XML.
+/// Writes all constraints of one kind. It works from their XML, because pcs's layout lists XML attributes.
 fn write_section(
     session: &mut EditSession<'_>,
     title: &str,
@@ -203,7 +203,7 @@ fn write_section(
     Ok(())
 }
 
-/// ` name=value` for the other attributes, sorted.
+/// Renders an element's attributes as sorted ` name=value` pairs, omitting `id` and those in `except`.
 fn render_attributes(element: &Element, except: &[&str]) -> String {
     let shown = element
         .attributes

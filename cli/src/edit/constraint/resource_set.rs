@@ -8,7 +8,7 @@ use super::super::session::EditSession;
 use super::{check_resource, parse_bool_arg, parse_role_arg, parse_score_arg};
 use crate::error::UserError;
 
-/// Which constraint the sets are in.
+/// The kind of constraint that contains the resource sets.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ConstraintKind {
     Colocation,
@@ -26,7 +26,7 @@ impl ConstraintKind {
     }
 }
 
-/// Sets, still without ids, and the options of the constraint.
+/// The parsed resource sets, which have no ids yet, and the constraint's own options.
 type ParsedSets<'a> = (Vec<ResourceSet>, name_value::NameValuePairs<'a>);
 
 /// Parses the arguments after the first `set`.
@@ -106,8 +106,8 @@ fn parse_set(
 /// How many resources contribute to a generated id.
 const RESOURCES_IN_ID: usize = 3;
 
-/// Assigns the sets' ids and returns the constraint's: the given one, or one made of the first and last letters of the
-/// first resources.
+/// Assigns ids to the sets, and returns the constraint's id. Without `id=`, that id is built from the first and last
+/// letters of the first few resources.
 pub(super) fn assign_ids(
     session: &EditSession<'_>,
     options: &mut name_value::NameValuePairs<'_>,

@@ -33,7 +33,7 @@ pub(in super::super) fn show_constraints(
     show_tickets(session, &[])
 }
 
-/// Writes constraints as JSON or as commands, if that is asked for.
+/// Writes the constraints as JSON or commands if `--output-format` asks for it. Returns whether it wrote them.
 fn write_machine_readable(
     session: &mut EditSession<'_>,
     is_selected: impl Fn(&Constraint) -> bool,
@@ -55,7 +55,7 @@ fn write_machine_readable(
     Ok(true)
 }
 
-/// Constraints that name the given resources.
+/// Lists the constraints that refer to each of the given resources.
 pub(super) fn show_references(
     session: &mut EditSession<'_>,
     resources: &[&str],
@@ -95,7 +95,7 @@ fn referenced_resources(constraint: &Constraint) -> Vec<&Text> {
     single.into_iter().flatten().chain(sets.iter().flat_map(|set| &set.resources)).collect()
 }
 
-/// A heading and lines, if there are lines.
+/// Writes a heading followed by `lines`, or nothing if `lines` is empty.
 fn write_section(
     session: &mut EditSession<'_>,
     heading: &str,
@@ -111,7 +111,7 @@ fn write_section(
     Ok(())
 }
 
-/// ` (id: …)` with `--full`.
+/// The suffix ` (id: …)` if `--full` was given, otherwise an empty string.
 fn id_suffix(session: &EditSession<'_>, id: &str) -> String {
     if session.has_option("--full") { format!(" (id: {id})") } else { String::new() }
 }
@@ -123,7 +123,7 @@ pub(super) fn expired_location_ids(session: &EditSession<'_>) -> Vec<Text> {
     let is_expired = |rule: &Rule| {
         let one_is_enough = rule.boolean_op == Some(BooleanOp::Or) && rule.conditions.len() > 1;
         let ends = rule.conditions.iter().filter_map(|condition| match condition {
-            // "gt" has no end.
+            // A `gt` date expression has no end date, so it never expires.
             Condition::Date(test) if test.duration.is_none() => test.end.as_ref(),
             _ => None,
         });
@@ -138,7 +138,7 @@ pub(super) fn expired_location_ids(session: &EditSession<'_>) -> Vec<Text> {
     expired_locations.map(|location| location.id.clone()).collect()
 }
 
-/// Location constraints, of all or of some: `[resources [RESOURCE…] | nodes [NODE…]]`
+/// Shows location constraints, optionally filtered by `resources [RESOURCE…]` or `nodes [NODE…]`.
 pub(super) fn show_locations(
     session: &mut EditSession<'_>,
     args: &[&str],
@@ -238,7 +238,7 @@ fn render_sets(list: &[ResourceSet], lines: &mut Vec<String>) {
     }
 }
 
-/// Colocation constraints.
+/// Shows the colocation constraints.
 pub(super) fn show_colocations(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     session.accept_options(&["--full"]);
     if write_machine_readable(session, |one| matches!(one, Constraint::Colocation(_)))? {
@@ -256,7 +256,7 @@ pub(super) fn show_colocations(session: &mut EditSession<'_>, _: &[&str]) -> Res
     write_section(session, "Colocation Constraints:", lines)
 }
 
-/// `Started `, if there is a role.
+/// The role's name followed by a space, or an empty string if there is no role.
 fn role_prefix(role: Option<Role>) -> String {
     role.map(|role| format!("{} ", role.as_str())).unwrap_or_default()
 }
@@ -277,7 +277,7 @@ fn render_colocation(session: &EditSession<'_>, c: &Colocation, lines: &mut Vec<
     render_sets(&c.sets, lines);
 }
 
-/// Order constraints.
+/// Shows the order constraints.
 pub(super) fn show_orders(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     session.accept_options(&["--full"]);
     if write_machine_readable(session, |one| matches!(one, Constraint::Order(_)))? {
@@ -320,7 +320,7 @@ fn render_order(session: &EditSession<'_>, c: &Order, lines: &mut Vec<String>) {
     render_sets(&c.sets, lines);
 }
 
-/// Ticket constraints.
+/// Shows the ticket constraints.
 pub(super) fn show_tickets(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     session.accept_options(&["--full"]);
     if write_machine_readable(session, |one| matches!(one, Constraint::Ticket(_)))? {

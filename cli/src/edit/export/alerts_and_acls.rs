@@ -9,7 +9,7 @@ use super::{
     not_exported_comment, optional_arg, shell_join, with_keyword,
 };
 
-/// Alerts and their recipients.
+/// The commands that recreate all alerts and their recipients.
 pub(super) fn export_alerts(config: &Config, show_secrets: bool) -> Vec<String> {
     config.alerts.iter().flat_map(|one| export_alert(one, show_secrets)).collect()
 }
@@ -67,7 +67,7 @@ fn command_with_options(
     [vec![text], conditional_set_comments(id, &[parameters, meta])].concat()
 }
 
-/// Roles, users and groups.
+/// The commands that recreate all ACL roles, users and groups.
 pub(super) fn export_acls(config: &Config) -> Vec<String> {
     let roles = config.acls.roles.iter().flat_map(export_role);
     roles.chain(config.acls.subjects.iter().map(export_subject)).collect()
@@ -87,7 +87,7 @@ fn export_role(role: &AclRole) -> Vec<String> {
             (None, Some(id)) => Some(["id".to_owned(), id]),
             _ => None,
         };
-        // A permission may be limited to one attribute.
+        // A permission that is limited to one attribute has no command syntax, and is not exported.
         match (get("kind"), scope.filter(|_| get("attribute").is_none())) {
             (Some(kind), Some(scope)) => {
                 args.push(kind);

@@ -15,7 +15,7 @@ fn owned_args<const N: usize>(args: [&str; N]) -> Vec<String> {
     args.map(str::to_owned).to_vec()
 }
 
-/// Options of the cluster.
+/// The commands that set the cluster properties.
 pub(in super::super) fn export_properties(config: &Config) -> Vec<String> {
     let set = |set: &NvSet| {
         command_line([owned_args(["property", "set", "--force", "--"]), set_args(set)].concat())
@@ -29,12 +29,12 @@ fn set_args(set: &NvSet) -> Vec<String> {
     name_value_args(std::slice::from_ref(set))
 }
 
-/// The values of a set whose rule is written, too.
+/// A set's `name=value` arguments, ignoring its rule, which the caller exports separately.
 fn set_args_ignoring_rule(set: &NvSet) -> Vec<String> {
     set_args(&NvSet { rule: None, ..set.clone() })
 }
 
-/// Node attributes and utilization.
+/// The commands that set node attributes and utilization.
 pub(in super::super) fn export_nodes(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
     for node in &config.nodes {
@@ -49,7 +49,7 @@ pub(in super::super) fn export_nodes(config: &Config) -> Vec<String> {
     lines
 }
 
-/// Levels of fencing.
+/// The commands that recreate the fencing levels.
 pub(in super::super) fn export_fencing_levels(config: &Config) -> Vec<String> {
     let one = |level: &Level| {
         let prefix = owned_args(["stonith", "level", "add", "--force", "--"]);
@@ -60,7 +60,7 @@ pub(in super::super) fn export_fencing_levels(config: &Config) -> Vec<String> {
     config.fencing_topology.iter().map(one).collect()
 }
 
-/// Tags.
+/// The commands that recreate the tags.
 pub(in super::super) fn export_tags(config: &Config) -> Vec<String> {
     let one = |tag: &rota_cib::tag::Tag| {
         let members = tag.references.iter().map(ToString::to_string).collect();
@@ -69,7 +69,7 @@ pub(in super::super) fn export_tags(config: &Config) -> Vec<String> {
     config.tags.iter().map(one).collect()
 }
 
-/// Sets of defaults. `command_prefix` is the command prefix before `defaults`.
+/// The commands that recreate resource or operation defaults. `command_prefix` holds the words before `defaults`.
 pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet]) -> Vec<String> {
     let one = |set: &NvSet| {
         let rule = set.rule.as_ref().map(rule_expression);
@@ -93,7 +93,7 @@ pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet])
     sets.iter().map(one).collect()
 }
 
-/// The whole configuration, in dependency order.
+/// The commands that recreate the whole configuration, in dependency order.
 pub(in super::super) fn export_config(config: &Config, show_secrets: bool) -> Vec<String> {
     [
         export_properties(config),

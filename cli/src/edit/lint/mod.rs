@@ -162,7 +162,7 @@ fn lint_clone_options(top: &Resource, id: &str, meta: &[NvSet]) -> Vec<String> {
         let command = match top {
             Resource::Clone(clone) => format!("meta {}", clone.id),
             Resource::Primitive(_) | Resource::Group(_) => format!("clone {}", top.id()),
-            // A bundle hands these on to the clone that it makes.
+            // A bundle passes these options on to its implicit clone, so they do take effect.
             Resource::Bundle(_) => return None,
         };
         Some(format!(

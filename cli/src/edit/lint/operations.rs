@@ -1,4 +1,4 @@
-//! Operations that do not do what they seem to ("Pacemaker Explained", "Operation Properties").
+//! Warns about operation settings that are ineffective or misleading ("Pacemaker Explained", "Operation Properties").
 
 use rota_cib::constraint::Role;
 use rota_cib::resource::{Operation, Primitive, Resource};
@@ -89,7 +89,8 @@ pub(super) fn lint_unmonitored_roles(config: &Config, top: &Resource) -> Vec<Str
         .collect()
 }
 
-/// Whether no monitor covers `target_role`. Having no monitor at all is deliberate, and a template may add more.
+/// Whether the primitive has monitors but none for `target_role`. Primitives with no monitor at all (assumed
+/// deliberate) or with a template (which may add monitors) are exempt.
 fn is_role_unmonitored(primitive: &Primitive, target_role: Role) -> bool {
     let ops = primitive.operations.ops.iter().filter(|op| op.name == "monitor" && op.recurs());
     let mut roles = ops.map(operation_role).filter(|role| *role != Some(Role::Stopped)).peekable();

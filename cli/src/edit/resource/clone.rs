@@ -65,7 +65,7 @@ fn has_parent_error(session: &EditSession<'_>, id: &str) -> UserError {
     }
 }
 
-/// `rota resource unclone ID`: the clone's, or that of what it clones.
+/// Runs `rota resource unclone ID`, where ID names either the clone or the cloned resource.
 pub(super) fn unclone(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
     let [id] = args else { return Err(UserError::Form) };
     find::check_exists(&session.config, id)?;
@@ -93,7 +93,7 @@ pub(super) fn unclone(session: &mut EditSession<'_>, args: &[&str]) -> Result<()
         }
         CloneChild::Group(group) => keep_disabled::keep_group_disabled(session, &group.id),
     }
-    // Read the child again, now with its target role.
+    // Re-read the child, which may just have received `target-role=Stopped`.
     let child = match &session.config.resources[at] {
         Resource::Clone(clone) => clone.child.clone(),
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,

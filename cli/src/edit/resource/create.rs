@@ -1,4 +1,4 @@
-//! `rota resource create`, and what `rota stonith create` shares with it.
+//! `rota resource create`, including the code shared with `rota stonith create`.
 
 use rota_cib::Text;
 use rota_cib::id_generator::IdGenerator;
@@ -14,7 +14,7 @@ use super::parameters::{check_parameters, check_required};
 use super::update::check_meta;
 use crate::error::UserError;
 
-/// What follows the agent's name, by section.
+/// The `resource create` arguments after the agent name, grouped by section keyword.
 #[derive(Default)]
 pub(in super::super) struct CreateArgs<'a> {
     /// Parameters of the agent.
@@ -23,15 +23,15 @@ pub(in super::super) struct CreateArgs<'a> {
     pub(in super::super) operations: Vec<operations::OperationArgs<'a>>,
     /// Meta attributes.
     pub(in super::super) meta: Vec<&'a str>,
-    /// Words after `clone_args` or `promotable`, and whether it was the latter.
+    /// Whether the keyword was `promotable` rather than `clone`, and the arguments after it.
     pub(in super::super) clone_args: Option<(bool, Vec<&'a str>)>,
-    /// Words after `group_args`.
+    /// The arguments after the `group` keyword.
     pub(in super::super) group_args: Option<Vec<&'a str>>,
-    /// Words after `bundle_args`.
+    /// The arguments after the `bundle` keyword.
     pub(in super::super) bundle_args: Option<Vec<&'a str>>,
 }
 
-/// Sorts words into sections.
+/// Splits `resource create` arguments into sections at keywords such as `op`, `meta` and `clone`.
 pub(in super::super) fn parse_create_args<'a>(
     args: &[&'a str],
 ) -> Result<CreateArgs<'a>, UserError> {
@@ -156,7 +156,7 @@ fn group_args<'a>(session: &EditSession<'a>, sections: &CreateArgs<'a>) -> Optio
     Some(words)
 }
 
-/// A primitive as asked for, with default operations.
+/// Builds and validates a primitive from the command line, adding the agent's default operations.
 pub(in super::super) fn build_primitive(
     session: &mut EditSession<'_>,
     id: &str,
@@ -189,7 +189,7 @@ pub(in super::super) fn build_primitive(
     }
     let mut meta = name_value::parse_pairs(&sections.meta)?;
     check_meta(session, &meta)?;
-    // The scheduler reads this from the configuration, not from agent metadata.
+    // Set `provides=unfencing`, which the scheduler reads from the configuration and not from agent metadata.
     if info.as_ref().is_some_and(|info| info.unfences) && !meta.iter().any(|m| m.0 == "provides") {
         meta.push(("provides", "unfencing"));
     }
@@ -269,7 +269,7 @@ pub(super) fn is_built_in(agent: &AgentSpec) -> bool {
         || is_rota_agent && matches!(agent.agent.as_str(), "vip" | "galera")
 }
 
-/// A new id must be legal and free.
+/// Checks that a new id is syntactically valid and not yet in use.
 pub(in super::super) fn check_new_id(id: &str, ids: &IdGenerator) -> Result<(), UserError> {
     if !rota_cib::validate::ids::is_legal(id) {
         return Err(UserError::refused(

@@ -14,7 +14,7 @@ pub(in super::super) fn changes_defaults(args: &[&str]) -> bool {
     name_value::has_pair(args) || matches!(args, ["set", "create" | "delete" | "remove", ..])
 }
 
-/// Which defaults.
+/// Selects resource defaults or operation defaults.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DefaultsKind {
     Resources,
@@ -52,7 +52,7 @@ impl DefaultsKind {
     }
 }
 
-/// The usage of both commands.
+/// The usage of `rota resource defaults` and `rota resource op defaults`.
 pub(in super::super) const DEFAULTS_USAGE: &str = "[config] [--all | --no-expire-check] [--full] [--output-format FORMAT]\n\
      update NAME=VALUE…\n\
      set create [id=ID] [score=SCORE] [meta NAME=VALUE…] [rule EXPRESSION]\n\
@@ -79,7 +79,7 @@ fn run(session: &mut EditSession<'_>, kind: DefaultsKind, args: &[&str]) -> Resu
     match args {
         [] | ["config"] => {
             let all = kind.sets_mut(session).clone();
-            // pcs hides what has expired unless it is asked not to; here all is always shown.
+            // Accept and ignore these pcs options: unlike pcs, Rota always shows expired sets.
             session.accept_options(&["--all", "--no-expire-check", "--full"]);
             show::show_defaults(session, kind.command_prefix(), &all)
         }

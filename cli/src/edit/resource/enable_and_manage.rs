@@ -13,7 +13,7 @@ use crate::error::UserError;
 /// The meta attribute that enables or disables a resource.
 const TARGET_ROLE: &str = "target-role";
 
-/// The resources that were named; at least one.
+/// The resources named on the command line, with tags expanded. Fails if none is named.
 fn named_resources(session: &EditSession<'_>, args: &[&str]) -> Result<Vec<Text>, UserError> {
     if args.is_empty() {
         return Err(UserError::Form);
@@ -21,7 +21,7 @@ fn named_resources(session: &EditSession<'_>, args: &[&str]) -> Result<Vec<Text>
     expand_tags(&session.config, args)
 }
 
-/// A resource, its enclosing clone or bundle, and, if it is one itself, its child.
+/// The ids of a resource, of its enclosing clone or bundle, and of its child if it is a clone or bundle itself.
 fn with_clone_relatives(session: &EditSession<'_>, id: &str) -> Vec<Text> {
     let mut ids = vec![Text::from(id)];
     for parent in parent_ids(&session.config, id) {
@@ -108,7 +108,7 @@ pub(in super::super) fn disable(
 ) -> Result<(), UserError> {
     for id in named_resources(session, args)? {
         effective_meta::force_meta(session, &id, TARGET_ROLE, "Stopped")?;
-        // A child's own target role would keep it running.
+        // Override each child's own `target-role`, which would otherwise keep that child running.
         for child in primitive_ids(&session.config, &id) {
             let would_run = |session: &EditSession<'_>| {
                 effective_meta::resolve_meta(session, &child, TARGET_ROLE)

@@ -21,9 +21,9 @@ use crate::error::UserError;
 /// How much history to clear.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum CleanupScope {
-    /// Failures.
+    /// Clear only the recorded failures.
     Failures,
-    /// Everything, so that the resource is probed again.
+    /// Clear the whole operation history, so that the resource is probed again.
     AllHistory,
 }
 
@@ -50,13 +50,13 @@ fn parse_failure_filter<'a>(
     Ok(selection)
 }
 
-/// Whether a node has a history of a resource, configured or not.
+/// Whether any node has operation history for the resource, which need not be configured.
 fn has_history(session: &EditSession<'_>, id: &str) -> bool {
     let histories = session.context.cib.status.nodes.iter().flat_map(|state| &state.history);
     histories.map(|history| strip_instance_suffix(&history.id)).any(|known| known == id)
 }
 
-/// The primitives that an id means; itself, if it is no longer configured.
+/// The primitives in resource `id`, or just `id` if the resource is no longer configured.
 fn primitives_or_orphan(session: &EditSession<'_>, id: &str) -> Vec<Text> {
     match find::resource_exists(&session.config, id) {
         true => find::primitive_ids(&session.config, id),
@@ -64,8 +64,8 @@ fn primitives_or_orphan(session: &EditSession<'_>, id: &str) -> Vec<Text> {
     }
 }
 
-/// The primitives to clean. Without `--strict` a member selects its whole group, which any member's failure can keep
-/// off a node.
+/// The primitives to clean up. Without `--strict`, a group member selects its whole group, because any member's failure
+/// can keep the group off a node.
 fn cleanup_targets(session: &EditSession<'_>, id: &str) -> Vec<Text> {
     let group = session.config.top_level_resource(id).and_then(Resource::group);
     let group = group.filter(|group| group.members.iter().any(|member| member.id == id));
@@ -113,7 +113,7 @@ pub(in super::super) fn cleanup(
     let mut resources =
         BTreeSet::from_iter(targets_with_history(session, selection.resource, node.as_deref()));
     if filter == OperationFilter::All && session.context.local_node.is_some() {
-        // A resource without history may have a probe in flight, whose result would be stale.
+        // Also refresh resources without history: a probe may be in flight, and its result would be stale.
         let all = || session.config.all_primitives().map(|one| one.id.clone()).collect();
         let named =
             selection.resource.map_or_else(all, |resource| cleanup_targets(session, resource));
@@ -128,7 +128,7 @@ pub(in super::super) fn cleanup(
     clear_history(session, resources, node.as_ref(), &filter)
 }
 
-/// Clears history on one node, or on all but the lost ones.
+/// Clears operation history on `node`, or else on all nodes except lost nodes that are not fenced yet.
 fn clear_history(
     session: &mut EditSession<'_>,
     resources: BTreeSet<Text>,
@@ -164,7 +164,7 @@ fn clear_history(
     Ok(())
 }
 
-/// Primitives with history or failure counts, of those to be cleaned.
+/// The cleanup targets that have operation history or fail counts.
 fn targets_with_history(
     session: &EditSession<'_>,
     resource: Option<&str>,
@@ -178,7 +178,7 @@ fn targets_with_history(
         let counts = state.attributes.iter().flat_map(|set| &set.pairs);
         let counts = counts.filter_map(|pair| parse_name(pair.name.as_deref()?));
         for name in histories.chain(counts.map(|count| count.resource)) {
-            // Unique clone instances are counted under their own names.
+            // Strip the instance number, because unique clone instances have their own fail counts.
             let is_match = |id: &Text| id == strip_instance_suffix(name);
             if selection.as_ref().is_none_or(|selection| selection.iter().any(is_match)) {
                 found.insert(Text::from(name), ());
@@ -220,7 +220,7 @@ fn show_fail_counts(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), 
             continue;
         }
         for FailCount { resource, operation, count } in fail_counts(state) {
-            // Unique clone instances are counted under their own names.
+            // Strip the instance number, because unique clone instances have their own fail counts.
             let is_match = |id: &Text| id == strip_instance_suffix(resource);
             let is_selected = members.as_ref().is_none_or(|ids| ids.iter().any(is_match))
                 && selection.matches_operation(operation);

@@ -134,7 +134,7 @@ pub(super) fn add_members(session: &mut EditSession<'_>, args: &[&str]) -> Resul
     Ok(())
 }
 
-/// Takes a primitive out of its place, which may leave a group empty.
+/// Removes a primitive from the top level or from its group, which may become empty.
 fn detach_primitive(config: &mut Config, id: &str) {
     config.resources.retain(|r| !(matches!(r, Resource::Primitive(_)) && r.id() == id));
     for resource in &mut config.resources {

@@ -247,7 +247,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     .with_cib_scope(CibScope::Histories),
 ];
 
-/// Deletes resources, with all that is inside and all that refers to them.
+/// Deletes resources, their members, and all references to them.
 pub(super) fn delete_resources(
     session: &mut EditSession<'_>,
     args: &[&str],
@@ -312,7 +312,7 @@ fn show_or_set_utilization(session: &mut EditSession<'_>, args: &[&str]) -> Resu
     }
 }
 
-/// Utilization is counted in whole numbers.
+/// Checks that all utilization values are integers.
 pub(super) fn check_utilization_values(
     session: &mut EditSession<'_>,
     pairs: &[(&str, &str)],

@@ -18,16 +18,16 @@ use super::super::session::EditSession;
 use crate::error::UserError;
 pub(super) use update::update_operation;
 
-/// An operation as asked for: its name and options.
+/// An operation's name and options, as given on the command line.
 #[derive(Clone, Debug, PartialEq)]
 pub(in super::super) struct OperationArgs<'a> {
-    /// Its name.
+    /// The operation's name, such as `monitor`.
     pub(in super::super) name: &'a str,
-    /// Its options in given order.
+    /// The operation's options, in command-line order.
     pub(in super::super) options: Vec<(&'a str, &'a str)>,
 }
 
-/// Adds a word of an `op` section: an option of the operation before it, or a new one's name.
+/// Parses one argument of an `op` section: `name=value` extends the last operation; any other word starts a new one.
 pub(super) fn push_operation_arg<'a>(
     operations: &mut Vec<OperationArgs<'a>>,
     arg: &'a str,
@@ -59,7 +59,7 @@ pub(super) struct ResolvedOperation {
 const NON_OPERATION_ACTIONS: [&str; 8] =
     ["meta-data", "validate-all", "status", "list", "list-status", "methods", "usage", "describe"];
 
-/// The given operations and the default ones for the others, sorted by name.
+/// Merges the requested operations with the agent's defaults for all other actions, sorted by name.
 pub(super) fn merge_with_defaults(
     session: &mut EditSession<'_>,
     agent: &AgentSpec,
@@ -137,7 +137,7 @@ fn default_interval(name: &str) -> &'static str {
     if name == "monitor" { "60s" } else { "0s" }
 }
 
-/// Results are kept by name and interval, so two monitors need different intervals.
+/// Increases an operation's interval until it is unique, because results are recorded by name and interval.
 fn with_unique_interval(
     mut operation: ResolvedOperation,
     others: &[ResolvedOperation],
@@ -198,7 +198,7 @@ fn resolve_operation(
             _ => value,
         };
         match *name {
-            // An empty value means "none", or the default.
+            // An empty value leaves the option unset, so that its default applies.
             _ if value.is_empty() => {}
             "interval" => operation.interval = value.to_owned(),
             _ => operation.options.push(((*name).to_owned(), value.to_owned())),
@@ -299,7 +299,8 @@ fn require_primitive<'c>(
     }
 }
 
-/// Results are kept by name and interval: of two operations that share both, neither is carried out.
+/// Refuses an operation with the same name and interval as an existing one. Results are recorded by name and interval,
+/// so neither operation would run.
 fn check_interval_unused(
     resource: &str,
     known: &[Operation],

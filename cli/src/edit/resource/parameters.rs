@@ -7,7 +7,7 @@ use crate::edit::agents::{AgentInfo, AgentSpec};
 use crate::edit::session::EditSession;
 use crate::error::UserError;
 
-/// Parameters that the agent does not know are refused. `known` names further ones.
+/// Refuses parameters that the agent does not declare. `known` lists additional names to accept.
 pub(super) fn check_parameters(
     session: &mut EditSession<'_>,
     agent: &AgentSpec,
@@ -19,7 +19,7 @@ pub(super) fn check_parameters(
         let is_fencing = agent.class == "stonith";
         let is_known = info.parameters.iter().any(|p| p.name == *name)
             || known.contains(name)
-            // The OCF shell library reads these for every agent.
+            // The OCF shell library reads `trace_ra` and `trace_file` for every agent.
             || (agent.class == "ocf" && matches!(*name, "trace_ra" | "trace_file"))
             || (is_fencing && find_option(FENCE_DEVICE, name).is_some());
         if is_known {
@@ -70,11 +70,11 @@ pub(super) fn check_required(
     let mut missing: Vec<&str> = Vec::new();
     let required = info.parameters.iter().filter(|p| p.required && !is_target(&p.name));
     for parameter in required.filter(|p| !has(&p.name)) {
-        // A deprecated parameter and its replacement satisfy each other.
+        // A required parameter is satisfied by either its deprecated name or its replacement.
         let same_as = parameter.same_as.as_deref();
         let others = info.parameters.iter().filter(|p| p.same_as.as_ref() == Some(&parameter.name));
         if !same_as.is_some_and(has) && !others.into_iter().any(|p| has(&p.name)) {
-            // Report only the current name.
+            // Report a missing parameter only under its current name, not its alias.
             if same_as.is_none() {
                 missing.push(&parameter.name);
             }

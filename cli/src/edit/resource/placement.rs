@@ -17,9 +17,9 @@ use crate::error::UserError;
 /// The lifetime of a move's constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ConstraintLifetime {
-    /// It is removed once the resource has moved.
+    /// The constraint is removed once the resource has moved.
     UntilSettled,
-    /// It stays until it is cleared.
+    /// The constraint stays until `rota resource clear` removes it.
     UntilCleared,
 }
 
@@ -29,7 +29,7 @@ pub(super) struct PlacementRequest<'a> {
     pub(super) resource: &'a str,
     /// The node, if one was named.
     pub(super) node: Option<&'a str>,
-    /// When a constraint ends, in seconds since 1970.
+    /// When the constraint expires, in seconds since the Unix epoch.
     pub(super) expires_at: Option<i64>,
     role: Role,
 }
@@ -84,7 +84,7 @@ pub(super) fn move_resource(
     }
     let id = match request.node {
         Some(node) => {
-            // A ban on the target node would override the preference.
+            // Remove any ban on the target node, which would override the new preference.
             let ban = ban_id(request.resource, node);
             if session.config.constraints.iter().any(|constraint| constraint.id() == &ban) {
                 session.config.constraints.retain(|constraint| constraint.id() != &ban);
@@ -269,7 +269,7 @@ fn ban_from_node(
     Ok(id)
 }
 
-/// Puts a constraint, in place of one with the same id.
+/// Adds a location constraint, replacing any constraint with the same id.
 pub(super) fn put_location(
     session: &mut EditSession<'_>,
     id: &Text,
@@ -379,7 +379,7 @@ pub(super) fn clear_constraints(
     Ok(())
 }
 
-/// A hint for when there is nothing to clear: the resource's parent, or a member that was moved or banned.
+/// When there is nothing to clear, suggests clearing the resource's parent, or a member that was moved or banned.
 fn clear_hint(config: &rota_cib::Config, id: &str) -> Option<String> {
     let top = config.top_level_resource(id)?;
     if top.id() != id {
@@ -394,7 +394,7 @@ fn clear_hint(config: &rota_cib::Config, id: &str) -> Option<String> {
     Some(format!("; to clear its member: rota resource clear {part}"))
 }
 
-/// The node of a constraint, directly or in the rule that gives it an end.
+/// The node that a location constraint names, either directly or in its expiring rule.
 fn constraint_node(location: &Location) -> Option<&str> {
     let in_rule = location.rules.iter().flat_map(|rule| &rule.conditions).find_map(|c| match c {
         Condition::Attribute(test) if test.attribute == "#uname" => test.value.as_deref(),

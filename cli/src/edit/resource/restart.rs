@@ -139,7 +139,7 @@ fn check_running(
     }
 }
 
-/// Only a clone or bundle can restart on one node; any other resource would move.
+/// Checks that `id` is a clone or bundle. Any other resource would move instead of restarting on one node.
 fn check_is_clone(session: &EditSession<'_>, id: &str) -> Result<(), UserError> {
     match session.config.top_level_resource(id) {
         Some(Resource::Clone(_) | Resource::Bundle(_)) => Ok(()),
@@ -177,7 +177,7 @@ fn check_managed(running: &[InstanceStatus], node: Option<&str>) -> Result<(), U
     }
 }
 
-/// Counts the instances that must run again. Those on a lost node are recovered, not restarted.
+/// Records how many instances must run after the restart. Instances on lost nodes are excluded: they are recovered.
 fn with_instance_counts(
     session: &EditSession<'_>,
     target: Restart,

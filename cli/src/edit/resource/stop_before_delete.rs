@@ -1,7 +1,7 @@
 //! Stops resources before deleting them, because their ordering, stop timeout and `on-fail` are deleted with them.
 //!
-//! Without those a stop can fail and get the node fenced: a volume may still be in use by its filesystem, or a database
-//! may need more than the default timeout.
+//! Without its ordering and timeout, a stop can fail and get the node fenced: a volume may still be in use by its
+//! filesystem, or a database may need more than the default timeout.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ pub(super) fn config_with_stopped(config: &Config, deleted: &BTreeSet<Text>) -> 
         let is_whole = deleted.contains(resource.id());
         let deleted_part = resource.ids().into_iter().filter(|id| deleted.contains(*id));
         for id in deleted_part {
-            // A child's own target role would keep it running.
+            // Remove each child's own `target-role`, which would keep it running when its parent is stopped.
             let role = if is_whole && id != resource.id().as_str() { "" } else { "Stopped" };
             let found = find::require_mut(&mut stopped, id).ok()?;
             let base = format!("{id}-meta_attributes");
@@ -36,8 +36,8 @@ pub(super) fn config_with_stopped(config: &Config, deleted: &BTreeSet<Text>) -> 
     Some(stopped)
 }
 
-/// Cuts the ties between deleted and remaining resources, and keeps those within each side. The deletion starts
-/// from the result, so whatever the remaining resources lose here is lost for good.
+/// Removes the constraints and tag references between deleted and remaining resources, and keeps those within either
+/// set. The deletion is based on the result, so these removals are permanent.
 fn detach_deleted(config: &mut Config, mut deleted: BTreeSet<Text>, ids: &mut IdGenerator) {
     for tag in config.tags.iter_mut().filter(|tag| !tag.references.is_empty()) {
         if tag.references.iter().all(|id| deleted.contains(id)) {
@@ -72,7 +72,7 @@ fn constraint_without(constraint: &Constraint, removed: &BTreeSet<Text>) -> Opti
     alone.constraints.pop()
 }
 
-/// The deleted resources' part of an ordered set, under ids of its own. It is removed with them.
+/// Turns the deleted resources' part of an ordered set into a separate constraint, which is deleted with them.
 fn temporary_stop_order(part: Constraint, ids: &mut IdGenerator) -> Option<Constraint> {
     let Constraint::Order(mut order) = part else { return None };
     order.sets.retain(|set| !set.resources.is_empty());

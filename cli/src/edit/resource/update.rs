@@ -28,8 +28,8 @@ const CLONE_ONLY_META: [&str; 9] = [
     "promoted-node-max",
 ];
 
-/// `rota resource update ID [NAME=VALUE…] [op ACTION NAME=VALUE…] [meta NAME=VALUE…]`; an empty value
-/// removes.
+/// Runs `rota resource update ID [NAME=VALUE…] [op ACTION NAME=VALUE…] [meta NAME=VALUE…]`. An empty value removes the
+/// option.
 pub(in super::super) fn update_resource(
     session: &mut EditSession<'_>,
     args: &[&str],
@@ -80,7 +80,7 @@ pub(in super::super) fn update_resource(
     validate_updated(session, id)
 }
 
-/// Scripts repeat the agent after the id. pcs ignores it; here it must be the resource's agent.
+/// Strips an agent name after the resource id, which scripts often pass. pcs ignores it; Rota requires it to match.
 fn strip_agent_arg<'w, 'a>(
     session: &EditSession<'_>,
     id: &str,
@@ -101,7 +101,7 @@ fn strip_agent_arg<'w, 'a>(
     Ok(args)
 }
 
-/// Has the agent validate the updated parameters, if it is built in or `--agent-validation` is given.
+/// Validates the updated parameters with the agent, if the agent is built in or `--agent-validation` is given.
 fn validate_updated(session: &mut EditSession<'_>, id: &str) -> Result<(), UserError> {
     let ResourceMut::Primitive(primitive) = find::require_mut(&mut session.config, id)? else {
         return Ok(());
@@ -118,7 +118,7 @@ fn validate_updated(session: &mut EditSession<'_>, id: &str) -> Result<(), UserE
     validate_with_agent(session, &spec, &pairs)
 }
 
-/// The agent of a primitive that names one itself.
+/// A primitive's agent; `None` if the primitive does not name one itself, as when it uses a template.
 pub fn agent_spec(primitive: &Primitive) -> Option<AgentSpec> {
     Some(AgentSpec {
         class: primitive.class.as_ref()?.as_str().to_owned(),
@@ -146,7 +146,7 @@ fn check_updated_parameters(
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
     match session.context.agents.describe(&spec) {
         Some(info) => {
-            // A fence device may not need its plug parameter.
+            // Skip the required-parameter check for fence devices, which may not need their plug parameter.
             let is_device = spec.class == "stonith";
             let needed = |name: &str| info.parameters.iter().any(|p| p.required && p.name == name);
             let is_needed = |name: &str| !is_device && needed(name);

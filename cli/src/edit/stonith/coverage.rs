@@ -25,7 +25,7 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
                 "'{id}' reports its target nodes when it starts; verify them with: rota stonith check {id}"
             ));
         }
-        // Its targets have not joined yet, which was already reported.
+        // The device's target nodes have not joined yet; parameter validation has already warned about that.
         (Targets::Static(hosts), []) if !hosts.is_empty() => {}
         (_, []) => session.add_message(format!(
             "warning: '{id}' fences no node: name its targets in pcmk_host_list"
@@ -45,14 +45,14 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
     }
 }
 
-/// Warns if one of two nodes has no enabled fence device: its peer could not keep quorum without it.
+/// Warns if a node in a two-node cluster has no enabled fence device: its peer would lose quorum if that node failed.
 pub(super) fn warn_of_unfenced_peer(session: &mut EditSession<'_>) {
     let members = session.config.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));
     let members: Vec<NodeName> = members.map(|node| node.uname.as_str().into()).collect();
     let [first, second] = members.as_slice() else { return };
     let zone = rota_settings::system_zone();
     let devices = rota_fencing::config::devices(&session.config, session.context.now, &zone);
-    // The targets of such a device are known only when it runs.
+    // Skip the warning if a device lists its targets dynamically, since they are unknown until it runs.
     if devices.iter().any(|device| matches!(device.targets, Targets::Listed(None))) {
         return;
     }

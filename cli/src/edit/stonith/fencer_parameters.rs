@@ -34,7 +34,7 @@ pub(in super::super) fn check_fencer_parameters(
     Ok(())
 }
 
-/// The fencer would use only one of two delays for the same node.
+/// Refuses several `pcmk_delay_base` entries for one node, because the fencer would use only one of them.
 fn check_unique_delays(session: &mut EditSession<'_>, value: &str) -> Result<(), UserError> {
     let nodes = node_names(session);
     let mut seen = BTreeSet::new();
@@ -73,7 +73,7 @@ fn check_hosts<'a>(
     Ok(())
 }
 
-/// How far a new host's number may exceed the highest existing one.
+/// How far the number in a new host name may exceed the highest existing one without suggesting a typo.
 const MAX_NUMBER_GAP: u32 = 7;
 
 /// Whether a name continues the numbering of existing nodes (`n4` after `n1` to `n3`) rather than being a typo.

@@ -24,13 +24,13 @@ fn parse_target(text: &str) -> Result<LevelTarget, UserError> {
     Ok(LevelTarget::Node(name_value::strip_kind_prefix(text, "node").into()))
 }
 
-/// The same target, with a node's name spelled as the cluster has it.
+/// A copy of `target` with any node name converted to the cluster's spelling.
 fn canonical_target(target: &LevelTarget, nodes: &[String]) -> LevelTarget {
     let LevelTarget::Node(name) = target else { return target.clone() };
     LevelTarget::Node(NodeName::canonical(name, nodes.iter().map(String::as_str)).0)
 }
 
-/// A target as commands name it.
+/// Formats a fencing level's target in command-line syntax.
 pub(in super::super) fn format_target(target: &LevelTarget) -> String {
     match target {
         LevelTarget::Node(name) => name.to_string(),
@@ -96,7 +96,7 @@ pub(super) fn add_level(session: &mut EditSession<'_>, args: &[&str]) -> Result<
     Ok(())
 }
 
-/// Warns about a level that its target node cannot use. `rota status` does that for patterns and attributes.
+/// Warns if a fencing level is unusable for its target node. `rota status` covers pattern and attribute targets.
 fn warn_if_unusable(session: &mut EditSession<'_>, level: &Level) {
     let LevelTarget::Node(node) = canonical_target(&level.target, &node_names(session)) else {
         return;
@@ -121,7 +121,7 @@ fn check_device(session: &mut EditSession<'_>, device: &str) -> Result<(), UserE
     session.fail_unless_forced(format!("fence device '{device}' does not exist{suggestion}"))
 }
 
-/// `[target TARGET] [stonith DEVICE…]`, or the old `[TARGET] [DEVICE…]`.
+/// Parses `[target TARGET] [stonith DEVICE…]`, or the older syntax `[TARGET] [DEVICE…]`.
 fn parse_selection(
     session: &EditSession<'_>,
     args: &[&str],
@@ -228,7 +228,7 @@ pub(in super::super) fn show_fencing_levels(
     Ok(())
 }
 
-/// Levels by target, as pcs shows them.
+/// Writes the fencing levels grouped by target, in pcs's layout.
 pub(in super::super) fn write_levels(session: &mut EditSession<'_>, indent: &str) {
     let mut targets: Vec<String> = Vec::new();
     for level in &session.config.fencing_topology {

@@ -188,7 +188,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     .with_cib_scope(CibScope::Histories),
 ];
 
-/// `rota stonith config [ID…]`; all of them with their levels.
+/// Runs `rota stonith config [ID…]`. Without ids, it shows all fence devices and the fencing levels.
 fn show_config(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     check_devices(session, ids)?;
     show::show_fence_devices(session, ids)?;
@@ -229,7 +229,7 @@ fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
     Ok(())
 }
 
-/// Whether these are fence devices.
+/// Checks that every id names a fence device.
 fn check_devices(session: &EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     for id in ids {
         find::check_exists(&session.config, id)?;

@@ -11,7 +11,7 @@ use super::super::node::node_names;
 use super::super::session::EditSession;
 use crate::error::UserError;
 
-/// Checks a device as it is configured now; other resources pass.
+/// Checks that a single-host fence device has only one target. Does nothing for other resources.
 pub(in super::super) fn check_single_target(
     session: &mut EditSession<'_>,
     id: &str,
@@ -45,7 +45,7 @@ pub(in super::super) fn check_single_target(
     Ok(())
 }
 
-/// The nodes that a device with a single host is to fence; nothing for any other resource.
+/// The target nodes of a fence device that controls a single host; empty for any other resource.
 fn single_host_targets(session: &EditSession<'_>, primitive: &Primitive) -> Vec<String> {
     let (Some(AgentClass::Stonith), Some(agent)) = (&primitive.class, &primitive.agent) else {
         return Vec::new();
@@ -67,7 +67,7 @@ fn single_host_targets(session: &EditSession<'_>, primitive: &Primitive) -> Vec<
     nodes
 }
 
-/// Where a device is: its address and its port.
+/// A fence device's IP address and optional port.
 fn device_address(primitive: &Primitive) -> Option<(Text, Option<Text>)> {
     let ip = parameter_value(primitive, "ip").or_else(|| parameter_value(primitive, "ipaddr"))?;
     Some((ip.clone(), parameter_value(primitive, "ipport").cloned()))

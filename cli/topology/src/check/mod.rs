@@ -1,4 +1,4 @@
-//! Finds what would fail on a host. The caller supplies the facts, through [`HostInspector`].
+//! Checks a host for problems that would break its services. All host access goes through [`HostInspector`].
 
 mod network;
 mod openstack;
@@ -13,7 +13,7 @@ use crate::spec::{AgentProvider, DatabaseKind, SstMethod};
 
 pub use crate::compat::check_aliases::*;
 
-/// The host that is checked. Errors are messages for the operator.
+/// Read access to the host that is being checked. Errors are messages for the operator.
 pub trait HostInspector {
     /// A file's text; `None` if it does not exist.
     fn read(&self, path: &str) -> Result<Option<String>, String>;
@@ -21,7 +21,7 @@ pub trait HostInspector {
     /// The paths of a directory's entries, sorted; empty if it does not exist.
     fn list(&self, directory: &str) -> Vec<String>;
 
-    /// A path without symbolic links.
+    /// Resolves the symbolic links in `path`.
     fn real_path(&self, path: &str) -> String;
 
     /// Whether a program is installed.
@@ -41,20 +41,20 @@ pub trait HostInspector {
 /// The state of a systemd unit's file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnitFileState {
-    /// It is not installed.
+    /// The unit is not installed.
     Missing,
-    /// It cannot be started.
+    /// The unit is masked, so it cannot be started.
     Masked,
-    /// It starts at boot.
+    /// The unit starts at boot.
     Enabled,
-    /// It starts only on request.
+    /// The unit starts only on request.
     Disabled,
 }
 
 /// The problems of the host `name`, each with its remedy; `None` if the spec has no such host.
 ///
 /// # Errors
-/// With the first mistake in the spec.
+/// Returns the first error in the spec.
 pub fn find_problems(
     topology: Topology,
     spec: &str,
@@ -95,7 +95,7 @@ impl HostCheck<'_> {
         }
     }
 
-    /// A file's text, or an empty one. An unreadable file is reported.
+    /// Reads a file, or returns an empty string if it is missing or unreadable. Read errors are reported.
     fn read(&mut self, path: &str) -> String {
         self.system.read(path).map(Option::unwrap_or_default).unwrap_or_else(|error| {
             self.report(format!("could not read {path}: {error}"));
@@ -120,7 +120,7 @@ impl HostCheck<'_> {
         let uses_rota_agents = site.agents == AgentProvider::Rota;
         let is_mariadb_unit =
             matches!(site.database.kind, DatabaseKind::Shared | DatabaseKind::Drbd);
-        // Each unit with its job, and whether the cluster starts it through systemd.
+        // Each entry: the systemd unit, its service tier, and whether the cluster starts it through systemd.
         let infrastructure = [
             (site.unit_name("haproxy"), ServiceTier::Balancer, !uses_rota_agents),
             (site.unit_name("mariadb"), ServiceTier::Database, is_mariadb_unit),

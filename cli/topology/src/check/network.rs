@@ -1,4 +1,4 @@
-//! Checks names and listening sockets.
+//! Checks host name resolution and listening sockets.
 
 use std::net::IpAddr;
 
@@ -9,7 +9,7 @@ use crate::spec::DatabaseKind;
 
 pub(super) const AMQP_PORT: u16 = 5672;
 
-/// Where Apache's enabled configuration is, in any distribution.
+/// The directories that hold Apache's enabled configuration, across all supported distributions.
 const APACHE_DIRECTORIES: [&str; 4] = [
     "/etc/apache2/sites-enabled",
     "/etc/apache2/conf-enabled",
@@ -43,7 +43,7 @@ pub(super) fn check_network(check: &mut HostCheck<'_>) {
     check_apache(check);
 }
 
-/// Galera and RabbitMQ find their peers by name.
+/// Checks that peer names resolve to the spec's addresses, because Galera and RabbitMQ find peers by name.
 fn check_names(check: &mut HostCheck<'_>) {
     for tier in [ServiceTier::Database, ServiceTier::Queue] {
         let peers = if check.runs(tier) { check.placement.hosts(tier) } else { Vec::new() };
@@ -86,7 +86,7 @@ fn check_ports(check: &mut HostCheck<'_>) {
     }
 }
 
-/// Packages have `Listen` lines of their own, which no other file can override.
+/// Reports conflicting `Listen` lines in Apache's packaged files, which no generated file can override.
 fn check_apache(check: &mut HostCheck<'_>) {
     let units =
         check.placement.services().filter(|unit| unit.is_in_apache() && check.runs(unit.job));

@@ -36,8 +36,8 @@ pub(super) fn check_openstack(check: &mut HostCheck<'_>) {
     }
 }
 
-/// A project's main file overrides the generated one for programs that are started with
-/// `--config-file`, and is overridden by it for the others.
+/// Reports options that conflict between an OpenStack project's main file and the generated file. The main file wins in
+/// programs started with `--config-file`; the generated file wins in all others.
 fn check_conflicts(check: &mut HostCheck<'_>) {
     for file in check.files {
         let ["", "etc", project, directory, "60-rota.conf"] =
@@ -95,7 +95,7 @@ fn check_queues(check: &mut HostCheck<'_>) {
     let unreplicated = queues.lines().filter_map(|line| {
         let mut columns = line.split('\t');
         let (name, kind) = (columns.next()?, columns.next()?);
-        // These belong to one client process, which declares them again when it reconnects.
+        // Reply and fanout queues belong to one client, which declares them again when it reconnects.
         let is_transient = name.starts_with("reply_") || name.contains("_fanout");
         let is_mirrored = columns.next().is_some_and(|mirrors| mirrors.contains('@'));
         (kind == "classic" && !is_transient && !is_mirrored).then_some(name)
@@ -109,7 +109,7 @@ fn check_queues(check: &mut HostCheck<'_>) {
     }
 }
 
-/// An image in a local directory can be downloaded only through the host that received it.
+/// Reports Glance stores on local disks, whose images are available only through the host that received them.
 fn check_image_store(check: &mut HostCheck<'_>) {
     let directories = ["/etc/glance/glance.conf.d", "/etc/glance/glance-api.conf.d"];
     let mut paths: Vec<String> =

@@ -7,7 +7,8 @@ use crate::spec::{DatabaseKind, Distribution, Role, Seconds, Service};
 
 pub(super) const CONFIG_PATH: &str = "/etc/haproxy/haproxy.cfg";
 
-/// With strict limits, HAProxy does not start if it may open fewer files than twice `maxconn`.
+/// HAProxy's `global` section. Strict limits are off, because they keep HAProxy from starting if its open file limit is
+/// below twice `maxconn`.
 const GLOBAL_SECTION: &str = "\
 global
     log /dev/log local0
@@ -17,8 +18,8 @@ global
     no strict-limits
 ";
 
-/// A refused or unanswered connection goes to another server at once. Keepalive probes find a host
-/// that lost power during a request, without a short limit on the request itself.
+/// HAProxy's `defaults` section. A refused or unanswered connection is retried on another server at once. TCP
+/// keepalives detect a host that lost power mid-request, without needing a short request timeout.
 const DEFAULTS_SECTION: &str = "
 defaults
     log global
@@ -40,28 +41,30 @@ defaults
     default-server inter 2s fastinter 500ms fall 3 rise 2
 ";
 
-/// Idle server connections would keep a stopping API from draining.
+/// Options for HTTP sections. Server connections are closed after use, since idle ones would block draining.
 const HTTP_OPTIONS: &str = "    option forwardfor\n    option http-server-close\n";
 
-/// Only requests without side effects are repeated once a server may have received them.
+/// HAProxy retry rules: once a server may have received a request, only a GET (no side effects) is retried.
 const RETRY_READS: &str = "    retry-on conn-failure empty-response
     http-request disable-l7-retry unless METH_GET
 ";
 
-/// Issuing a token stores nothing. Keystone answers 500 when its database connection breaks.
+/// Keystone's retry rules. Token requests are also retried, because they store nothing. Status 500 is retried, because
+/// Keystone returns it when its database connection breaks.
 const RETRY_TOKENS: &str = "    option http-buffer-request
     retry-on conn-failure empty-response 500
     http-request disable-l7-retry unless METH_GET || METH_POST { path_end /auth/tokens }
 ";
 
-/// Overwrites the header, so that clients cannot forge it.
+/// HAProxy rules that always overwrite `X-Forwarded-Proto`, so that clients cannot forge the header.
 const FORWARDED_PROTO: &str = "    http-request set-header X-Forwarded-Proto https if { ssl_fc }
     http-request set-header X-Forwarded-Proto http unless { ssl_fc }
 ";
 
 const HTTP_CHECK: &str = "check observe layer4 error-limit 2 on-error mark-down";
 
-/// The check goes to `galera-health`, because a partitioned server still accepts connections.
+/// HAProxy options for Galera. Health checks query `galera-health`, because a partitioned server still accepts
+/// connections.
 const GALERA_OPTIONS: &str = "    mode tcp
     option tcplog
     option clitcpka
@@ -73,18 +76,18 @@ const GALERA_OPTIONS: &str = "    mode tcp
     stick on int(1)
 ";
 
-/// A dead host is marked down within a second, because `inter` also limits the check's connection
-/// attempt. A busy one has `timeout check` for its answer.
+/// HAProxy's health check for Galera servers. A dead host is marked down within a second, because `inter` also limits
+/// the connection attempt. A busy host may take up to `timeout check` to answer.
 const GALERA_CHECK: &str =
     "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions";
 
-/// Image uploads are idle for long while the store writes them.
+/// Glance's idle timeout in HAProxy. It is long because an upload is idle while the store writes the image.
 const IMAGE_TIMEOUT: Seconds = Seconds(6 * 3600);
 
 const SWIFT_PORT: u16 = 8080;
 const HTTPS_PORT: u16 = 443;
 
-/// The whole file.
+/// Renders the complete `haproxy.cfg`.
 pub(super) fn render_haproxy_config(placement: &Placement<'_>) -> String {
     let socket = match placement.site.settings.effective_distribution() {
         Distribution::Debian | Distribution::Ubuntu => "/run/haproxy/admin.sock",
@@ -113,8 +116,8 @@ pub(super) fn render_haproxy_config(placement: &Placement<'_>) -> String {
     text
 }
 
-/// Changes with the file, so that applying a spec reloads HAProxy. It is FNV-1a, which unlike the
-/// standard library's hash is the same in every release.
+/// Hashes `haproxy.cfg`, so that applying a spec that changes the file reloads HAProxy. The hash is FNV-1a, which,
+/// unlike the standard library's hash, is stable across releases.
 pub(crate) fn config_revision(placement: &Placement<'_>) -> String {
     let text = render_haproxy_config(placement) + &appended_text(placement, CONFIG_PATH);
     let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
@@ -133,7 +136,7 @@ pub(crate) fn frontend_ports(placement: &Placement<'_>) -> Vec<u16> {
     ports
 }
 
-/// What an HTTP section needs to know of its service.
+/// The properties of an API service that its section in `haproxy.cfg` depends on.
 struct BalancedApi<'a> {
     name: &'a str,
     service: Option<Service>,
@@ -191,8 +194,8 @@ fn server_lines(hosts: &[&Host], port: u16, options: &str) -> String {
     hosts.iter().map(server).collect()
 }
 
-/// All connections go to one node, because Galera aborts conflicting writes on several. They stay
-/// there when another node returns, and the load balancers share that choice.
+/// Renders HAProxy's Galera section. All connections go to one node, because Galera aborts conflicting writes on
+/// different nodes. The load balancers share the choice of node, and do not fail back.
 fn galera_section(placement: &Placement<'_>) -> String {
     let peer = |host: &&Host| format!("    peer {} {}:1024\n", host.name, host.address);
     let peers: String = placement.hosts(ServiceTier::Balancer).iter().map(peer).collect();

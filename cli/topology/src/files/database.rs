@@ -6,7 +6,7 @@ use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
 use crate::spec::{Distribution, SstMethod};
 
-/// MariaDB reads the directory in alphabetical order, and this file must follow the package's.
+/// The path of the generated MariaDB file. Its name sorts after the packaged files, so MariaDB reads it later.
 pub(super) fn config_path(distribution: Distribution) -> &'static str {
     match distribution {
         Distribution::Debian | Distribution::Ubuntu => "/etc/mysql/mariadb.conf.d/60-rota.cnf",

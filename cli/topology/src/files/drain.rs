@@ -1,7 +1,7 @@
 //! systemd drop-ins that drain an API before it is stopped.
 //!
-//! The host refuses new connections, which HAProxy sends to another server at once, and waits for the
-//! open ones. This needs no contact with HAProxy, which may be in another cluster.
+//! A draining host refuses new connections, which HAProxy redirects at once, and waits for open ones to close. Draining
+//! needs no contact with HAProxy, which may be in another cluster.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ const STOP_TIMEOUT: u32 = 15;
 
 pub(super) fn add_drain_drop_ins(files: &mut HostFiles<'_>) {
     let mut units: BTreeMap<&str, (Vec<u16>, Seconds)> = BTreeMap::new();
-    // Apache's own stop is graceful.
+    // Skip APIs hosted in Apache, which stops gracefully by itself.
     for unit in
         files.placement.services().filter(|unit| files.runs(unit.job) && !unit.is_in_apache())
     {

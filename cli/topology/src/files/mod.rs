@@ -1,4 +1,4 @@
-//! The files that services read on their hosts.
+//! Generates the services' configuration files for each host.
 
 mod balancer;
 mod database;
@@ -15,7 +15,7 @@ use crate::spec::{DatabaseKind, Distribution};
 
 pub(crate) use balancer::{config_revision, frontend_ports};
 
-/// A file for one host.
+/// A generated configuration file for one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GeneratedFile {
     /// The host's name.
@@ -27,7 +27,7 @@ pub struct GeneratedFile {
 }
 
 impl GeneratedFile {
-    /// If it contains passwords: the only group that may read it.
+    /// The only Unix group that may read the file if it contains passwords; otherwise `None`.
     pub fn reader_group(&self) -> Option<&'static str> {
         openstack::reader_group(self)
     }
@@ -41,18 +41,18 @@ pub fn is_generated(text: &str) -> bool {
     text.starts_with(HEADER) || is_from_earlier_release(text)
 }
 
-/// HAProxy binds the VIPs before they arrive on its host.
+/// The sysctl setting that lets HAProxy bind virtual IPs that are not on its host yet.
 const NONLOCAL_BIND: &str = "net.ipv4.ip_nonlocal_bind = 1\n";
 
-/// A host that loses power closes no connection. Its peers would wait for two hours, and the database
-/// would keep its locks.
+/// The sysctl settings for fast TCP keepalives. With the defaults, the peers of a host that lost power would wait for
+/// two hours, and the database would keep that host's locks.
 const KEEPALIVE: &str = "\
 net.ipv4.tcp_keepalive_time = 5
 net.ipv4.tcp_keepalive_intvl = 1
 net.ipv4.tcp_keepalive_probes = 5
 ";
 
-/// The files of one host, as they are collected.
+/// Collects the generated files of one host.
 struct HostFiles<'a> {
     placement: &'a Placement<'a>,
     host: &'a Host,
@@ -70,19 +70,19 @@ impl HostFiles<'_> {
     }
 }
 
-/// A path that depends on the spec. [`GeneratedFile::path`] is public and `'static`, so the few bytes are leaked.
+/// Leaks a computed path (a few bytes), because the public field [`GeneratedFile::path`] is `'static`.
 fn leak_path(path: String) -> &'static str {
     path.leak()
 }
 
-/// The spec's addition to a file.
+/// The text that the spec's `[append]` table adds to the file at `path`.
 fn appended_text(placement: &Placement<'_>, path: &str) -> String {
     let found =
         placement.site.settings.appended_text.iter().find(|(known, _)| known.get_ref() == path);
     found.map_or_else(String::new, |(_, text)| format!("{}\n", text.trim_end()))
 }
 
-/// All files, by host.
+/// Generates the configuration files of all hosts, grouped by host.
 ///
 /// # Errors
 /// When the spec appends to a file that is not generated.

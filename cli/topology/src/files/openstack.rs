@@ -114,7 +114,7 @@ fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
     let hosts = files.placement.hosts(ServiceTier::Api);
     let caches: Vec<String> = hosts.iter().map(|host| format!("{}:11211", host.address)).collect();
     let caches = caches.join(",");
-    // Each connection waits for the socket timeout once before it skips a dead server.
+    // Keep the timeout short: each connection waits for it once before skipping a dead memcached server.
     if ["keystone", "nova", "heat"].contains(&project) {
         snippet.set("cache", "enabled", true);
         snippet.set("cache", "backend", "oslo_cache.memcache_pool");
@@ -155,21 +155,21 @@ fn set_database(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &st
         site.settings.database_password(project).zip(site.database_vips().first().copied());
     for (section, name) in databases {
         if let Some((password, vip)) = account {
-            // A single $ would refer to another option.
+            // Escape `$`, which oslo.config would read as a reference to another option.
             let (password, address) = (password.replace('$', "$$"), vip.address);
             let url = format!("mysql+pymysql://{project}:{password}@{address}/{name}");
             snippet.set(section, "connection", url);
         }
-        // A service that starts before the database waits for it.
+        // Retry indefinitely, so that a service that starts before the database waits for it.
         snippet.set(section, "max_retries", -1);
         snippet.set(section, "retry_interval", 2);
-        // HAProxy closes connections that are idle for an hour.
+        // Recycle connections early, because HAProxy closes those that are idle for an hour.
         snippet.set(section, "connection_recycle_time", 600);
     }
 }
 
-/// Gives the services that move between hosts one name. It goes into the program's own directory,
-/// because schedulers that share a name abort each other's requests.
+/// Gives the volume and share services, which move between hosts, the same `host` option everywhere. The option is set
+/// per program, because schedulers that share a name abort each other's requests.
 fn add_shared_host_names(files: &mut HostFiles<'_>) {
     let site = files.placement.site;
     for unit in site.units.iter().filter(|unit| unit.job == ServiceTier::Volume) {
@@ -184,7 +184,7 @@ fn add_shared_host_names(files: &mut HostFiles<'_>) {
     }
 }
 
-/// RFC 3986. This also hides `$` from oslo.config's substitution.
+/// Percent-encodes `text` as in RFC 3986, which also hides `$` from oslo.config's substitution.
 fn percent_encoded(text: &str) -> String {
     let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
         true => char::from(byte).to_string(),

@@ -9,12 +9,12 @@ pub(super) fn add_rabbitmq_config(files: &mut HostFiles<'_>) {
     let mut text = format!(
         "cluster_partition_handling = pause_minority\nlisteners.tcp.default = {address}:5672\n"
     );
-    // This fails where the host's own name resolves to a loopback address.
+    // Binding Erlang to the host's address fails if the host name resolves to a loopback address.
     let binds_erlang = placement.site.settings.distribution.is_some();
     if binds_erlang {
         text += &format!("distribution.listener.interface = {address}\n");
     }
-    // Rota's agent forms the cluster itself.
+    // Peer discovery is needed only without Rota's agent, which forms the RabbitMQ cluster itself.
     if placement.site.agents == AgentProvider::Upstream {
         text += "cluster_formation.peer_discovery_backend = classic_config\n";
         for (number, host) in (1..).zip(placement.hosts(ServiceTier::Queue)) {

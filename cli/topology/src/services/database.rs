@@ -62,7 +62,7 @@ fn add_galera(builder: &mut CommandBuilder<'_>) {
     };
     builder.push_command(&format!("resource create galera {create}"));
     builder.place_resource("galera-clone", ServiceTier::Database);
-    // HAProxy's health check. There is no upstream agent for it.
+    // Add `galera-health`, which answers HAProxy's health checks and has no upstream equivalent.
     let hosts = builder.placement.hosts(ServiceTier::Database);
     let addresses: Vec<String> =
         hosts.iter().map(|host| format!("{}:{}", host.name, host.address)).collect();

@@ -19,7 +19,7 @@ pub(super) fn add_fence_devices(builder: &mut CommandBuilder<'_>) {
         }
         let rest = format!("pcmk_host_list={} op monitor interval=60s", host.name);
         builder.commands.push(device.with_args(&rest));
-        // Many hosts cannot reach their own BMC, and only other nodes use it.
+        // Ban the fence device from its target: many hosts cannot reach their own BMC, and only peers use it.
         if !remotes.contains(host) {
             builder.push_command(&format!("constraint location bmc-{0} avoids {0}", host.name));
         }

@@ -6,7 +6,7 @@ use crate::placement::ServiceTier;
 use crate::site::{DATABASE_VIP, Vip};
 use crate::spec::DatabaseKind;
 
-/// HAProxy and the VIPs that it answers on.
+/// Adds the HAProxy clone and the virtual IPs that it listens on.
 pub(super) fn add_haproxy_and_vips(builder: &mut CommandBuilder<'_>) {
     let agent = match builder.uses_rota_agents() {
         true => {
@@ -31,7 +31,7 @@ pub(super) fn add_haproxy_and_vips(builder: &mut CommandBuilder<'_>) {
         builder.place_resource(&vip.id, ServiceTier::Balancer);
         builder.push_command(&format!("constraint colocation add {} with haproxy-clone", vip.id));
         if !drain_params(builder, vip).is_empty() {
-            // HAProxy must outlast the draining of the VIP.
+            // Stop HAProxy only after the virtual IP has drained its connections.
             builder.push_command(&format!(
                 "constraint order stop {} then stop haproxy-clone kind=Optional symmetrical=false",
                 vip.id

@@ -16,7 +16,7 @@ const ROLE_ATTRIBUTE: &str = "host-role";
 /// The tag that holds all services made from a spec.
 pub const TAG: &str = "topology";
 
-/// The tag of the services that need a bootstrapped database: OpenStack's and the additional ones.
+/// The tag of the services that need a bootstrapped database: OpenStack services and custom services.
 pub const OPENSTACK_TAG: &str = "topology-openstack";
 
 /// Expires failures, so that a failed start is retried after its dependencies have come up.
@@ -69,7 +69,7 @@ struct CommandBuilder<'a> {
     commands: Vec<Command>,
     /// The start stage of each ordered resource.
     start_stages: Vec<(order::StartStage, String)>,
-    /// All services.
+    /// The resource IDs of all services added so far.
     resource_ids: Vec<String>,
     /// The members of [`OPENSTACK_TAG`].
     openstack_ids: Vec<String>,
@@ -80,7 +80,7 @@ impl CommandBuilder<'_> {
         self.commands.push(Command::new(args));
     }
 
-    /// Registers a resource and restricts it to the hosts of its job.
+    /// Registers a resource and restricts it to the hosts of its service tier.
     fn place_resource(&mut self, id: &str, tier: ServiceTier) {
         self.resource_ids.push(id.to_owned());
         if let Some(role) = self.placement.required_role(tier, self.cluster) {

@@ -28,12 +28,12 @@ pub(super) fn add_queue(builder: &mut CommandBuilder<'_>) {
     builder.place_resource("rabbitmq-clone", ServiceTier::Queue);
 }
 
-/// The cache of the APIs.
+/// Adds the memcached clone, which the APIs use as their cache.
 pub(super) fn add_cache(builder: &mut CommandBuilder<'_>) {
     add_clone(builder, &[&builder.placement.site.memcached], StartStage::Infrastructure);
 }
 
-/// The OpenStack services that this cluster runs.
+/// Adds resources for the OpenStack services that this cluster runs.
 pub(super) fn add_openstack_services(builder: &mut CommandBuilder<'_>) {
     let units: Vec<&ServiceUnit> = builder
         .placement
@@ -55,7 +55,7 @@ pub(super) fn add_openstack_services(builder: &mut CommandBuilder<'_>) {
     }
 }
 
-/// Runs the systemd unit that these services share on each host of their job; returns the clone's ID.
+/// Adds a clone of the systemd unit that `services` share, on the hosts of their tier. Returns the clone's ID.
 fn add_clone(
     builder: &mut CommandBuilder<'_>,
     services: &[&ServiceUnit],
@@ -77,7 +77,7 @@ fn add_clone(
     clone
 }
 
-/// Runs one instance, because two would work on the same volumes; returns its ID.
+/// Adds a single-instance resource, because two instances would work on the same volumes. Returns its ID.
 fn add_singleton(builder: &mut CommandBuilder<'_>, unit: &ServiceUnit) -> String {
     let Timeouts { start, stop, monitor, .. } = unit.timeouts;
     let operation = |name: &str, timeout: Option<Seconds>| {

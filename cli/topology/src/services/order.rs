@@ -11,11 +11,11 @@ pub(super) enum StartStage {
     Infrastructure,
     /// Keystone, which all other services use for authentication.
     Identity,
-    /// All others.
+    /// The remaining services, which start after Keystone.
     OtherServices,
 }
 
-/// All orderings are optional: they apply within one transition, and never restart a dependent
+/// Adds the ordering constraints. All are optional: they apply within one transition, and never restart a dependent
 /// service, because clients reconnect.
 pub(super) fn add_order_constraints(builder: &mut CommandBuilder<'_>) {
     add_start_order(builder);
@@ -24,9 +24,9 @@ pub(super) fn add_order_constraints(builder: &mut CommandBuilder<'_>) {
     add_stop_order(builder, "galera-clone", "demote", "stop-before-database");
 }
 
-/// A starting scheduler asks cinder-volume for its capabilities once. If that is not listening yet,
-/// the scheduler fails all requests until the next periodic report, a minute later. Only Rota's
-/// agent waits until cinder-volume listens.
+/// Orders cinder-scheduler after cinder-volume. The scheduler queries capabilities once at startup; if cinder-volume is
+/// not listening yet, all requests fail until the next periodic report, a minute later. Only Rota's agent waits until
+/// cinder-volume listens.
 fn add_scheduler_order(builder: &mut CommandBuilder<'_>) {
     let scheduler = format!("{}-clone", builder.placement.site.unit_name("cinder-scheduler"));
     let has = |id: &str| builder.resource_ids.iter().any(|known| known == id);
@@ -50,7 +50,8 @@ fn add_stop_order(builder: &mut CommandBuilder<'_>, then: &str, action: &str, id
     ));
 }
 
-/// Galera and RabbitMQ are left out: one node can take an hour to start while the others serve.
+/// Orders the start stages. Galera and RabbitMQ are omitted: one node can take an hour to start while the others are
+/// available.
 fn add_start_order(builder: &mut CommandBuilder<'_>) {
     let stages = [
         StartStage::PromotedDatabase,

@@ -12,7 +12,8 @@ use crate::spec::{
     SpecDocument, SstMethod,
 };
 
-/// Delays new connections by three seconds at most: clients retransmit after one and after three.
+/// The default drain time of a moving virtual IP. It delays new connections by at most 3 s, because clients retransmit
+/// after 1 s and 3 s.
 const DEFAULT_VIP_DRAIN: Seconds = Seconds(2);
 
 /// The key of RabbitMQ's password in `[passwords]`.
@@ -21,8 +22,8 @@ const RABBITMQ_PASSWORD_KEY: &str = "rabbitmq";
 /// The optional parts of a spec.
 #[derive(Debug)]
 pub struct Settings {
-    /// `None` in specs that predate the key. These get no files that could conflict with the
-    /// site's own configuration of Apache and Erlang.
+    /// The hosts' Linux distribution; `None` in specs that predate the key. Such specs get no files that could conflict
+    /// with the site's own configuration of Apache and Erlang.
     pub distribution: Option<Distribution>,
     pub queue_type: QueueType,
     pub sst: SstMethod,
@@ -129,7 +130,7 @@ fn passwords(spec: &SpecDocument) -> Result<BTreeMap<String, String>, SpannedErr
                 "set a password, or remove the line",
             ));
         }
-        // oslo.messaging decodes it, and does not encode it again for the connection.
+        // oslo.messaging percent-decodes the password and does not encode it again, so '/' cannot work.
         if account == RABBITMQ_PASSWORD_KEY && password.get_ref().contains('/') {
             let problem = "OpenStack cannot use a RabbitMQ password that contains '/'";
             return Err(SpannedError::new(
@@ -138,7 +139,7 @@ fn passwords(spec: &SpecDocument) -> Result<BTreeMap<String, String>, SpannedErr
                 "choose a password without '/'",
             ));
         }
-        // These would need percent-encoding, on which 'keystone-manage db_sync' fails.
+        // Reject characters that need percent-encoding, which makes 'keystone-manage db_sync' fail.
         let is_plain = |c: char| c.is_ascii_graphic() && !"@%\\'\"".contains(c);
         if account != RABBITMQ_PASSWORD_KEY && !password.get_ref().chars().all(is_plain) {
             let problem =
@@ -163,7 +164,7 @@ fn volume_host_and_backends(spec: &SpecDocument) -> Result<(String, Vec<String>)
             remedy,
         ));
     }
-    // Ceph deployments commonly use a name such as rbd:volumes.
+    // Allow one colon: Ceph deployments commonly use a name such as rbd:volumes.
     check_name(host, &host.get_ref().replacen(':', "", 1))?;
     let Some(written) = &cinder.backends else { return Ok((host.get_ref().clone(), Vec::new())) };
     let backends = expand_list(written)?;

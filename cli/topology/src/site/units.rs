@@ -14,33 +14,33 @@ use crate::spec::{
 /// The ports of the infrastructure, which HAProxy or a service on the same hosts uses.
 const RESERVED_PORTS: [u16; 11] = [0, 1024, 3306, 4369, 4444, 4567, 4568, 5672, 9200, 11211, 25672];
 
-/// The IDs of other generated resources.
+/// The IDs of generated infrastructure resources, which custom services may not use as names.
 const RESERVED_NAMES: [&str; 8] =
     ["database", "galera", "galera-health", "haproxy", "mariadb", "pdu", "rabbitmq", "topology"];
 
 /// A service that runs as a systemd unit.
 #[derive(Clone, Debug)]
 pub struct ServiceUnit {
-    /// Its name in the spec.
+    /// The service's name in the spec.
     pub name: String,
-    /// Its systemd unit. Several services may share one.
+    /// The name of the service's systemd unit. Several services may share one unit.
     pub systemd: String,
-    /// The part of OpenStack that it belongs to; `None` for an additional service.
+    /// The OpenStack component that the service belongs to; `None` for a custom service.
     pub service: Option<Service>,
-    /// Which hosts run it.
+    /// The service tier, which determines the hosts that run the service.
     pub job: ServiceTier,
-    /// What HAProxy balances.
+    /// The HTTP port that HAProxy load-balances, if any.
     pub port: Option<Port>,
-    /// The timeouts that the spec sets for it.
+    /// The timeouts that the spec sets for the service.
     pub timeouts: Timeouts,
 }
 
 /// The HTTP port of a service.
 #[derive(Clone, Debug)]
 pub struct Port {
-    /// Its number, on the hosts and on the VIPs.
+    /// The port number, which is the same on the hosts and on the virtual IPs.
     pub number: u16,
-    /// Whether it is on all VIPs, and not only the internal ones.
+    /// Whether HAProxy serves the port on public virtual IPs as well as on internal ones.
     pub is_public: bool,
     /// The path of the health check; `None` for a TCP check.
     pub check: Option<String>,
@@ -49,7 +49,7 @@ pub struct Port {
 }
 
 impl ServiceUnit {
-    /// Whether Apache serves it.
+    /// Whether the service runs inside Apache.
     pub fn is_in_apache(&self) -> bool {
         ["apache2", "httpd"].contains(&self.systemd_stem())
     }
@@ -59,7 +59,7 @@ impl ServiceUnit {
         self.systemd.strip_suffix(".service").unwrap_or(&self.systemd)
     }
 
-    /// How long a stop waits for requests.
+    /// How long a stopping service waits for in-flight requests to finish.
     pub fn drain_timeout(&self) -> Seconds {
         self.timeouts.drain.unwrap_or(Seconds(10))
     }
@@ -74,7 +74,7 @@ impl ServiceUnit {
     }
 }
 
-/// The selected services, and memcached.
+/// Returns the services that the spec selects and, separately, the memcached service.
 pub(super) fn resolve_units(
     spec: &SpecDocument,
 ) -> Result<(Vec<ServiceUnit>, ServiceUnit), SpannedError> {
@@ -268,7 +268,7 @@ fn check_timeouts(unit: &ServiceUnit, span: Range<usize>) -> Result<(), SpannedE
         let problem = format!("a timeout of '{}' is 0", unit.name);
         return Err(SpannedError::new(span, problem, "only 'drain' and 'vip-drain' may be 0"));
     }
-    // A stop that times out has the node fenced.
+    // Limit draining to half the stop timeout, because a stop that times out gets the node fenced.
     if unit.port.is_some() && unit.drain_timeout().0 * 2 > unit.stop_timeout().0 {
         let problem = format!("'{}' would drain for more than half of its stop timeout", unit.name);
         return Err(SpannedError::new(span, problem, "raise the timeout 'stop', or lower 'drain'"));

@@ -16,7 +16,7 @@ use super::{
 pub struct Spec {
     /// The cluster's name.
     pub name: SpannedString,
-    /// Whose agents run the services.
+    /// Whether the services use upstream resource agents or Rota's.
     pub agents: AgentProvider,
     /// The selected parts of OpenStack.
     pub openstack: Vec<Service>,
@@ -57,9 +57,9 @@ impl From<SpecDocument> for Spec {
 #[derive(Debug, Default, Deserialize)]
 #[serde(from = "DatabaseTable")]
 pub struct Database {
-    /// How it survives the loss of a host.
+    /// How the database survives the loss of a host.
     pub kind: DatabaseKind,
-    /// The data disk of `shared` and `drbd`.
+    /// The data disk, for the database kinds `shared` and `drbd`.
     pub device: Option<SpannedString>,
     /// The password of the user `replication`.
     pub password: Option<String>,

@@ -30,7 +30,7 @@ enum ValueError {
 #[serde(try_from = "Value")]
 pub struct Seconds(pub u32);
 
-/// HAProxy counts milliseconds in 31 bits, which is a little more.
+/// The longest accepted duration: 24 days, just below HAProxy's limit of 31 bits of milliseconds.
 const SECONDS_MAX: u32 = 24 * 86_400;
 
 impl TryFrom<Value> for Seconds {
@@ -110,7 +110,7 @@ impl TryFrom<Value> for List {
     }
 }
 
-/// A unit's name; empty for `false`.
+/// A systemd unit name; empty if the spec says `false` to omit the service.
 #[derive(Deserialize)]
 #[serde(try_from = "Value")]
 struct UnitName(String);

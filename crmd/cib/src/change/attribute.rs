@@ -11,31 +11,31 @@ use crate::{Cib, Score, Text};
 /// How long a node attribute lasts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Lifetime {
-    /// It is part of the configuration.
+    /// A permanent attribute, which is stored in the configuration.
     Forever,
-    /// It is deleted when the node leaves the cluster.
+    /// A transient attribute, which is deleted when the node leaves the cluster.
     #[default]
     UntilReboot,
 }
 
-/// Which kind of node attribute is meant.
+/// Distinguishes ordinary node attributes from utilization attributes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AttributeKind {
-    /// For rules and agents.
+    /// An ordinary node attribute, which rules and agents can read.
     #[default]
     Plain,
-    /// Node capacity.
+    /// A utilization attribute, which describes the node's capacity.
     Utilization,
 }
 
 /// The new value of a node attribute.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum NewValue {
-    /// This value.
+    /// Sets the attribute to the given value.
     Set(Text),
-    /// Adds to the current value, or to 0. An infinite value is unchanged.
+    /// Adds to the attribute's current value, which defaults to 0. An infinite value is unchanged.
     Add(i32),
-    /// No value.
+    /// Deletes the attribute.
     Unset,
 }
 
@@ -48,10 +48,10 @@ pub struct AttributeChange {
     pub name: Text,
     /// The new value.
     pub value: NewValue,
-    /// How long it lasts.
+    /// Whether the attribute is permanent or transient.
     #[serde(default)]
     pub lifetime: Lifetime,
-    /// Which kind it is.
+    /// Whether the attribute is an ordinary or a utilization attribute.
     #[serde(default)]
     pub kind: AttributeKind,
     /// The id of the target set; `None` means the node's default set.
@@ -80,7 +80,7 @@ impl AttributeChange {
         }
     }
 
-    /// Which of these sets has the attribute.
+    /// The index of the set in `sets` that already contains the attribute being changed.
     pub(super) fn containing_set_index(&self, sets: &[NvSet]) -> Option<usize> {
         sets.iter().position(|set| {
             self.set.as_ref().is_none_or(|wanted| set.id.as_ref() == Some(wanted))
@@ -134,7 +134,7 @@ pub(super) fn apply_change(
 
 fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange, rules: Rules) -> bool {
     let is_named = |pair: &NvPair| pair.name.as_ref() == Some(&change.name);
-    // An attribute that is there already stays in its set.
+    // An existing attribute is updated in the set that already contains it.
     let found = change.containing_set_index(sets);
     let old = found.and_then(|index| sets[index].pairs.iter_mut().find(|pair| is_named(pair)));
     let value = match &change.value {
@@ -174,7 +174,7 @@ fn unused_id(set: &NvSet, base: Text) -> Text {
     std::iter::once(base.clone()).chain(numbered).find(is_free).unwrap_or(base)
 }
 
-/// An id made of parts, with a dot for each character that ids must not have.
+/// Joins `parts` with dashes into an XML id, replacing each illegal character with a dot.
 pub fn xml_id(parts: &[&str]) -> Text {
     let id: String = parts.join("-");
     let legal = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');

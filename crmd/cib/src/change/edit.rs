@@ -1,5 +1,4 @@
-//! Edits of the configuration: one item put or removed at a time, and the edits between two
-//! configurations.
+//! Configuration edits that insert or remove one item, and the diff between two configurations.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
@@ -22,12 +21,12 @@ pub enum Edit {
     Put {
         /// The complete item.
         item: Box<Item>,
-        /// Its position in the list.
+        /// Where to insert the item in its configuration section.
         place: InsertPosition,
     },
     /// Removes an item.
     Remove {
-        /// From which list.
+        /// The configuration section to remove the item from.
         list: ConfigSection,
         /// The item's id.
         id: Text,
@@ -58,7 +57,7 @@ impl Edit {
 /// Where an item is put.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InsertPosition {
-    /// Where the item with the same id is; at the end, if there is none.
+    /// The position of the existing item with the same id, or the end of the section if there is none.
     #[default]
     Same,
     /// At the front.
@@ -67,7 +66,7 @@ pub enum InsertPosition {
     After(Text),
 }
 
-/// An item of the configuration, as a whole.
+/// A complete top-level element of a configuration section.
 #[expect(clippy::large_enum_variant, reason = "edits keep items in boxes")]
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Item {
@@ -89,16 +88,16 @@ pub enum Item {
     Level(Level),
     /// A tag.
     Tag(Tag),
-    /// A role of the access rules.
+    /// An ACL role.
     AclRole(AclRole),
-    /// A user or group of the access rules.
+    /// An ACL user or group.
     AclSubject(AclSubject),
     /// An alert.
     Alert(Alert),
 }
 
 impl Item {
-    /// The item's list and its id in that list.
+    /// The item's configuration section and its id within that section.
     pub fn key(&self) -> (ConfigSection, Text) {
         let (list, key) = match self {
             Self::Properties(item) => (ConfigSection::Properties, item.key()),
@@ -118,7 +117,7 @@ impl Item {
     }
 }
 
-/// The lists of a configuration.
+/// A section of the configuration that holds a list of items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConfigSection {
     /// [`Config::properties`].
@@ -147,7 +146,7 @@ pub enum ConfigSection {
     Alerts,
 }
 
-/// Something with an id that is unique in its list.
+/// A configuration item whose id is unique within its section.
 trait Identified {
     fn key(&self) -> &str;
 }
@@ -182,7 +181,7 @@ impl Identified for NvSet {
     }
 }
 
-/// Calls `$function` with the list of `$config` that `$item` belongs into, and the item.
+/// Calls `$function` with two arguments: the list in `$config` that `$item` belongs to, and the item.
 macro_rules! with_list_of {
     ($config:expr, $item:expr, $function:expr) => {
         match $item {
@@ -317,11 +316,11 @@ pub fn diff(a: &Config, b: &Config) -> Vec<Edit> {
     diff_lists(e, ConfigSection::AclRoles, &a.acls.roles, &b.acls.roles, Item::AclRole);
     diff_lists(e, ConfigSection::AclSubjects, &a.acls.subjects, &b.acls.subjects, Item::AclSubject);
     diff_lists(e, ConfigSection::Alerts, &a.alerts, &b.alerts, Item::Alert);
-    // Ids that are not unique cannot be edited one by one.
+    // Items with duplicate ids cannot be edited individually, so fall back to replacing everything.
     edits.unwrap_or_else(|| vec![Edit::ReplaceAll(Box::new(b.clone()))])
 }
 
-/// Adds the edits between two lists; `edits` becomes none if ids are not unique.
+/// Appends the edits that turn list `a` into `b`. Sets `edits` to `None` if either list has duplicate ids.
 fn diff_lists<T: Identified + Clone + PartialEq>(
     edits: &mut Option<Vec<Edit>>,
     list: ConfigSection,
@@ -345,7 +344,7 @@ fn diff_lists<T: Identified + Clone + PartialEq>(
     }
     let common: Vec<usize> =
         b.iter().filter_map(|item| old.get(item.key()).map(|(index, _)| *index)).collect();
-    // Most items keep their order; only the others are moved.
+    // Minimise moves: leave the longest subsequence of items that are already in order in place.
     let staying: FxHashSet<usize> = longest_increasing_subsequence(&common).into_iter().collect();
     let mut previous: Option<&str> = None;
     for new_item in b {
@@ -364,7 +363,7 @@ fn diff_lists<T: Identified + Clone + PartialEq>(
 
 /// A longest strictly increasing subsequence.
 fn longest_increasing_subsequence(numbers: &[usize]) -> Vec<usize> {
-    // `tails[n]` is where the best run of length n + 1 ends; `before` links each end backwards.
+    // `tails[n]` is the last index of the best subsequence of length n + 1; `before` holds predecessors.
     let mut tails: Vec<usize> = Vec::new();
     let mut before: Vec<Option<usize>> = Vec::with_capacity(numbers.len());
     for (index, number) in numbers.iter().enumerate() {

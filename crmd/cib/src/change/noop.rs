@@ -42,7 +42,7 @@ pub fn is_noop(cib: &Cib, change: &Change) -> bool {
         }
         Change::SetAttribute(request) => is_attribute_noop(cib, request),
         Change::Ticket { id, action } => is_ticket_noop(cib, id, action),
-        // Raising the epoch changes it or fails, and operation results are always recorded.
+        // Never no-ops: raising `admin_epoch` takes effect or fails, and results are always recorded.
         Change::RaiseAdminEpoch(_) | Change::RecordOperation(_) => false,
     }
 }
@@ -103,7 +103,7 @@ fn is_ticket_noop(cib: &Cib, id: &Text, action: &TicketAction) -> bool {
     let current = cib.status.tickets.iter().find(|ticket| ticket.id == *id);
     match (action, current) {
         (TicketAction::Forget, current) => current.is_none(),
-        // A grant also updates `last-granted`.
+        // A grant is never a no-op, because it also updates `last-granted`.
         (TicketAction::Grant, _) | (_, None) => false,
         (TicketAction::Revoke, Some(ticket)) => ticket.granted == Some(false),
         (TicketAction::Standby(standby), Some(ticket)) => ticket.standby == Some(*standby),

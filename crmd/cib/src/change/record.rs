@@ -18,23 +18,23 @@ pub struct NodeUpdate {
     pub id: Text,
     /// The node name.
     pub uname: Option<Text>,
-    /// See [`NodeState::in_ccm`].
+    /// The new cluster membership state; see [`NodeState::in_ccm`].
     pub in_ccm: Option<Text>,
-    /// See [`NodeState::crmd`].
+    /// The new controller state; see [`NodeState::crmd`].
     pub crmd: Option<Text>,
-    /// See [`NodeState::join`].
+    /// The new join state; see [`NodeState::join`].
     pub join: Option<Text>,
-    /// See [`NodeState::expected`].
+    /// The new expected join state; see [`NodeState::expected`].
     pub expected: Option<Text>,
     /// Other attributes. A value of `None` removes the attribute.
     pub other: Vec<(Text, Option<Text>)>,
 }
 
-/// An operation that began or ended.
+/// A pending or completed resource operation to record in the status section.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RecordedOperation {
-    /// Identity of the node that ran it.
+    /// The id of the node that ran the operation.
     pub node: Text,
     /// The resource or instance, with class, provider, agent and container.
     /// Its list of operations is ignored.
@@ -48,24 +48,24 @@ pub struct RecordedOperation {
 pub enum OperationFilter {
     /// The whole history, so that the resource is probed again (refresh).
     All,
-    /// Failures only, with their counts (they have expired).
+    /// Only the failed operations and their fail counts; used when failures expire.
     Failures,
-    /// Failures of one operation only, with their counts.
+    /// Only the failures and fail counts of one operation.
     FailuresOf {
         /// Name of the operation.
         operation: Text,
-        /// Its interval; every one, if none.
+        /// The operation's interval in milliseconds; `None` matches any interval.
         interval_ms: Option<u32>,
     },
     /// The record of one cancelled recurring operation.
     Repeated {
         /// Name of the operation.
         operation: Text,
-        /// Its interval.
+        /// The recurring operation's interval in milliseconds.
         interval_ms: u32,
     },
-    /// The whole history where anything has failed, with the counts (cleanup): "if resource has any
-    /// past failures, clear its history and fail counts" (crm_resource(8)).
+    /// Every history that contains a failure, and the fail counts (cleanup): "if resource has any past failures, clear
+    /// its history and fail counts" (crm_resource(8)).
     Failed,
 }
 
@@ -78,7 +78,7 @@ pub enum TicketAction {
     Revoke,
     /// Puts the ticket in standby or activates it.
     Standby(bool),
-    /// Sets or removes another attribute.
+    /// Sets a custom ticket attribute by name, or removes it if the value is `None`.
     Attribute(Text, Option<Text>),
     /// Deletes the ticket's state.
     Forget,
@@ -110,7 +110,7 @@ pub(super) fn replace<T: PartialEq>(field: &mut T, value: T) -> bool {
     changed
 }
 
-/// Applies a node update. Like the other functions here, returns whether anything changed.
+/// Applies `update` to a node's state and returns whether anything changed.
 pub(super) fn update_node(cib: &mut Cib, update: &NodeUpdate) -> bool {
     let is_new = cib.status.node(&update.id).is_none();
     let state = ensure_node_state(cib, &update.id);
@@ -134,7 +134,7 @@ pub(super) fn update_node(cib: &mut Cib, update: &NodeUpdate) -> bool {
     changed
 }
 
-/// Sets or removes an attribute kept as written.
+/// Sets or removes an XML attribute that has no typed field. Returns whether anything changed.
 pub(super) fn set_extra_attribute(
     attributes: &mut Vec<(Text, Text)>,
     name: &str,
@@ -291,7 +291,7 @@ pub(super) fn delete_node_operations(
             {
                 changed |= delete_records(&mut history.operations, filter, rules);
             }
-            // An empty history would imply that the resource was probed.
+            // Drop histories that are now empty, because they would imply that the resource was probed.
             let before = state.history.len();
             state.history.retain(|h| !(matches_resource(&h.id) && h.operations.is_empty()));
             changed |= state.history.len() != before;

@@ -5,7 +5,7 @@ use crate::Config;
 use crate::status::{CANCELLED, DONE, OperationRecord, PENDING};
 use crate::validate::{Finding, errors, frozen, unsupported::unsupported_features};
 
-/// The rules by which a change is applied.
+/// Selects the validation and the release's semantics with which a CIB change is applied.
 ///
 /// [`Rules::File`] and [`Rules::Live`] judge new changes and may differ between releases. The
 /// others replay committed Raft log entries, so their results must never change.
@@ -14,11 +14,11 @@ use crate::validate::{Finding, errors, frozen, unsupported::unsupported_features
 pub enum Rules {
     /// A new change to a file.
     File,
-    /// A new change to a running cluster: features that it would ignore are refused too.
+    /// A new change to a running cluster. Unsupported features are refused in addition to errors.
     Live,
     /// A committed change that the leader validated. Only its preconditions are checked.
     Validated,
-    /// A committed change of feature levels up to 29, which every replica validated.
+    /// A change committed at feature level 29 or below, where every replica validates the change itself.
     Level29,
     /// A committed change of release bbe5289, which had no feature levels.
     Unversioned,
@@ -65,7 +65,7 @@ impl Rules {
     }
 }
 
-/// Existing problems must not block an unrelated change, so only new findings count.
+/// Fails on the findings that `after` adds to `before`. Existing problems must not block an unrelated change.
 fn reject_new_findings(
     check: fn(&Config) -> Vec<Finding>,
     before: &Config,

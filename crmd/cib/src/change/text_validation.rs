@@ -80,7 +80,7 @@ fn set_author(cib: &mut Cib, author: &super::Author) {
     ];
 }
 
-/// Whether this is an edit and the configuration already contains the same bad text.
+/// Whether `change` is an edit and the configuration already contains the unwritable text `found`.
 fn is_preexisting(cib: &Cib, change: &Change, found: &UnwritableText) -> bool {
     matches!(change, Change::Configure(_))
         && find_unwritable_in_config(&cib.config).as_ref() == Some(found)

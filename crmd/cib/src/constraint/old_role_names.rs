@@ -1,17 +1,17 @@
 //! The old role names `Master` and `Slave`, which clients such as DRBD's handlers expect to read back.
 //!
-//! A constraint keeps such a name among its other attributes, beside the parsed role.
+//! A constraint stores the legacy role name in its `other` attributes, in addition to the parsed role.
 
 use super::{Constraint, Role};
 use crate::Text;
 use crate::change::{Change, Edit, Item};
 
-/// Whether an attribute is a role under its old name.
+/// Whether an XML attribute is a role with the legacy value `Master` or `Slave`.
 pub(crate) fn is_old_role_name(name: &str, value: &str) -> bool {
     matches!(name, "role" | "rsc-role" | "with-rsc-role") && matches!(value, "Master" | "Slave")
 }
 
-/// The name under which a role attribute was written.
+/// The original spelling of a role: the legacy name if `other` has kept one, otherwise the current name.
 pub(crate) fn role_as_written<'a>(name: &str, role: Role, other: &'a [(Text, Text)]) -> &'a str {
     let original =
         other.iter().find(|(known, value)| known == name && Role::parse(value) == Some(role));
@@ -34,7 +34,7 @@ impl Constraint {
 }
 
 impl Change {
-    /// Replaces the old role names in constraints with the current ones. Earlier releases cannot store them.
+    /// Replaces `Master` and `Slave` in constraints, because earlier releases cannot store these legacy names.
     pub fn modernize_roles(&mut self) {
         match self {
             Self::ReplaceConfig(new) => {

@@ -7,20 +7,20 @@ use super::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use crate::Config;
 use crate::resource::Resource;
 
-/// What a record can say by an attribute of Rota's own.
+/// A Rota-specific flag on an operation record, stored as a `rota-*` attribute.
 #[derive(Clone, Copy, Debug)]
 pub enum RecordFlag {
-    /// The failures on record had been got over before it, by an operation whose record it has replaced.
+    /// The resource has recovered from its recorded failures, through an operation whose record this one replaced.
     Recovered,
-    /// It is that of a reload, which stands for the start.
+    /// The record describes a reload, and takes the place of the start record.
     Reloaded,
-    /// The repeated operation that failed here is repeated no more.
+    /// The failed recurring operation in this record is no longer running.
     Ended,
-    /// That operation had gone well again before it was ended, and took its own record along.
+    /// The failed recurring operation succeeded again before it was cancelled, which deleted its success record.
     Over,
-    /// This promotion has been followed by a monitor, whose record has gone since.
+    /// A monitor ran after this promotion, but the monitor's record has since been deleted.
     Seen,
-    /// This stop or reload failed on an instance that may be promoted, and no other record says so.
+    /// This stop or reload failed on a possibly promoted instance, and no other record shows that role.
     Doubted,
 }
 
@@ -38,19 +38,19 @@ impl RecordFlag {
 }
 
 impl OperationRecord {
-    /// Whether it has this mark.
+    /// Whether the operation record has the flag `mark`.
     pub fn is_marked(&self, mark: RecordFlag) -> bool {
         self.other.iter().any(|(name, _)| name == mark.attribute())
     }
 
-    /// Gives it this mark.
+    /// Sets the flag `mark` on the operation record.
     pub fn mark(&mut self, mark: RecordFlag) {
         if !self.is_marked(mark) {
             self.other.push((mark.attribute().into(), "true".into()));
         }
     }
 
-    /// Whether it is a reload that was recorded as a start.
+    /// Whether the record describes a reload that was stored as a start.
     pub fn is_reload_recorded_as_start(&self) -> bool {
         self.is_marked(RecordFlag::Reloaded)
     }
@@ -83,7 +83,7 @@ pub fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, bool)> 
     roles.max_by_key(|(record, _)| record.call_id)
 }
 
-/// Whether an instance may be promoted after this operation; none if it says nothing of that.
+/// Whether an instance may be promoted after this operation; `None` if the result does not reveal the role.
 fn is_promoted_after(record: &OperationRecord) -> Option<bool> {
     let has_failed = record.has_failed();
     let rc = if record.is_marked(RecordFlag::Over) { record.expected_rc() } else { record.rc };

@@ -1,7 +1,7 @@
 //! Warns about agents that require Corosync, which users must know before they migrate a cluster.
 //!
-//! These are warnings rather than refusals ([`super::unsupported`]), because all members must refuse the same changes during
-//! a rolling upgrade.
+//! Corosync dependencies cause warnings rather than refusals ([`super::unsupported`]), because all members must refuse
+//! the same changes during a rolling upgrade.
 
 use super::{Findings, Problem};
 use crate::Config;
@@ -15,7 +15,7 @@ pub fn dependency_warning(provider: Option<&str>, agent: &str) -> Option<&'stati
             "Corosync itself: it cannot start here, and the file systems and volumes that depend on it (GFS2, OCFS2, \
              shared LVM) freeze without it",
         ),
-        // Its "status" only reads back the message that its own "off" wrote to the disk.
+        // The "status" action of fence_sbd only reads back the message that its "off" wrote to the disk.
         (None, "fence_sbd") => Some(
             "the sbd daemon on each host, which runs only with Corosync: its fencing messages would have no effect, \
              so it cannot confirm fencing",

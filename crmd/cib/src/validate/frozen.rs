@@ -1,8 +1,8 @@
 //! The validation that replicas ran on committed entries before feature level 30.
 //!
-//! Old Raft logs replay through these functions, so neither they nor the checks that they call
-//! (`ids`, `references`, `patterns`) may accept or refuse anything else. New rules belong in
-//! [`super::errors`] and [`super::unsupported`]. The logs in `tests/releases` pin the verdicts.
+//! Old Raft logs are replayed through these functions, so their results, and those of the checks they call (`ids`,
+//! `references`, `patterns`), must never change. New rules belong in [`super::errors`] and [`super::unsupported`]. The
+//! logs in `tests/releases` verify this.
 
 use super::{Finding, Findings, Problem, Severity, ids, patterns, references};
 use crate::resource::{AgentClass, Resource};

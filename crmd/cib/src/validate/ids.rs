@@ -1,4 +1,4 @@
-//! Ids: unique, and made of legal characters.
+//! Checks that ids are unique and contain only legal characters.
 //!
 //! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
@@ -12,7 +12,7 @@ use crate::{Config, Text};
 
 pub use crate::compat::validate_ids_aliases::*;
 
-/// A walk over all ids.
+/// Calls a function for each id in the configuration elements that it visits.
 struct IdVisitor<'v, 'a> {
     visit: &'v mut dyn FnMut(&'a str),
 }
@@ -40,7 +40,7 @@ impl<'a> IdVisitor<'_, 'a> {
         }
     }
 
-    /// The id among attributes kept as written.
+    /// Visits the `id` in a list of unparsed XML attributes.
     fn visit_attributes(&mut self, attributes: &'a [(Text, Text)]) {
         let ids = attributes.iter().filter(|(name, _)| name == "id");
         ids.for_each(|(_, id)| self.visit_id(id));
@@ -122,7 +122,7 @@ pub fn all_in_use(config: &Config) -> FxHashSet<&str> {
     seen
 }
 
-/// Calls `visit` with each of [`all_in_use`].
+/// Calls `visit` with each id that [`all_in_use`] would return.
 pub(crate) fn for_each_xml_id<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) {
     for_each_id(config, visit);
     let groups = config.acls.subjects.iter().filter(|subject| subject.is_group);

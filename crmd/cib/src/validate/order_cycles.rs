@@ -35,7 +35,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
             successors.entry(&pair[0].id).or_default().push((&pair[1].id, None));
         }
     }
-    // A group begins with its first member, and has started with its last.
+    // Map a group to its last member if it is `first`, and to its first member if it is `then`.
     for (first, then, id) in orders.filter(|_| !members.is_empty()) {
         let first = members.get(first).and_then(|all| all.last()).map_or(first, |one| &one.id);
         let then = members.get(then).and_then(|all| all.first()).map_or(then, |one| &one.id);

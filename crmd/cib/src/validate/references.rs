@@ -1,4 +1,4 @@
-//! References: what constraints, tags, levels and id-refs name must exist.
+//! Checks that everything referenced by constraints, tags, fencing levels and `id-ref`s exists.
 //!
 //! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
@@ -129,7 +129,7 @@ impl<'a> Checker<'a, '_> {
     }
 }
 
-/// The nearest name; of equally near ones the first in the alphabet, whatever order the set has.
+/// The name most similar to `misspelled`. Ties are broken alphabetically, so hash order does not matter.
 fn closest_name<'a>(names: &FxHashSet<&'a str>, misspelled: &str) -> Option<&'a str> {
     let mut sorted: Vec<&str> = names.iter().copied().collect();
     sorted.sort_unstable();
@@ -163,7 +163,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
     }
 }
 
-/// A tag may name anything that has an id; usually resources.
+/// Warns about tags that refer to a missing resource, template, node or constraint.
 fn check_tags(config: &Config, checker: &mut Checker<'_, '_>) {
     for tag in &config.tags {
         for target in &tag.references {
@@ -197,7 +197,7 @@ fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
                     let problem = Problem::Conflict { with: device.clone(), why };
                     checker.findings.error(&level.id, problem);
                 }
-                // Pacemaker accepts such levels, which fail when used, so only warn.
+                // Only warn about a missing device: Pacemaker accepts such a fencing level, which fails when used.
                 None => {
                     let suggestion =
                         closest_name(&checker.resource_and_tag_ids, device).map(Text::from);

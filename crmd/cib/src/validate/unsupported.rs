@@ -1,5 +1,5 @@
-//! What a live cluster would not act on. A change that introduces it is refused, and the status warns
-//! of what exists already.
+//! Detects configuration that a live cluster does not support. A change that introduces it is refused, and the cluster
+//! status warns about existing cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::{Config, Text, remote, zone};
 
 pub use crate::compat::validate_unsupported_aliases::*;
 
-/// What is configured here and not supported, as warnings.
+/// Returns a warning for each unsupported feature that `config` uses.
 pub fn unsupported_features(config: &Config) -> Vec<Finding> {
     let mut findings = Findings::default();
     check(config, &mut findings);
@@ -31,7 +31,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
     for invalid in nodes.iter().filter_map(|node| node.as_ref().err()) {
         report_unsupported(&invalid.resource, &invalid.what);
     }
-    // One of the two would fail its network checks.
+    // Two remote nodes cannot share an address and port: one would fail its network checks.
     let mut owners = BTreeMap::new();
     for node in nodes.iter().flatten().filter(|node| node.kind == remote::Kind::Host) {
         for address in node.address.iter().chain(node.networks.iter().map(|(_, it)| it)) {
@@ -87,7 +87,8 @@ fn check_remote_limits(config: &Config, findings: &mut Findings) {
     }
 }
 
-/// A remote node connects by itself, so its connection resource has no actions to order.
+/// The ids of order, colocation and ticket constraints on remote connection resources. Such resources have no actions
+/// to constrain, because a remote node connects by itself.
 fn constraints_on_connections(config: &Config) -> Vec<&Text> {
     let connections = config.all_primitives().filter(|primitive| is_remote(primitive));
     let connections: BTreeSet<&Text> = connections.map(|primitive| &primitive.id).collect();
@@ -104,9 +105,8 @@ fn constraints_on_connections(config: &Config) -> Vec<&Text> {
     config.constraints.iter().filter(names_connection).map(Constraint::id).collect()
 }
 
-/// Longer a name with its value cannot be handed to a program on Linux (MAX_ARG_STRLEN, execve(2)),
-/// with some room for the words that agents know it by. Every action would fail, stops included,
-/// and nodes would be fenced for it.
+/// The maximum combined length of a parameter's name and value: Linux's MAX_ARG_STRLEN (execve(2)), less a margin for
+/// the variable prefix. A longer pair would fail every action, including stop, and get nodes fenced.
 const PAIR_BYTES_MAX: usize = 128 * 1024 - 256;
 
 fn check_pair_length(owner: &str, pair: &NvPair, findings: &mut Findings) {

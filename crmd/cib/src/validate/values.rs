@@ -13,7 +13,7 @@ use crate::{Config, Text};
 /// Checks the values of all known options.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     config.for_each_set(|kind, owner, set| match kind {
-        // Other sets hold third-party data, such as agents' replication state.
+        // Check only `cib-bootstrap-options`; other sets hold third-party data, such as replication state.
         SetKind::Properties if set.id.as_deref() != Some("cib-bootstrap-options") => {}
         SetKind::Properties => check_set(CLUSTER, owner, set, findings),
         SetKind::ResourceDefaults | SetKind::Meta => check_set(META, owner, set, findings),
@@ -81,7 +81,7 @@ fn check_option(
 fn check_fence_device(owner: &str, set: &NvSet, findings: &mut Findings) {
     for pair in &set.pairs {
         let (Some(name), Some(value)) = (&pair.name, &pair.value) else { continue };
-        // All other parameters are the agent's.
+        // Check only the fencer's `pcmk_*` options; other parameters belong to the fence agent.
         if name.starts_with("pcmk_") && !name.ends_with("_cmd") {
             check_option(FENCE_DEVICE, owner, name, value, findings);
         }
@@ -100,7 +100,7 @@ fn check_utilization(owner: &str, set: &NvSet, findings: &mut Findings) {
     }
 }
 
-/// Two operations of one name need different intervals: results are kept by name and interval.
+/// Warns about operations with the same name and interval, because results are stored under that pair.
 pub(super) fn check_intervals<'o>(
     owner: &str,
     ops: impl Iterator<Item = &'o Operation>,
@@ -134,7 +134,7 @@ fn check_levels(config: &Config, findings: &mut Findings) {
     }
 }
 
-/// Attributes that the reader could not make sense of and kept as written.
+/// Warns about constraint attributes that the XML reader could not parse and kept verbatim.
 fn check_unparsed_attributes(config: &Config, findings: &mut Findings) {
     use crate::constraint::Constraint;
     for constraint in &config.constraints {

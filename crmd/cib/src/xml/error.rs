@@ -8,14 +8,14 @@ use quick_xml::events::{BytesStart, Event};
 use super::limits::{ATTRIBUTES_MAX, DEPTH_MAX, DOCUMENT_BYTES_MAX};
 use crate::Text;
 
-/// A document that could not be read. Nothing of it was used.
+/// An error in a CIB XML document, with its location. The whole document is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Error {
     /// Line of the document, counted from 1.
     pub line: u32,
     /// The enclosing elements, outermost first, such as `cib/configuration/resources/primitive[vip]`.
     pub path: String,
-    /// What is wrong, and what to do.
+    /// The cause of the error; its message includes a remedy.
     #[source]
     pub problem: Problem,
 }
@@ -30,10 +30,10 @@ impl fmt::Display for Error {
     }
 }
 
-/// What is wrong with a document, and what to do.
+/// The cause of an XML parse error. The messages include a remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// Larger than [`DOCUMENT_BYTES_MAX`].
+    /// The document is larger than [`DOCUMENT_BYTES_MAX`].
     #[error("the CIB document has {0} bytes, and the limit is {max}; remove old operation records from its <status> \
      section", max = DOCUMENT_BYTES_MAX)]
     TooLarge(usize),
@@ -54,16 +54,16 @@ pub enum Problem {
     /// A character that XML forbids.
     #[error("the character U+{0:04X} is forbidden in XML; remove it")]
     Character(u32),
-    /// Not well-formed.
+    /// The document is not well-formed XML.
     #[error("not well-formed XML: {0}")]
     Malformed(Text),
     /// The document ends too early.
     #[error("the document ends inside an element; it may be truncated")]
     Truncated,
-    /// A document type definition.
+    /// The document has a DOCTYPE declaration, which a CIB may not contain.
     #[error("DOCTYPE declarations are not allowed in a CIB; remove <!DOCTYPE …>")]
     Doctype,
-    /// An entity that is not one of XML's own five.
+    /// An entity other than the five that XML predefines.
     #[error("unknown entity '&{0};'; write the character itself")]
     Entity(Text),
     /// Text between elements.
@@ -78,41 +78,41 @@ pub enum Problem {
     /// Content follows the root element.
     #[error("there is content after the end of the root element; remove it")]
     AfterTheEnd,
-    /// An element that does not belong there.
+    /// An element that is not allowed inside its parent.
     #[error("element '{name}' does not belong in '{parent}'; {expected}")]
     UnknownElement {
-        /// The element.
+        /// The name of the unexpected element.
         name: Text,
         /// The parent element.
         parent: Text,
-        /// What belongs there instead.
+        /// A description of what the parent element may contain.
         expected: &'static str,
     },
-    /// An element that may be there only once.
+    /// An element or attribute occurs twice where only one is allowed.
     #[error("the element '{0}' may occur only once here; merge them")]
     Twice(Text),
-    /// An attribute that the element does not have.
+    /// An attribute that is not allowed on its element.
     #[error(
         "element '{element}' does not allow an attribute '{name}'; remove the attribute or correct its name"
     )]
     UnknownAttribute {
-        /// The element.
+        /// The name of the element that has the unknown attribute.
         element: Text,
-        /// The attribute.
+        /// The name of the unknown attribute.
         name: Text,
     },
     /// A required attribute is missing.
     #[error("element '{element}' needs the attribute '{name}'; add it")]
     MissingAttribute {
-        /// The element.
+        /// The name of the element that lacks the attribute.
         element: Text,
-        /// The attribute.
+        /// The name of the missing attribute.
         name: &'static str,
     },
     /// A required child element is missing.
     #[error("element '{element}' needs an element '{child}' inside; add it")]
     MissingElement {
-        /// The element.
+        /// The name of the element that lacks the child.
         element: Text,
         /// The missing child.
         child: &'static str,
@@ -120,9 +120,9 @@ pub enum Problem {
     /// An invalid attribute value.
     #[error("'{value}' is not a valid value for '{name}'; give {expected}")]
     BadValue {
-        /// The attribute.
+        /// The name of the attribute whose value is invalid.
         name: Text,
-        /// Its value.
+        /// The invalid attribute value.
         value: Text,
         /// A description of the valid values.
         expected: &'static str,
@@ -132,9 +132,9 @@ pub enum Problem {
     DuplicateId(Text),
 }
 
-/// A problem at a byte of the document; [`locate`] makes an [`Error`] of it.
+/// A parse problem at a byte offset in the document; [`locate`] converts it to an [`Error`].
 ///
-/// Boxed, so that results stay small on the good path.
+/// The contents are boxed to keep `Result`s small on the success path.
 #[derive(Debug)]
 pub(super) struct OffsetError(Box<(usize, Problem)>);
 
@@ -145,7 +145,7 @@ impl OffsetError {
     }
 }
 
-/// Finds line and path of a fault by reading the document a second time up to there.
+/// Finds an error's line number and element path by parsing the document again up to the error's offset.
 pub(super) fn locate(document: &str, fault: OffsetError) -> Error {
     let (offset, problem) = *fault.0;
     let line = document.as_bytes().iter().take(offset).filter(|&&b| b == b'\n').count() + 1;
@@ -153,7 +153,7 @@ pub(super) fn locate(document: &str, fault: OffsetError) -> Error {
     Error { line, path: path_at(document, offset), problem }
 }
 
-/// The elements around byte `offset`, including one that starts right there.
+/// The path of the elements that enclose byte `offset`, including an element that starts at that byte.
 fn path_at(document: &str, offset: usize) -> String {
     let mut reader = Reader::from_str(document);
     reader.config_mut().allow_unmatched_ends = true;

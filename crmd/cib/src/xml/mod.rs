@@ -1,4 +1,4 @@
-//! XML in and out. Nothing outside this module sees an element or an attribute.
+//! Reads and writes the CIB as XML. XML elements and attributes are not exposed outside this module.
 
 mod attribute_names;
 mod error;

@@ -1,4 +1,4 @@
-//! A document becomes a [`Cib`].
+//! Parses an XML document into a [`Cib`].
 //!
 //! The configuration is read strictly: an element or attribute that no schema of Pacemaker 1.0 to
 //! 3.10 knows is an error, unless the document says `validate-with="none"`. The status is read
@@ -23,7 +23,7 @@ use reader::{Element, ReadResult, XmlReader};
 /// Reads a CIB document.
 ///
 /// # Errors
-/// The first thing that is wrong, with its line, the elements around it, and what to do.
+/// Returns the first error in the document, with its line, its enclosing elements and a remedy.
 pub fn read(document: &[u8]) -> Result<Cib, Error> {
     read_with(document, IdPolicy::Unique)
 }
@@ -31,7 +31,7 @@ pub fn read(document: &[u8]) -> Result<Cib, Error> {
 /// Reads the CIB of a running cluster. Duplicate ids are accepted, so that the user can view and repair them.
 ///
 /// # Errors
-/// As [`read`].
+/// Fails like [`read`], except that duplicate ids are not an error.
 pub fn read_allowing_duplicate_ids(document: &[u8]) -> Result<Cib, Error> {
     read_with(document, IdPolicy::AllowDuplicates)
 }
@@ -63,7 +63,7 @@ fn check_text(text: &str) -> ReadResult<()> {
     if text.len() > DOCUMENT_BYTES_MAX {
         return Err(OffsetError::new(0, Problem::TooLarge(text.len())));
     }
-    // Forbidden characters are control characters but for U+FFFE and U+FFFF (EF BF BE, EF BF BF).
+    // Fast pre-check: forbidden characters are control codes, or U+FFFE and U+FFFF (lead byte 0xEF).
     let suspicious =
         has_byte(text, |b| (b < 0x20) & (b != b'\n') & (b != b'\t') & (b != b'\r') | (b == 0xef));
     if suspicious && let Some((at, c)) = text.char_indices().find(|(_, c)| is_forbidden(*c)) {
@@ -110,7 +110,7 @@ fn read_document(text: &str, id_policy: IdPolicy) -> ReadResult<Cib> {
     Ok(cib)
 }
 
-/// Names of sections seen, each of which may come once.
+/// The names of the sections read so far, used to reject a repeated section.
 #[derive(Default)]
 struct SeenSections(Vec<String>);
 

@@ -31,7 +31,7 @@ pub(super) fn upgrade(cib: &mut Cib) {
     upgrade_meta_names(&mut config.rsc_defaults);
 }
 
-/// Whether a schema is one before 3.0. (`none` and unknown ones are not.)
+/// Whether `schema` is older than 3.0; false for `none` and for unknown schemas.
 fn is_old_schema(schema: &str) -> bool {
     let version = schema.strip_prefix("pacemaker-").and_then(|version| version.split('.').next());
     matches!(version, Some("0" | "1" | "2")) || schema == "transitional-0.6"
@@ -81,7 +81,7 @@ fn upgrade_properties(config: &mut Config) {
             DefaultsSection::Resources => &mut config.rsc_defaults,
             DefaultsSection::Operations => &mut config.op_defaults,
         };
-        // In front, so that a default that was there already wins.
+        // Insert the moved values first, so that existing defaults, in later sets, take precedence.
         sets.insert(0, moved);
     }
     for pair in config.properties.iter_mut().flat_map(|set| &mut set.pairs) {

@@ -1,7 +1,7 @@
-//! A [`Cib`] becomes a document, always the same one for the same Cib.
+//! Serializes a [`Cib`] to XML deterministically.
 //!
-//! Order within an element is fixed: attributes as written here, sets before what they apply to,
-//! lists in their own order. Sections that are empty and optional are left out.
+//! The output order is fixed: attributes follow the code's order, name-value sets precede the elements they apply to,
+//! and lists keep their order. Empty optional sections are omitted.
 
 mod constraints;
 mod resources;
@@ -15,7 +15,7 @@ use crate::{Cib, Config, Header};
 pub use writer::UnwritableText;
 use writer::XmlWriter;
 
-/// The document for a Cib, with a line per element.
+/// Serializes a CIB to XML, with one element per line.
 pub fn write(cib: &Cib) -> String {
     let mut out = XmlWriter::default();
     write_header(&mut out, &cib.header);
@@ -25,7 +25,7 @@ pub fn write(cib: &Cib) -> String {
     out.into_text()
 }
 
-/// The `configuration` element alone.
+/// Serializes only the `configuration` element to XML.
 pub fn write_config(config: &Config) -> String {
     let mut out = XmlWriter::default();
     write_configuration(&mut out, config);
@@ -49,14 +49,14 @@ pub fn find_unwritable_in_config(config: &Config) -> Option<UnwritableText> {
     out.first_unwritable()
 }
 
-/// The element of one resource.
+/// Serializes one resource to XML.
 pub fn write_resource(resource: &Resource) -> String {
     let mut out = XmlWriter::default();
     resources::write_resource(&mut out, resource);
     out.into_text()
 }
 
-/// The element of one constraint.
+/// Serializes one constraint to XML.
 pub fn write_constraint(constraint: &Constraint) -> String {
     let mut out = XmlWriter::default();
     constraints::write_constraint(&mut out, constraint);

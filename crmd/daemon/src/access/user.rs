@@ -23,7 +23,7 @@ pub struct User {
     pid: Option<i32>,
     /// The user name, or the uid if there is none.
     name: String,
-    /// Empty for root, to whom no ACL applies.
+    /// The names of the user's groups; empty for root, to whom no ACL applies.
     groups: Vec<String>,
     /// The user named by the client's `CIB_user`.
     impersonated_user: Option<String>,
@@ -163,7 +163,7 @@ fn parse_process_groups(proc_status: &str, uid: u32) -> Vec<u32> {
         let line = proc_status.lines().find_map(|line| line.strip_prefix(name));
         line.unwrap_or_default().split_whitespace().filter_map(|word| word.parse::<u32>().ok())
     };
-    // Real, effective, saved, of the file system.
+    // The `Uid:` line lists the real, effective, saved and file system uids; compare the effective one.
     match numbers("Uid:").nth(1) == Some(uid) {
         true => numbers("Groups:").collect(),
         false => Vec::new(),

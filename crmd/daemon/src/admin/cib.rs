@@ -8,7 +8,8 @@ use tonic::Status;
 
 use crate::access::UserAccess;
 
-/// The requested part of the CIB, filtered by ACLs. `local_node` is this node. Blocks.
+/// Builds a reply with the requested part of the CIB, filtered by ACLs. `local_node` is this node's name. This function
+/// blocks.
 pub fn build_cib_reply(
     snapshot: &StatusSnapshot,
     request: &CibRequest,

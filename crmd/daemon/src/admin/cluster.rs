@@ -30,7 +30,7 @@ const ENROLLMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Translates a request for the node.
+/// Converts a gRPC request that alters a cluster setting into a request for the local node.
 pub fn parse_alter_request(request: AlterRequest, cluster: &str) -> Result<ClientRequest, Status> {
     match request.what {
         Some(What::Keys(_)) => generate_keys(cluster).map(ClientRequest::Rekey),
@@ -68,7 +68,7 @@ pub fn parse_alter_request(request: AlterRequest, cluster: &str) -> Result<Clien
     }
 }
 
-/// Spells the node names in a link change as the cluster does.
+/// Replaces the node names in a link change with their canonical spelling.
 pub async fn resolve_nodes(inputs: &InputSender, request: &mut AlterRequest) -> Result<(), Status> {
     let Some(What::Link(change)) = &mut request.what else { return Ok(()) };
     for (raw_name, address) in std::mem::take(&mut change.addresses) {
@@ -135,7 +135,7 @@ fn parse_addresses(
         .collect()
 }
 
-/// Gives daemons that have just started time to report what the request depends on.
+/// Waits briefly for recently started members to report the feature level or state that `request` depends on.
 pub async fn await_member_readiness(inputs: &InputSender, request: &ClientRequest) {
     if *request != ClientRequest::Finalize {
         return drop(inputs.await_feature_level(KEY_ROTATION).await);
@@ -148,7 +148,7 @@ pub async fn await_member_readiness(inputs: &InputSender, request: &ClientReques
     }
 }
 
-/// Explains that old members prevent a key rotation; empty if there are none.
+/// Returns a warning if members with too low a feature level prevent a key rotation; otherwise an empty string.
 pub async fn key_rotation_warning(inputs: &InputSender) -> String {
     let older = inputs.await_feature_level(KEY_ROTATION).await;
     if older.is_empty() {
@@ -179,7 +179,7 @@ pub async fn await_link_validation(inputs: &InputSender) -> (bool, String) {
     }
 }
 
-/// The id of a remote or guest node that needs a token. The DC enrolls a node just after its definition.
+/// Returns the id of a remote or guest node for a join token, waiting briefly for the DC to enroll a new one.
 pub async fn await_remote_enrollment(inputs: &InputSender, name: String) -> Result<NodeId, Status> {
     let deadline = tokio::time::Instant::now() + ENROLLMENT_TIMEOUT;
     loop {

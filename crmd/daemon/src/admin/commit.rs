@@ -1,4 +1,4 @@
-//! How long a client's request waits to be committed, and the reply to a change.
+//! Submits client requests with a commit timeout, and encodes the replies to changes.
 
 use std::time::{Duration, Instant};
 
@@ -14,34 +14,34 @@ use crate::config::timing;
 use crate::inputs::{InputSender, NodeReply};
 use crate::rpc::shutting_down_error;
 
-/// The limit at the default detection time.
+/// How long a request may wait for its commit when the failure detection time has its default value.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// When the client is told that there is no quorum.
+/// How long a request waits for its commit before the client is told that there is no quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommitWait {
-    /// After the commit timeout.
+    /// The request fails when the commit timeout expires.
     Limited,
-    /// The same, but the timeout does not run while this node has yet to fence its only peer.
+    /// Like `Limited`, but the commit timeout does not run while this node is waiting to fence its only peer.
     ThroughFencing,
 }
 
 impl CommitWait {
-    /// What the client asked for.
+    /// Reads the client's choice of wait mode from the request metadata.
     pub fn from_request<T>(request: &Request<T>) -> Self {
         let is_requested = request.metadata().contains_key(AWAIT_FENCING_KEY);
         if is_requested { Self::ThroughFencing } else { Self::Limited }
     }
 }
 
-/// How a client tells refusals apart.
+/// How a reply tells the client which kind of refusal occurred.
 #[derive(Clone, Copy)]
 pub enum ReplyFormat {
-    /// By the kind in the metadata.
+    /// The refusal kind is sent in the gRPC metadata.
     Typed,
-    /// By sentences in the message, as released clients do.
+    /// The client matches fixed phrases in the message text, as clients of earlier releases do.
     TextOnly,
 }
 
@@ -104,7 +104,7 @@ async fn await_commit_timeout(inputs: &InputSender, wait: CommitWait) -> (Durati
                 node.commit_stall().map(ToString::to_string),
             )
         });
-        // The limit also applies if the event loop has stalled.
+        // Bound the query, so that the commit timeout expires even if the event loop has stalled.
         let remaining = limit.saturating_sub(since.elapsed());
         if let Ok(Some((lost_after, is_fencing, stall))) =
             tokio::time::timeout(remaining, query).await

@@ -15,7 +15,7 @@ use rota_host::clock::now;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Resolves a node name as the client spelled it.
+/// Resolves a node name given by a client to its canonical spelling.
 pub async fn resolve_node_name(inputs: &InputSender, name: String) -> Result<NodeName, Status> {
     let resolved = inputs.query(move |node| {
         NodeName::canonical(&name, node.state().all_nodes().map(|member| member.name.as_str()))
@@ -23,7 +23,7 @@ pub async fn resolve_node_name(inputs: &InputSender, name: String) -> Result<Nod
     resolved.await.ok_or_else(shutting_down_error)
 }
 
-/// A client's wait for one request.
+/// Waits on a client's behalf for the result of one manual fencing request.
 pub struct FenceWaiter {
     target: NodeName,
     goal: FenceGoal,
@@ -32,8 +32,8 @@ pub struct FenceWaiter {
 }
 
 impl FenceWaiter {
-    /// Call this before submitting the request, so that earlier failures are not taken for its
-    /// result.
+    /// Captures the target's fencing history. Call it before submitting the request, so that earlier failures are not
+    /// mistaken for the request's result.
     pub async fn new(
         inputs: &InputSender,
         target: &NodeName,
@@ -46,7 +46,7 @@ impl FenceWaiter {
         Ok(Self { target, goal, prior_history })
     }
 
-    /// Waits until the result is committed. `local_node` is this node.
+    /// Waits until the fencing result is committed. `local_node` is this node's name.
     pub async fn wait(
         &self,
         inputs: &InputSender,
@@ -61,7 +61,7 @@ impl FenceWaiter {
             let is_pending = snapshot.state.fence_request(&self.target).is_some();
             let entries = self.new_entries(&snapshot.state.fencing);
             let done = self.has_succeeded(&entries);
-            // Return after the first failed round instead of waiting through retries.
+            // Return once all fence devices have failed one time, instead of waiting through retries.
             let failure = entries.last().and_then(|entry| match &entry.outcome {
                 Outcome::Exhausted { why } => Some(why),
                 _ => None,
@@ -93,12 +93,12 @@ impl FenceWaiter {
         let has_failed = |last: &HistoryEntry| {
             matches!(last.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn)
         };
-        // A round in flight may record its failure after the cancellation.
+        // Check all entries: a fencing attempt in flight may record its failure after the cancellation.
         !entries.iter().any(HistoryEntry::is_cancelled)
             && (self.goal != FenceGoal::On || !entries.last().is_some_and(has_failed))
     }
 
-    /// The outcomes from the confirmation on. For a reboot the last one is only the power-on.
+    /// Joins all outcomes since fencing was confirmed, because the last outcome of a reboot is only the power-on.
     fn describe_outcome(&self, history: &[FencingReport], entries: &[HistoryEntry]) -> String {
         let proof =
             entries.iter().rev().position(|entry| matches!(entry.outcome, Outcome::Proven(_)));
@@ -112,7 +112,7 @@ impl FenceWaiter {
     /// The target's history entries since the request, oldest first.
     fn new_entries(&self, history: &History) -> Vec<HistoryEntry> {
         let mut entries = target_history(history, &self.target);
-        // Remove one match each: identical entries can occur within a second.
+        // Remove only one match per old entry, because identical entries can occur within one second.
         for old in &self.prior_history {
             if let Some(index) = entries.iter().position(|recorded| recorded == old) {
                 entries.remove(index);
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_power_on_is_a_failure() {
+    fn failed_power_on_is_reported_as_unsuccessful() {
         let failed = [history_entry(FenceGoal::On, Outcome::OnFailed { why: "refused".into() })];
         assert!(!request_succeeds(FenceGoal::On, &failed, &failed));
         assert!(request_succeeds(
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cancelled_request_is_a_failure_whatever_follows() {
+    fn cancelled_fencing_is_unsuccessful_despite_later_entries() {
         let late = history_entry(FenceGoal::Off, Outcome::Exhausted { why: "refused".into() });
         assert!(!request_succeeds(FenceGoal::Off, &[], &[cancelled_entry()]));
         assert!(!request_succeeds(FenceGoal::Off, &[], &[cancelled_entry(), late]));

@@ -14,13 +14,13 @@ use tonic::Status;
 
 use crate::access::UserAccess;
 
-/// The response stream.
+/// The gRPC stream of history records that is sent to a client.
 pub type RecordStream = ReceiverStream<Result<HistoryRecord, Status>>;
 
-/// Records that are read ahead of a slow client.
+/// How many history records are buffered for a slow client.
 const READ_AHEAD: usize = 64;
 
-/// The history opens in the background while the daemon already serves other requests.
+/// How long a request waits for the history database, which opens in the background after startup.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Streams the requested records, and new ones if the client follows.
@@ -65,7 +65,7 @@ pub async fn stream_history(
                         return;
                     }
                 }
-                // A client that is too slow misses some.
+                // A client that reads too slowly misses records.
                 Err(RecvError::Lagged(_)) => {}
                 Err(RecvError::Closed) => return,
             }
@@ -80,11 +80,11 @@ struct HistorySubscriber {
 }
 
 impl HistorySubscriber {
-    /// Returns false if the client has disconnected.
+    /// Sends a history record, redacted if necessary. Returns false if the client has disconnected.
     async fn send(&self, position: RecordPosition, record: Vec<u8>) -> bool {
         let RecordPosition { entry, part } = position;
         let record = if self.may_read_passwords { Some(record) } else { redact(&record) };
-        // An undecodable record may contain a password.
+        // Skip a record that could not be decoded for redaction, because it may contain a password.
         let Some(record) = record else { return true };
         self.records.send(Ok(HistoryRecord { entry, part, record })).await.is_ok()
     }

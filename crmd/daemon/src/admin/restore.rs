@@ -18,7 +18,7 @@ use crate::inputs::InputSender;
 use crate::rpc::{self, run_blocking, shutting_down_error};
 use crate::storage::saved_configs::SavedConfigurations;
 
-/// How long the other nodes may take to copy the new log.
+/// How long the other nodes may take to replicate the new Raft log after a restore.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -44,11 +44,11 @@ pub fn run(config: &Path) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The daemon's side.
+/// The gRPC service that performs `rotad restore` inside the running daemon.
 pub struct RestoreService {
-    /// For reaching the node.
+    /// The event loop's input queue.
     pub inputs: InputSender,
-    /// This host's copies.
+    /// The configuration backups that are stored on this host.
     pub saved_configs: SavedConfigurations,
 }
 

@@ -26,7 +26,7 @@ use crate::access::UserAccess;
 use crate::inputs::InputSender;
 use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
 
-/// An attribute's delay also applies to the other nodes' values.
+/// The longest attribute dampening that a remote node may set, since it also delays other nodes' values.
 const DELAY_MAX: Duration = Duration::from_secs(300);
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -38,15 +38,15 @@ pub trait Authenticate: Send + Sync {
     async fn identify_caller(&self, request: &Extensions) -> Result<RemoteNode, Status>;
 }
 
-/// Serves filtered reads and the caller's own attributes.
+/// The admin service for remote nodes, which may read filtered state and set their own attributes.
 pub struct RestrictedAdmin {
-    /// The event loop.
+    /// The event loop's input queue.
     pub inputs: InputSender,
     /// Keeps writes from overlapping with a reload.
     pub gate: Arc<RequestGate>,
     /// Limits the writes that wait for their commit.
     pub write_permits: Arc<Semaphore>,
-    /// Identifies callers.
+    /// Identifies the remote node that sent a request.
     pub authenticator: Box<dyn Authenticate>,
 }
 
@@ -102,7 +102,7 @@ impl Admin for RestrictedAdmin {
 
     async fn cib(&self, request: Request<wire::CibRequest>) -> Reply<wire::CibReply> {
         let (scope, mut snapshot, request) = self.authorize(request).await?;
-        // Without quorum, the member's own uncommitted results would be added to the filtered CIB.
+        // Omit history without quorum: the member's uncommitted results would be added after filtering.
         let request = wire::CibRequest {
             without_history: request.without_history || !snapshot.quorum,
             ..request

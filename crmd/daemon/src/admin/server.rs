@@ -49,7 +49,7 @@ use crate::storage::saved_configs::SavedConfigurations;
 use rota_host::clock::now;
 use rota_host::socket;
 
-/// A CIB may be large.
+/// The maximum gRPC message size, which must fit a large CIB.
 const MESSAGE_MAX: usize = 256 << 20;
 
 /// How many requests may wait to be committed at once.
@@ -57,7 +57,7 @@ const PENDING_MAX: usize = 512;
 
 /// The components that serve admin requests.
 pub struct AdminHandlers {
-    /// Receives changes and queries.
+    /// The event loop's input queue, which receives changes and queries.
     pub inputs: InputSender,
     /// Provides the CA certificates for join tokens.
     pub keys: Arc<KeyManager>,
@@ -153,7 +153,7 @@ impl AdminService {
         ) {
             return Err(Status::failed_precondition(reason));
         }
-        // Read after the commit: a new cluster has no node list until then.
+        // Read the addresses after the token is committed: a new cluster has no node list before that.
         let me = self.settings.node_id;
         let addresses = self.inputs().query(move |node| cluster::join_addresses(node, me));
         token.addresses = addresses.await.ok_or_else(shutting_down_error)?;
@@ -166,7 +166,7 @@ impl AdminService {
         wait: CommitWait,
     ) -> Result<NodeReply, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
-        // Without quorum, requests would accumulate without limit.
+        // Cap the pending requests, which would otherwise accumulate while there is no quorum.
         let Ok(_permit) = self.request_permits.try_acquire() else {
             return Err(Status::resource_exhausted(format!(
                 "{PENDING_MAX} requests are already waiting for the cluster; see 'rota status'"
@@ -274,8 +274,7 @@ impl Admin for AdminService {
         )
         .await
         {
-            // The node did not wait. A client told "idle" would remove its temporary constraints
-            // too early.
+            // The node refused to wait. Replying "idle" would make clients drop temporary constraints early.
             Ok(Some(Err(reason))) => {
                 return Err(Status::resource_exhausted(reason.to_string()));
             }

@@ -36,32 +36,32 @@ use rota_host::clock::now;
 /// Why resources are stopped or unmanaged, by id.
 type StopReasons = BTreeMap<Text, Text>;
 
-/// The reasons for the latest CIB version. Every open web UI and monitor requests a report each second.
+/// Caches the stop reasons per CIB version, because every open web UI and monitor requests a report each second.
 pub type ReasonCache = Mutex<Option<(Version, StopReasons)>>;
 
-/// Combines the node's state with what the other components know.
+/// Builds status reports from the node's state and from the daemon's other components.
 pub struct StatusReporter {
     /// The settings that the daemon started with.
     pub settings: Settings,
-    /// For validating the current `rotad.toml`.
+    /// The configuration directory, used to validate the current `rotad.toml`.
     pub directory: ConfigDir,
-    /// For the node's state.
+    /// The event loop's input queue, used to query the node's state.
     pub inputs: InputSender,
-    /// For this node's links.
+    /// The heartbeat thread, which reports the state of this node's links.
     pub heartbeat: Weak<Handle>,
-    /// For the other nodes' links.
+    /// The peer connections, used to query the state of the other nodes' links.
     pub peers: Arc<PeerConnections>,
-    /// For addresses that cannot be used.
+    /// The peer listener, which reports link addresses that cannot be used.
     pub listener: PeerListener,
-    /// For removed nodes and TLS problems.
+    /// The source of warnings about removed nodes and TLS problems.
     pub exclusion: ExclusionTracker,
-    /// For nodes that could not be fenced.
+    /// The fence device checker, whose results show which nodes cannot be fenced.
     pub checker: DeviceChecker,
-    /// For low disk space.
+    /// The disk space monitor, used for low-space warnings.
     pub disk: DiskSpace,
-    /// Initially empty.
+    /// The cached reasons why resources are stopped; initially empty.
     pub reasons: ReasonCache,
-    /// For a history that cannot be read or written.
+    /// The event history, used to warn if it cannot be read or written.
     pub history: Arc<OnceLock<HistoryStore>>,
 }
 
@@ -97,7 +97,7 @@ impl StatusReporter {
         snapshot.state.cib = access.readable_cib(Arc::clone(&full_cib))?;
         let (mut report, conditions) = self.build_report(&snapshot);
         if lacks_stop_reasons(&report) {
-            // The DC schedules with the whole CIB.
+            // Compute the stop reasons from the unfiltered CIB, as the DC does.
             snapshot.state.cib = full_cib;
             let StatusSnapshot { state, leader, zone, .. } = &snapshot;
             let context = report.restraint.clone();
@@ -127,7 +127,7 @@ impl StatusReporter {
         let (mut report, mut conditions) = draft.render();
         report.warnings.extend(warnings.iter().map(|warning| warning.to_string().into()));
         conditions.warned_nodes.extend(warnings.iter().filter_map(HostWarning::subject).cloned());
-        // Thousands of remote nodes would exceed the size limit of gRPC metadata.
+        // Keep only members: thousands of remote nodes would exceed the size limit of gRPC metadata.
         conditions.warned_nodes.retain(|name| report.nodes.iter().any(|node| node.name == *name));
         let phases = report.fencing_now.iter_mut().map(|now| &mut now.phase);
         let outcomes = report.fencing_history.iter_mut().map(|past| &mut past.outcome);
@@ -153,7 +153,7 @@ impl StatusReporter {
         self.exclusion.findings().add_warnings(&mut warnings, report, &snapshot.state);
         self.disk.warn_if_low(&mut warnings, via);
         config::warn_if_invalid(&mut warnings, via, &self.directory);
-        // With `bind`, the link addresses are not local ones.
+        // Skip the check if `bind` is set, because the link addresses are then not local to this host.
         if self.settings.bind.is_empty() {
             links::warn_of_missing(&mut warnings, via, &self.listener.addresses());
         }
@@ -185,7 +185,7 @@ pub fn encode_reply(
     Ok(reply)
 }
 
-/// Only the DC has the scheduler's reasons. Without quorum, that alone is the reason.
+/// Whether stop reasons must be computed locally. The DC already has them, and lost quorum needs no other reason.
 fn lacks_stop_reasons(report: &StatusReport) -> bool {
     let needs_reason =
         |item: &ResourceReport| item.role == "Stopped" || !item.managed || item.blocked;
@@ -193,7 +193,7 @@ fn lacks_stop_reasons(report: &StatusReport) -> bool {
     report.quorum && !is_dc && report.resources.iter().any(needs_reason)
 }
 
-/// Adds the reasons for this CIB version, from the cache if possible.
+/// Adds to the report why each resource is stopped, using the cache if it matches the CIB version.
 fn add_stop_reasons(
     cache: &ReasonCache,
     report: &mut StatusReport,
@@ -202,7 +202,7 @@ fn add_stop_reasons(
     version: Version,
     compute: impl FnOnce() -> StopReasons,
 ) {
-    // Held during the computation, so that concurrent requests share it.
+    // Hold the lock while computing, so that concurrent requests share one scheduler run.
     let mut latest = cache.lock().unwrap_or_else(PoisonError::into_inner);
     let reasons = match latest.take() {
         Some((cached_version, reasons)) if cached_version == version => reasons,

@@ -37,7 +37,7 @@ const BIND_RETRY: Duration = Duration::from_secs(3);
 pub struct WebServer {
     documents: Arc<DocumentRenderer>,
     sessions: Arc<SessionStore>,
-    /// `None` if no endpoint allows signing in.
+    /// The endpoint that sign-in links point to; `None` if no endpoint allows signing in.
     login: Option<LoginEndpoint>,
     cli_runner: CliRunner,
 }
@@ -45,9 +45,9 @@ pub struct WebServer {
 /// The endpoint for signing in.
 struct LoginEndpoint {
     address: String,
-    /// The fingerprint of its certificate.
+    /// The fingerprint of the endpoint's TLS certificate.
     fingerprint: String,
-    /// If another program has the port, a sign-in link would give it the ticket.
+    /// Whether rotad has bound the port. If not, a sign-in link could send its ticket to another program.
     is_listening: Arc<AtomicBool>,
 }
 
@@ -113,7 +113,7 @@ impl WebServer {
         }
         let program = std::env::current_exe().context("could not locate rotad")?;
         let mut environment = config::command_environment(settings);
-        // The forms must describe the agents that this daemon runs.
+        // Pass on `OCF_ROOT`, so that the web UI's forms describe the agents that this daemon runs.
         let ocf_root = settings.ocf_root.as_ref().map(|root| root.to_string_lossy().into_owned());
         environment.extend(ocf_root.map(|root| ("OCF_ROOT".to_owned(), root)));
         let program = vec![program.with_file_name("rota").to_string_lossy().into_owned()];
@@ -153,7 +153,7 @@ impl WebServer {
     }
 }
 
-/// Runs `cli_runner` as the user, so that the admin socket applies their ACLs.
+/// Wraps `cli_runner` to run as `user`, so that the admin socket applies that user's ACLs.
 fn run_as(user: &User, cli_runner: &CliRunner) -> Result<CliRunner, Status> {
     if user.is_root() {
         return Ok(cli_runner.clone());
@@ -224,7 +224,7 @@ fn serve(endpoints: Vec<Endpoint>) {
     });
 }
 
-/// Retries until the port is free and the address exists.
+/// Serves HTTP or HTTPS on `address`, retrying the bind until the port is free and the address exists.
 async fn listen(
     address: SocketAddr,
     tls: Option<TlsAcceptor>,
@@ -249,7 +249,7 @@ async fn listen(
     web::serve(listener, tls, routes).await;
 }
 
-/// The sources of the served documents.
+/// Renders the status, event and metrics documents that the web server serves.
 struct DocumentRenderer {
     reporter: Arc<StatusReporter>,
     counters: Arc<Counters>,
@@ -322,7 +322,7 @@ impl Session {
         let is_same = self.user.is_root()
             || match admin_user_groups(self.user.uid_and_gid().0) {
                 Ok(groups) => self.groups.are_unchanged(groups),
-                // An unreachable directory service revokes nothing.
+                // Keep the session valid if the directory service is unreachable.
                 Err(_) => true,
             };
         is_same.then_some(()).ok_or_else(|| {
@@ -339,7 +339,7 @@ impl Session {
 struct LoginGroups(OnceLock<Vec<u32>>);
 
 impl LoginGroups {
-    /// `None` means that the user has lost access.
+    /// Whether the user's groups match those at sign-in. `groups` is `None` if the user has lost access.
     fn are_unchanged(&self, groups: Option<Vec<u32>>) -> bool {
         groups.is_some_and(|groups| *self.0.get_or_init(|| groups.clone()) == groups)
     }

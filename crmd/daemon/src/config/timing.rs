@@ -8,11 +8,11 @@ use rota_membership::{Options, Timing};
 /// How long to wait for a former member after a cold start. Pacemaker's `dc-deadtime` is the same.
 const COLD_START_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Local settings can differ between nodes. These bounds keep every combination compatible.
+/// The longest local heartbeat interval. Local timing is bounded so that differing nodes stay compatible.
 const INTERVAL_MAX: Duration = Duration::from_millis(100);
 const LOST_AFTER_LOCAL_MIN: Duration = Duration::from_millis(400);
 
-/// An unresponsive node counts as lost after this time anyway.
+/// The longest local failure detection time. An unresponsive node is considered lost after this time anyway.
 const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::PEER_RESPONSE_TIMEOUT;
 
 /// Validates the local timing, and converts it to heartbeat options.
@@ -46,8 +46,8 @@ pub fn effective_options(
     }
 }
 
-/// By how much the cluster-wide detection time exceeds the default. Timeouts that would give up on a slow node
-/// sooner grow by this much.
+/// The amount by which the cluster-wide failure detection time exceeds the default. Timeouts that wait for a slow node
+/// are extended by this amount.
 pub fn extra_detection_time(lost_after: Option<Duration>) -> Duration {
     lost_after.unwrap_or_default().saturating_sub(default_timing().silence)
 }

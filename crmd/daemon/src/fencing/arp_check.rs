@@ -37,23 +37,23 @@ enum ArpCheckError {
     ShuttingDown,
 }
 
-/// Addresses can change without notice.
+/// The interval between dry runs of the ARP check, which repeat because addresses can change at any time.
 const DRY_RUN_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The addresses to check.
 #[derive(Clone)]
 struct ArpTargets {
     peer: NodeId,
-    /// The devices as the configuration names them.
+    /// The fence devices' host names or addresses, as configured.
     device_names: BTreeSet<Text>,
     device_addresses: BTreeSet<Ipv4Addr>,
-    /// The devices and the peer.
+    /// The IPv4 addresses of the fence devices and of the peer.
     all_addresses: Vec<Ipv4Addr>,
-    /// When all replied, unless a dry run has failed since.
+    /// When all addresses last answered ARP; `None` if a dry run has failed since.
     all_replied_at: Option<Instant>,
 }
 
-/// Holds the result of the last dry run. Clones share state.
+/// Runs the two-node ARP reachability check against the targets of the last dry run. Clones share state.
 #[derive(Clone)]
 pub struct ArpCheck {
     inputs: InputSender,
@@ -178,7 +178,8 @@ async fn dry_run(
     probe_task.await.map_err(|_| ArpCheckError::ShuttingDown)?
 }
 
-/// A device with several addresses might be reachable by one that is not checked.
+/// Resolves a fence device to its only IPv4 address. Several addresses give `None`, because the device might be
+/// reachable at an unchecked one.
 async fn resolve(name: &str) -> Option<Ipv4Addr> {
     let mut found: BTreeSet<_> = tokio::net::lookup_host((name, 0)).await.ok()?.collect();
     match found.pop_first()? {

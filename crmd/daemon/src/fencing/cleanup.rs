@@ -6,7 +6,7 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_cib::failures::parse_name;
 use rota_fencing::coverage::DeviceCheck;
 
-/// The cleanups that these device checks justify.
+/// The CIB changes that clear a fence device's failures on each node where its check now succeeds.
 pub fn failure_cleanups(cib: &Cib, checks: &[DeviceCheck]) -> Vec<Change> {
     let mut changes = Vec::new();
     for state in &cib.status.nodes {

@@ -20,12 +20,12 @@ pub struct FenceDeviceRunner {
 }
 
 impl FenceDeviceRunner {
-    /// Starts with no action in flight.
+    /// Creates a runner with no fence device actions in flight.
     pub fn new(inputs: InputSender, registry: Registry) -> Self {
         Self { registry, inputs, running: Arc::default() }
     }
 
-    /// Runs an action. The reply arrives as an event.
+    /// Starts a fence device action. The device's reply arrives as an event.
     pub fn run(&self, request: FenceDeviceRequest) {
         let attempt = request.attempt;
         let (registry, inputs) = (self.registry.clone(), self.inputs.clone());

@@ -11,7 +11,7 @@ use rota_transition::ResourceOp;
 
 use rota_host::clock::now;
 
-/// Runs the operation. `nodes` are the cluster's node names.
+/// Runs a start or monitor operation of a fence device. `nodes` are the cluster's node names.
 pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {
     let started = now();
     let mut device = device_from_op(op, nodes);
@@ -32,7 +32,7 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
         tracing::warn!("{} of {} failed: {reply}", op.operation, op.resource);
     }
     let mut listed = None;
-    // Every time, because outlets can be rewired.
+    // List the targets on every start and monitor, because outlets can be rewired.
     if succeeded && needs_listing {
         match registry.list_targets(&call, timeout.saturating_sub(elapsed())).await {
             Ok(found) => {
@@ -61,7 +61,7 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
     }
 }
 
-/// The device, without the parameters that only the fencer uses.
+/// Builds the fence device for `op`, separating the fencer's own options from the agent's parameters.
 fn device_from_op(op: &ResourceOp, nodes: &[NodeName]) -> Device {
     let pairs = op.params.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let nodes: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_outlet_is_not_for_two_hosts() {
+    async fn single_outlet_cannot_fence_two_hosts() {
         let both = ("pcmk_host_list", "n1 n2");
         assert_eq!(run_pdu_operation("start", "", &[both]).await.rc, 0);
         let outcome = run_pdu_operation("start", "", &[both, ("port", "3")]).await;

@@ -32,13 +32,13 @@ use rota_host::clock::now;
 /// How often the DC looks for a check that is due.
 const SCHEDULE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// For one status query. `fence_ipmilan` needs 17 s with some BMCs.
+/// The timeout of one power status query. `fence_ipmilan` needs 17 s with some BMCs.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(40);
 
-/// For all queries from one node. The targets of a device are queried sequentially.
+/// The timeout for all device queries from one node, which queries each device's targets sequentially.
 const NODE_TIMEOUT: Duration = Duration::from_secs(180);
 
-/// How soon a check yields to real fencing.
+/// How often a running device check polls for real fencing, which aborts the check.
 const PREEMPT_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How long a lost node may still appear reachable.
@@ -50,7 +50,7 @@ const SKIP_NODE_SECONDS: i64 = 600;
 /// How many devices are checked at once. Each check may be a process.
 const CONCURRENT_CHECKS: usize = 64;
 
-/// An outage of the BMC network must not fill the status with a warning for each remote node.
+/// Caps the fencing warnings for remote nodes, so that a BMC network outage does not flood the status.
 const REMOTE_WARNINGS_MAX: usize = 5;
 
 /// Runs device checks and holds their results. Clones share state.
@@ -103,7 +103,7 @@ impl FencingSetup {
     }
 }
 
-/// Warnings for the status report. Nodes without any device are reported elsewhere.
+/// Status warnings about nodes whose fence devices have problems. Nodes without a device are reported elsewhere.
 pub fn coverage_warnings(
     snapshot: &StatusSnapshot,
     checks: Vec<DeviceCheck>,
@@ -127,13 +127,13 @@ pub fn coverage_warnings(
     warnings
 }
 
-/// Encodes results for a peer.
+/// Encodes fence device check results for sending to a peer.
 fn encode_checks(checks: &Vec<DeviceCheck>) -> Result<Looks, Status> {
     let bytes = rmp_serde::to_vec_named(checks);
     bytes.map(|checks| Looks { looks: checks }).map_err(|error| Status::internal(error.to_string()))
 }
 
-/// Decodes a peer's results.
+/// Decodes the fence device check results that a peer sent.
 fn decode_checks(checks: &Looks) -> Result<Vec<DeviceCheck>, Status> {
     rmp_serde::from_slice(&checks.looks)
         .map_err(|error| Status::invalid_argument(error.to_string()))
@@ -155,7 +155,7 @@ impl FencingHandler for DeviceChecker {
 }
 
 impl DeviceChecker {
-    /// Starts without results.
+    /// Creates a fence device checker that has no results yet.
     pub fn new(
         inputs: InputSender,
         peers: Arc<PeerConnections>,
@@ -165,7 +165,7 @@ impl DeviceChecker {
         Self { inputs, peers, me, registry, results: Arc::default() }
     }
 
-    /// The latest results from all nodes.
+    /// The latest fence device check results from all nodes.
     pub fn results(&self) -> Vec<DeviceCheck> {
         self.results.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -192,7 +192,7 @@ impl DeviceChecker {
     ) -> Result<TryDevicesReply, Status> {
         if !request.node.is_empty() {
             let node = NodeName::from(request.node.as_str());
-            // A manual confirmation needs the power status of a node that is being fenced.
+            // Named devices are checked even during fencing: manual confirmation needs the power status.
             match request.devices.is_empty() {
                 true => self.abort_on_fencing(self.check_from_node(&node, request.devices)).await?,
                 false => self.check_from_node(&node, request.devices).await?,
@@ -244,7 +244,7 @@ impl DeviceChecker {
         self.record(results.clone());
         self.broadcast(&snapshot, &results);
         for change in super::cleanup::failure_cleanups(&snapshot.state.cib, &results) {
-            // Fails without quorum; the next check repeats it.
+            // The cleanup fails without quorum; the next device check retries it.
             self.inputs.submit(ClientRequest::Change(change)).await;
         }
         Ok(())
@@ -262,7 +262,7 @@ impl DeviceChecker {
         }
     }
 
-    /// Returns when a fencing is under way that still may succeed.
+    /// Completes as soon as a fencing operation that may still succeed is in progress.
     async fn await_fencing_start(&self) {
         loop {
             let fencing = self.inputs.query(|node| node.pending_actions().fencing).await;
@@ -341,7 +341,7 @@ impl DeviceChecker {
         checks
     }
 
-    /// A device that reports a running node as off controls another host.
+    /// Rejects an "off" reply if the target node is still running, which means that the device controls another host.
     async fn verify_off_reply(&self, reply: Reply, target: Option<&NodeName>) -> Reply {
         let Some(target) = target.filter(|_| reply == Reply::Off) else { return reply };
         let boot = || {
@@ -381,12 +381,12 @@ impl DeviceChecker {
             });
             let Some(snapshot) = query.await else { return };
             let Some(snapshot) = snapshot else {
-                // The new DC tracks configuration changes.
+                // This node is not the DC, so it stops tracking device configuration changes.
                 configured_at.clear();
                 continue;
             };
             let now = now().wall;
-            // Slow with thousands of resources, and this thread also carries peer messages.
+            // Build the setup on a blocking thread: it is slow for large CIBs and would delay peer messages.
             let is_busy = !snapshot.doings.is_empty();
             let Ok(mut setup) =
                 spawn_blocking(move || FencingSetup::from_snapshot(&snapshot, now)).await

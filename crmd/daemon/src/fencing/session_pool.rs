@@ -9,7 +9,7 @@ use rota_node::status_snapshot::StatusSnapshot;
 use crate::inputs::InputSender;
 use rota_host::clock::now;
 
-/// Runs until the daemon ends.
+/// Periodically refreshes the IPMI sessions that this node needs for fencing, until the daemon exits.
 pub async fn maintain_ipmi_sessions(inputs: InputSender, me: NodeId) {
     // A BMC that rejected the login is skipped until its parameters change. Its monitor reports the
     // error.

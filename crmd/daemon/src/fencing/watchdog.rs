@@ -52,12 +52,12 @@ enum DeviceError {
     Io(#[from] io::Error),
 }
 
-/// A watchdog without it is stopped by a daemon that dies.
+/// The `WDIOF_MAGICCLOSE` flag. Without magic close, a daemon crash would disarm the watchdog.
 const HAS_MAGIC_CLOSE: u32 = 0x0100;
 
 const IPMI_PARAMETERS: &str = "/sys/module/ipmi_watchdog/parameters";
 
-/// In seconds. Below this the device's own timeout is kept.
+/// The lower bound, in seconds, when trying shorter timeouts. If none is accepted, the device keeps its own.
 const TIMEOUT_MIN: i32 = 3;
 
 /// `struct watchdog_info`.
@@ -69,7 +69,7 @@ struct WatchdogInfo {
     identity: [u8; 32],
 }
 
-/// The device, open while it is armed.
+/// The hardware watchdog. Its device file is open only while it is armed.
 pub struct Watchdog {
     path: Option<PathBuf>,
     device: Option<OpenWatchdog>,
@@ -84,7 +84,7 @@ struct OpenWatchdog {
 }
 
 impl Watchdog {
-    /// Does not open the device, because that arms it.
+    /// Creates a disarmed watchdog. The device is not opened yet, because opening it arms it.
     pub fn from_settings(settings: &Settings) -> Self {
         Self { path: settings.watchdog_device(), device: None, last_reported: None }
     }
@@ -128,7 +128,7 @@ impl Watchdog {
             Some(open) => open,
             None => self.device.insert(open_device(path).map_err(explain)?),
         };
-        // Feed it first: it is armed even if its timeout cannot be set.
+        // Feed the watchdog first: it is armed even if its timeout cannot be set.
         open.file.write_all(b"\0").map_err(|error| explain(error.into()))?;
         if let Some((_, actual)) =
             open.requested_and_actual_s.filter(|(requested, _)| *requested == requested_s)
@@ -155,7 +155,7 @@ fn open_device(path: &Path) -> Result<OpenWatchdog, DeviceError> {
         })?;
     let info = read_watchdog_info(&file).map_err(DeviceError::NotAWatchdog)?;
     if let Err(reason) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
-        // Opening it has armed it.
+        // Disarm the watchdog, which opening the device has armed.
         let _ = file.write_all(b"V");
         return Err(reason);
     }
@@ -174,7 +174,7 @@ fn check_driver(info: &WatchdogInfo, ipmi_parameters: &Path) -> Result<(), Devic
     if info.identity.starts_with(b"IPMI\0") {
         let action = std::fs::read_to_string(ipmi_parameters.join("action"))
             .map_err(DeviceError::UnreadableIpmiAction)?;
-        // `has_nowayout` misses it beside a second watchdog driver.
+        // Check nowayout again: `has_nowayout` misses ipmi_watchdog if a second driver is loaded.
         if is_flag_set(&ipmi_parameters.join("nowayout")) {
             tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
         }
@@ -189,7 +189,8 @@ fn check_driver(info: &WatchdogInfo, ipmi_parameters: &Path) -> Result<(), Devic
     Ok(())
 }
 
-/// Disables the pretimeout: by default hpwdt panics the host 9 s early. Returns the seconds of one that remains.
+/// Disables the pretimeout, with which hpwdt by default panics the host 9 s early. Returns the pretimeout in seconds if
+/// it could not be disabled.
 #[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
 fn clear_pretimeout(file: &File) -> Option<i32> {
     nix::ioctl_readwrite!(set, b'W', 8, i32);
@@ -211,7 +212,7 @@ fn has_nowayout(device: &Path) -> bool {
     // /dev/watchdog is an alias of the first device.
     let name = if name == "watchdog" { "watchdog0".as_ref() } else { name };
     let known = Path::new("/sys/class/watchdog").join(name);
-    // ipmi_watchdog does not appear in that class.
+    // ipmi_watchdog does not appear in /sys/class/watchdog, so fall back to its module parameters.
     let flag = if known.exists() { known } else { IPMI_PARAMETERS.into() };
     is_flag_set(&flag.join("nowayout"))
 }
@@ -229,7 +230,7 @@ fn read_watchdog_info(file: &File) -> nix::Result<WatchdogInfo> {
     Ok(info)
 }
 
-/// Returns the actual timeout. Devices round it, and some have a fixed one.
+/// Sets the watchdog timeout and returns the actual value, which the device may round or keep fixed.
 #[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
 fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
     nix::ioctl_readwrite!(set, b'W', 6, i32);
@@ -247,7 +248,7 @@ fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
     u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
 }
 
-/// Resets the host immediately, unless this daemon shares it with others.
+/// Resets the host immediately. Only the system daemon does so, because other instances may share their host.
 pub fn reset_host(settings: &Settings) {
     if settings.is_system_daemon() {
         tracing::error!("resetting this host (fence-reaction=panic)");

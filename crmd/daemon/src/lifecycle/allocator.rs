@@ -6,10 +6,10 @@
 
 use nix::libc;
 
-/// Below the size of sled's unused histograms, so that their pages are never touched.
+/// The mmap threshold. It is below the size of sled's unused histograms, so their pages are never touched.
 const MMAP_THRESHOLD: libc::c_int = 256 << 10;
 
-/// Fixes the mmap threshold.
+/// Sets glibc's mmap threshold to a fixed value.
 #[expect(unsafe_code, reason = "nix has no wrapper for mallopt")]
 pub fn configure() {
     // SAFETY: the call takes two integers, and only sets a parameter of the allocator.

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use rota_host::files;
 
-/// An uptime that resets the back-off.
+/// The uptime after which a start counts as successful and the restart back-off is reset.
 pub const STABLE_UPTIME: Duration = Duration::from_secs(2);
 
-/// The first delay.
+/// The restart delay after the first failed start.
 pub const DELAY_MIN: Duration = Duration::from_millis(100);
-/// The longest delay.
+/// The upper limit of the restart delay.
 pub const DELAY_MAX: Duration = Duration::from_secs(5);
 
 /// The file that counts consecutive failed starts.
@@ -21,7 +21,7 @@ const FAILED_STARTS_FILE: &str = "failed-starts";
 pub fn restart_delay(run_dir: &Path, uptime: Duration, was_idle: bool) -> Duration {
     let path = run_dir.join(FAILED_STARTS_FILE);
     if uptime >= STABLE_UPTIME {
-        // Usually the file does not exist.
+        // Reset the count of failed starts; the file usually does not exist.
         let _ = std::fs::remove_file(path);
         return Duration::ZERO;
     }
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_delay_doubles_up_to_a_limit() {
+    fn restart_delay_doubles_up_to_a_limit() {
         let run = tempfile::tempdir().unwrap();
         let brief = Duration::from_millis(10);
         let waits: Vec<u128> =

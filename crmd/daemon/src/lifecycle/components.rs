@@ -39,13 +39,13 @@ use crate::storage::health::DiskHealth;
 use crate::storage::saved_configs::SavedConfigurations;
 use crate::{admin, observer, peer};
 
-/// What is created before the Raft store, or with it.
+/// The components that are created before or together with the Raft store.
 pub struct BaseComponents {
     /// The configuration directory.
     pub directory: ConfigDir,
     /// This node's settings.
     pub settings: Settings,
-    /// This start of the daemon.
+    /// Identifies this run of the daemon by boot id and start number.
     pub incarnation: Incarnation,
     /// The event loop's queue.
     pub inputs: InputSender,
@@ -181,8 +181,7 @@ fn build_reporter(
     }
 }
 
-/// Shared by all users of fence agents, so that fencing finds the metadata that monitors have
-/// cached.
+/// Creates the fence agent registry. It is shared, so that fencing can use the metadata that monitors cached.
 fn fence_agent_registry(settings: &Settings) -> Registry {
     Registry::default().with_tools(ClusterToolPaths {
         directory: settings.effective_tools_dir(),

@@ -1,16 +1,16 @@
 //! CPU priority for the threads that keep this node a member, so that busy agents cannot starve them.
 //!
-//! They are not real-time threads like the heartbeat thread: applying a large change takes long, and would stall
-//! every other process on that CPU.
+//! Unlike the heartbeat thread, the prioritised threads are not real-time: applying a large change takes long, and
+//! would stall every other process on that CPU.
 
 use std::io;
 
 use nix::libc;
 
-/// About nine times the CPU share of an ordinary process.
+/// The nice value of prioritised threads, which gives about nine times an ordinary process's CPU share.
 const NICE: i32 = -10;
 
-/// Raises the calling thread. Threads and processes that it starts run at normal priority.
+/// Raises the calling thread's CPU priority. Threads and processes that it starts run at normal priority.
 pub fn raise_thread_priority(thread: &str) {
     if let Err(error) = try_raise_priority() {
         tracing::warn!(%error, "could not raise the CPU priority of the {thread}, so busy agents can delay it");

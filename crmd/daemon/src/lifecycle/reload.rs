@@ -23,16 +23,16 @@ use crate::inputs::{InputSender, LoopInput};
 use crate::rpc::RequestGate;
 use rota_host::files;
 
-/// Set in the successor's environment to `0` if there is no quorum for it to wait for.
+/// The environment variable that tells a re-executed daemon whether to wait for quorum (`0`: do not wait).
 pub const HAD_QUORUM_ENV: &str = "ROTA_RELOAD_QUORUM";
 
-/// How long one attempt to drain holds back new writes. Agents write attributes within their own timeouts.
+/// How long one drain attempt may block new writes. It is short because agents' writes count against their timeouts.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// How long a reload waits for slow requests, such as manual fencing, before it is refused.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(25);
 
-/// How long a successor holds back clients while it rejoins.
+/// How long a re-executed daemon delays client requests while it rejoins the cluster.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a reload waits for its snapshot to become durable.
@@ -46,7 +46,7 @@ pub struct WritePauseGuard<'a> {
     _gate_lock: RwLockWriteGuard<'a, ()>,
 }
 
-/// This daemon's part in the reload that started it and in the next one.
+/// Manages the locks and the request gate, both when this daemon takes over and when it is replaced.
 pub struct ReloadCoordinator {
     run_dir: PathBuf,
     locks: Locks,
@@ -57,7 +57,7 @@ pub struct ReloadCoordinator {
 }
 
 impl ReloadCoordinator {
-    /// Call this early: it tells clients that a successor is starting.
+    /// Creates the coordinator. Call it early: after a reload, its lock tells clients that a new daemon is starting.
     pub fn new(run_dir: &Path, is_successor: bool) -> Self {
         let locks = Locks::for_socket(&run_dir.join("rota.sock"));
         let held = is_successor.then(|| locks.acquire(&[Lock::Starting], Duration::ZERO).ok());
@@ -71,12 +71,12 @@ impl ReloadCoordinator {
         }
     }
 
-    /// The gate that services must pass.
+    /// The gate that holds back client requests during a reload.
     pub fn gate(&self) -> Arc<RequestGate> {
         Arc::clone(&self.gate)
     }
 
-    /// Begins to answer clients. A successor first catches up, or it would report lost quorum and stale values.
+    /// Starts answering clients. A reloaded daemon first catches up, or it would report lost quorum and stale values.
     pub async fn start_serving(&mut self, inputs: &InputSender) {
         if self.must_rejoin && timeout(REJOIN_TIMEOUT, await_catch_up(inputs)).await.is_err() {
             tracing::warn!(
@@ -95,9 +95,9 @@ impl ReloadCoordinator {
     /// Pauses client writes.
     ///
     /// # Errors
-    /// As [`drain_writes`].
+    /// If writes in flight do not finish in time; see [`drain_writes`].
     pub async fn pause_writes(&self, has_quorum: bool) -> Result<Option<WritePauseGuard<'_>>> {
-        // Without our lock, `rotad reload` pauses the clients.
+        // If this daemon does not hold the reload lock, `rotad reload` pauses the clients instead.
         drain_writes(&self.gate, self.lock_guard.as_ref().map(|_| &self.locks), has_quorum).await
     }
 
@@ -110,8 +110,8 @@ impl ReloadCoordinator {
     }
 }
 
-/// Writes a snapshot, so that the successor need not replay this daemon's entries. The history cannot be rebuilt
-/// from a snapshot, so it is flushed too.
+/// Writes a Raft snapshot before a reload, so that the new daemon need not replay this daemon's entries. Also flushes
+/// the event history, which cannot be rebuilt from a snapshot.
 ///
 /// # Errors
 /// If a disk is stalled. `exec` waits for threads that hang in a write, and the node would be fenced meanwhile.
@@ -164,7 +164,7 @@ async fn await_catch_up(inputs: &InputSender) {
 /// that may repair the node.
 ///
 /// # Errors
-/// If there is quorum and no such moment comes.
+/// If the node has quorum and writes are still in flight when the drain timeout expires.
 async fn drain_writes<'a>(
     gate: &'a RequestGate,
     locks: Option<&Locks>,

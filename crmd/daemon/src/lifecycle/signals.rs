@@ -25,7 +25,7 @@ use rota_host::systemd;
 /// How long resources may take to move away. `rota cluster stop` waits as long.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
-/// A few heartbeat intervals, for the peers to learn of the reload.
+/// How long to wait for the peers to learn of a reload: a few heartbeat intervals.
 const ANNOUNCE_TIME: Duration = Duration::from_millis(150);
 
 /// Signals within this time count as one: the supervisor forwards a signal that may have reached
@@ -46,25 +46,25 @@ pub struct Signals {
     terminate: Signal,
     interrupt: Signal,
     hangup: Signal,
-    /// What SIGHUP triggers.
+    /// Coordinates the reload that SIGHUP triggers.
     pub reload: ReloadCoordinator,
 }
 
 /// The running components that signals act on.
 pub struct DaemonHandles {
-    /// The node.
+    /// The event loop's input queue.
     pub inputs: InputSender,
     /// Announces a reload to the peers.
     pub heartbeat: Weak<Handle>,
-    /// Is flushed before a reload.
+    /// The recorder of the event history, which is flushed before a reload.
     pub observer: Weak<LogObserver>,
-    /// For finishing queued writes.
+    /// The file write queue, which is flushed before a reload.
     pub files: FileQueue,
 }
 
 impl DaemonHandles {
     fn announce_reload(&self, is_reloading: bool) {
-        // A heartbeat thread that has exited ends the daemon anyway.
+        // Ignore errors: if the heartbeat thread has exited, the daemon exits anyway.
         let _ = self.heartbeat.upgrade().map(|heartbeat| heartbeat.announce_reexec(is_reloading));
     }
 }
@@ -78,7 +78,7 @@ pub fn block_signals() {
 /// Installs the handlers and unblocks the signals. Call it before starting threads, which inherit
 /// the signal mask.
 pub fn install_handlers(run_dir: &Path) -> Result<Signals> {
-    // The listeners also work in a runtime that is created later.
+    // A temporary runtime suffices: Tokio's signal listeners also work in a runtime created later.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
     let runtime = runtime.context("could not install signal handlers")?;
     let _guard = runtime.enter();
@@ -97,8 +97,8 @@ pub fn install_handlers(run_dir: &Path) -> Result<Signals> {
     Ok(signals)
 }
 
-/// Raises a termination signal that the predecessor did not act on. Any thread can receive a signal
-/// right up to `exec`, so the handler itself records it.
+/// Re-raises a termination signal that arrived unhandled before a reload. The signal handler itself records signals in
+/// `file`, because any thread can receive one right up to `exec`.
 fn preserve_pending_signals(file: &Path) -> std::io::Result<()> {
     if is_successor() && file.metadata().is_ok_and(|file| file.len() > 0) {
         raise(Number::SIGTERM)?;
@@ -151,7 +151,7 @@ pub fn handle(signals: Signals, daemon: DaemonHandles) {
             if let Some(Err(reason)) = inputs.submit(ClientRequest::Leave).await {
                 tracing::error!("could not shut down: {reason}");
             }
-            // The loop ends the process when the node has left.
+            // Wait forever: the event loop ends the process once the node has left the cluster.
             std::future::pending::<()>().await;
         };
         tokio::select! {
@@ -172,13 +172,13 @@ async fn re_execute(
     is_stopping: &AtomicBool,
     reload: &ReloadCoordinator,
 ) -> String {
-    // A successor would not know that it was to leave.
+    // Refuse a reload during shutdown: the new daemon would not know that the node is leaving.
     const LEAVING: &str = "this node is shutting down";
     let inputs = &daemon.inputs;
     let state =
         inputs.query(|node| (node.state().feature_level(), node.is_quorate(), node.is_leaving()));
     let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
-    // A successor that cannot start, or cannot read the Raft log, would get this node fenced.
+    // A new binary that cannot start, or cannot read the Raft log, would get this node fenced.
     if let Err(reason) = check_successor(level).await {
         return format!("the installed rotad binary cannot take over: {reason}");
     }
@@ -250,9 +250,9 @@ async fn check_successor(level: u32) -> Result<(), SuccessorError> {
 /// Executes the binary on disk, which adopts the running resources. Returns only on failure.
 fn exec_successor(has_quorum: bool, extra_time: Duration) -> std::io::Error {
     let mut args = std::env::args_os();
-    // After an upgrade, /proc/self/exe is the old binary.
+    // Use argv[0], because after an upgrade /proc/self/exe still refers to the old binary.
     let program = args.next().unwrap_or_default();
-    // The successor inherits the mask and pending signals.
+    // Block signals across `exec`; the new daemon inherits the mask and any pending signals.
     block_signals();
     rota_host::logging::flush();
     systemd::extend_watchdog(extra_time);

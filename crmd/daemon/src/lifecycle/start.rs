@@ -118,14 +118,14 @@ fn run_with_runtime(directory: ConfigDir, settings: Settings) -> Result<ExitCode
     let signals = signals::install_handlers(&settings.run_dir)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
-        // Calls that hang on a failed disk keep their threads, and fencing must still get one.
+        // Calls that hang on a failed disk occupy their threads, and fencing must still get a thread.
         .max_blocking_threads(8_192)
         .thread_name("io")
         .enable_all()
         .build()
         .context("could not initialise rotad's networking and timers")?;
     priority::raise_thread_priority("event loop");
-    // This runs on the only worker, which carries the peer messages. The blocking threads keep normal priority.
+    // Prioritise the only Tokio worker, which carries peer messages. Blocking threads are unaffected.
     runtime.spawn(async { priority::raise_thread_priority("peer I/O thread") });
     let result = {
         let _guard = runtime.enter();
@@ -152,7 +152,7 @@ fn run_node(directory: ConfigDir, settings: Settings, signals: Signals) -> Resul
     let (inputs, queue) = mpsc::channel();
     let inputs = InputSender::new(inputs);
     let keys = Arc::new(KeyManager::open(&directory, &settings, inputs.clone())?);
-    // Opening a large store takes longer than the peers wait for a heartbeat.
+    // Start heartbeats first: opening a large store takes longer than peers wait for a heartbeat.
     let heartbeat =
         heartbeat::start(&directory.roster()?, &settings, incarnation, &keys, inputs.clone())?;
     let files = FileQueue::start()?;
@@ -220,7 +220,7 @@ fn build_node(
     Ok(node)
 }
 
-/// Agents, peers and clients can exceed the usual limit of 1,024. Agents inherit this one.
+/// The open file limit, which agents inherit. Agents, peers and clients can exceed the usual 1,024.
 const OPEN_FILES: u64 = 16_384;
 
 fn raise_file_limit() {

@@ -20,7 +20,7 @@ use crate::logging::rotation;
 pub fn run(config: &Path) -> Result<ExitCode> {
     // Survive a logout. This fails harmlessly in a session leader.
     let _ = nix::unistd::setsid();
-    // Two daemons cannot share a store.
+    // Allow only one supervisor per configuration, because two daemons cannot share a Raft store.
     let _held = match supervisor::lock(config, supervisor::EXIT_TIMEOUT) {
         Ok(Some(held)) => Some(held),
         Ok(None) => {
@@ -57,7 +57,7 @@ async fn supervise(config: &Path) -> Result<ExitCode> {
         let started = Instant::now();
         let mut daemon = match Command::new(&program).arg("--config").arg(config).spawn() {
             Ok(daemon) => daemon,
-            // The cause may be temporary, such as lack of memory.
+            // Retry a failed spawn, whose cause may be temporary, such as lack of memory.
             Err(error) => {
                 tracing::error!(%error, "could not start rotad; retrying");
                 tokio::select! {
@@ -76,7 +76,7 @@ async fn supervise(config: &Path) -> Result<ExitCode> {
                     is_stopping = true;
                     forward_signal(&daemon, Signal::SIGTERM);
                 }
-                // The new program takes over in the same process.
+                // On SIGHUP the daemon re-executes in place, so the child process stays the same.
                 _ = hangup.recv() => forward_signal(&daemon, Signal::SIGHUP),
             }
         };

@@ -17,7 +17,7 @@ pub struct EventLog {
 }
 
 impl EventLog {
-    /// A log that starts with the names in the saved node list.
+    /// Creates an event logger that initially takes node names from the saved node list.
     pub const fn new(saved_roster: Roster) -> Self {
         Self { saved_roster, last_leader: None }
     }
@@ -87,7 +87,7 @@ fn log_event(event: &LogEvent, cluster: &ClusterState, name: impl Fn(&NodeId) ->
             let cause = cluster.describe_cause(why);
             tracing::info!("{}", event.to_string().replacen(&why.to_string(), &cause, 1));
         }
-        // Normal after a refresh. The node that ran a failed probe logs a warning with its exit code.
+        // Unexpected probe results are normal after a refresh. A failed probe is logged on its own node.
         LogEvent::Ended { node, key, unexpected: true } if key.ends_with("_monitor_0") => {
             tracing::info!("{key} on {node}: the probe found the resource active, or failed");
         }
@@ -133,7 +133,7 @@ fn log_event(event: &LogEvent, cluster: &ClusterState, name: impl Fn(&NodeId) ->
     }
 }
 
-/// The first resources that may be active on these nodes; none below feature level 31.
+/// Lists up to 12 resources that may be active on `nodes`; `None` if there are none, or below feature level 31.
 fn describe_active_resources(
     nodes: impl IntoIterator<Item = NodeId>,
     cluster: &ClusterState,

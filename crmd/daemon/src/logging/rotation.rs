@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 
-/// Files with other names are not rotated.
+/// The log's file name. Standard output is rotated only if it goes to a file of this name.
 const LOG_FILE_NAME: &str = "rotad.log";
 
 /// The size at which the log is rotated. One old file is kept.
@@ -28,11 +28,11 @@ pub fn start() -> io::Result<()> {
     std::thread::Builder::new().name("log".to_owned()).spawn(run).map(drop)
 }
 
-/// Copies and truncates, because the daemon keeps the file open.
+/// Rotates a log above `bytes_max` by copying and truncating it, because the daemon keeps the file open.
 fn rotate(log: impl AsFd, bytes_max: u64) -> io::Result<()> {
     let log = log.as_fd();
     let path = std::fs::read_link(format!("/proc/self/fd/{}", log.as_raw_fd()))?;
-    // Without `O_APPEND` the next write would leave a hole of the old length.
+    // Require `O_APPEND`: without it, the first write after truncation would leave a hole.
     let flags = OFlag::from_bits_retain(fcntl(log, FcntlArg::F_GETFL)?);
     let is_ours = path.ends_with(LOG_FILE_NAME) && flags.contains(OFlag::O_APPEND);
     if !is_ours || path.metadata()?.len() <= bytes_max {
@@ -41,7 +41,7 @@ fn rotate(log: impl AsFd, bytes_max: u64) -> io::Result<()> {
     let rotated = path.with_extension("log.1");
     let copied = std::fs::copy(&path, &rotated);
     if copied.is_err() {
-        // Free disk space matters more than old lines.
+        // Delete the partial copy: free disk space matters more than old log lines.
         let _ = std::fs::remove_file(&rotated);
     }
     File::options().write(true).open(&path)?.set_len(0)?;

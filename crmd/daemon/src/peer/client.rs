@@ -95,7 +95,8 @@ impl Credentials {
     }
 }
 
-/// An alert before authentication can be forged, and must not keep this node from becoming leader.
+/// Turns a TLS alert from an unauthenticated server into a plain connection error. Such an alert can be forged, and
+/// must not keep this node from becoming leader.
 fn discard_unauthenticated_alert(error: Error) -> Error {
     let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<TlsError>());
     match tls {

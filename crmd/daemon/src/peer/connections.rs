@@ -143,7 +143,7 @@ impl PeerConnections {
         connections.values_mut().for_each(|connection| self.update_routes(connection));
     }
 
-    /// Adapts the time limits to the cluster-wide detection time. Open streams reconnect without losing messages.
+    /// Adapts the peer timeouts to the failure detection time. Open streams reconnect without losing messages.
     pub fn set_detection_time(&self, lost_after: Option<Duration>) {
         let new = PeerTimeouts::new(lost_after);
         self.timeouts.send_if_modified(|old| std::mem::replace(old, new) != new);

@@ -1,11 +1,10 @@
 //! Prevents a split brain when hosts return after `rota cluster recover` or `rota cluster node
 //! remove`.
 //!
-//! Such hosts may be a majority of their old Raft log, and could fence the current cluster and run
-//! its resources a second time. A node that a peer rejects as removed therefore does not stand for
-//! election until it is part of a quorate membership. One faulty peer cannot exclude a node from a
-//! working cluster this way. The rejection is persisted, because the peer may be down at the next
-//! start.
+//! Removed hosts may form a majority of their old Raft group, fence the current cluster and run its resources a second
+//! time. A node that a peer rejects as removed therefore does not stand for election until it is part of a quorate
+//! membership. One faulty peer cannot exclude a node from a working cluster this way. The rejection is persisted,
+//! because the peer may be down at the next start.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,19 +23,19 @@ use crate::peer::tls_errors::WrongClock;
 use crate::warning::HostWarning;
 use rota_host::files;
 
-/// Carries the client's node name, which the server no longer knows after a removal.
+/// The gRPC metadata key for the client's node name, which the server cannot look up for a removed node.
 const NAME_HEADER: &str = "rota-node";
 
-/// A node without a log repeats its request, so an old one is obsolete.
+/// How long a peer's report that it has no Raft log stays valid. The peer repeats it while that is true.
 const EMPTY_LOG_EXPIRY: Duration = rota_node::limits::RESEND_RAFT_JOIN.saturating_mul(5);
 
-/// Peers reconnect constantly, so an older failure is obsolete.
+/// How long an observed connection failure stays valid. Peers reconnect constantly, so a lasting one is renewed.
 const OBSERVATION_EXPIRY: Duration = Duration::from_secs(10);
 
 /// How often an excluded node renews its abstention from elections.
 const ABSTAIN_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Tracks exclusion of this node and of its peers. Clones share state.
+/// Tracks whether this node or its peers are rejected as removed from the cluster. Clones share state.
 #[derive(Clone)]
 pub struct ExclusionTracker(Arc<TrackerInner>);
 
@@ -47,11 +46,11 @@ struct TrackerInner {
 
 #[derive(Default)]
 struct ExclusionState {
-    /// This incarnation has been in a quorate membership.
+    /// Whether this node has had quorum since the daemon started.
     has_joined: bool,
     /// The peer that rejected this node as removed.
     rejected_by: Option<String>,
-    /// The marker file was written.
+    /// Whether the rejection has been written to the marker file.
     is_persisted: bool,
     key_mismatch: Option<(NodeId, Instant)>,
     wrong_clock: Option<(NodeId, WrongClock, Instant)>,
@@ -61,7 +60,7 @@ struct ExclusionState {
     nodes_without_log: BTreeMap<NodeId, Instant>,
 }
 
-/// The current observations, for the status report.
+/// Recent observations of removed nodes, TLS failures and missing Raft logs, for the status report.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExclusionFindings {
     /// The peer that rejected this node as removed.
@@ -83,7 +82,7 @@ pub fn add_node_name(metadata: &mut MetadataMap, node_name: &str) {
     }
 }
 
-/// Deletes the marker, when this node recovers the cluster.
+/// Deletes the file that marks this host as removed. Called when this node recovers the cluster.
 pub fn clear_marker(state_dir: &Path) -> std::io::Result<()> {
     remove_if_exists(&marker_path(state_dir))
 }
@@ -100,7 +99,7 @@ fn marker_path(state_dir: &Path) -> PathBuf {
 }
 
 impl ExclusionTracker {
-    /// Loads the marker, if there is one.
+    /// Creates the tracker, restoring an earlier rejection from the marker file if it exists.
     pub fn open(state_dir: &Path) -> Self {
         let marker_path = marker_path(state_dir);
         let rejected_by =
@@ -120,7 +119,7 @@ impl ExclusionTracker {
         if self.update(|observed| observed.has_joined) {
             return;
         }
-        // First, or other returning hosts could elect this node meanwhile.
+        // Abstain from elections first, or other returning hosts could elect this node meanwhile.
         inputs.send(LoopInput::Event(Event::StandBack));
         if self.update(|observed| observed.rejected_by.is_some()) {
             return;
@@ -187,7 +186,7 @@ impl ExclusionTracker {
 
     /// Keeps this node out of elections while it is excluded. Returns once it has quorum.
     pub async fn abstain_while_excluded(self, inputs: InputSender) {
-        // Gives the peers time to reject this node before its first election.
+        // Abstain at startup, so that peers have time to reject this node before its first election.
         inputs.send(LoopInput::Event(Event::StandBack));
         loop {
             tokio::time::sleep(ABSTAIN_INTERVAL).await;
@@ -202,7 +201,7 @@ impl ExclusionTracker {
         }
     }
 
-    /// An operator can end the exclusion by deleting the marker.
+    /// Whether this node is still marked as removed. An operator can clear that by deleting the marker file.
     async fn is_excluded(&self) -> bool {
         if self.update(|observed| observed.is_persisted)
             && matches!(tokio::fs::try_exists(&self.0.marker_path).await, Ok(false))
@@ -217,7 +216,7 @@ impl ExclusionTracker {
         self.update(|observed| observed.rejected_by.is_some())
     }
 
-    /// This node has quorum, so the peer that rejected it belongs to another cluster.
+    /// Clears the exclusion once this node has quorum: any peer that rejected it belongs to another cluster.
     fn mark_joined(&self) {
         let was_excluded = self.update(|observed| {
             (observed.has_joined, observed.is_persisted) = (true, false);
@@ -230,14 +229,14 @@ impl ExclusionTracker {
 }
 
 impl ExclusionFindings {
-    /// Adds the warnings for a report.
+    /// Adds status warnings about removed hosts, key mismatches, wrong clocks and lost Raft logs.
     pub fn add_warnings(
         &self,
         warnings: &mut Vec<HostWarning>,
         report: &StatusReport,
         state: &ClusterState,
     ) {
-        // A member may briefly have newer keys during a rotation.
+        // Report a key mismatch only without quorum: a member may briefly have newer keys in a rotation.
         let other_keys = self.key_mismatch.filter(|_| !report.quorum);
         let name = |node: NodeId| {
             state.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
@@ -251,7 +250,7 @@ impl ExclusionFindings {
             warnings.push(HostWarning::PeerKeysDiffer { node: name(by).as_str().into() });
         }
         warnings.extend(self.lost_logs_warning(report));
-        // The name may have been reused by a node that must not be destroyed.
+        // Say so if a current node reuses the name, so that the operator does not destroy the wrong host.
         let disambiguate = |name: &String| match state.node_named(&name.as_str().into()) {
             Some(_) => format!("an earlier {name} (not the present node of that name)"),
             None => name.clone(),
@@ -263,7 +262,7 @@ impl ExclusionFindings {
         }
     }
 
-    /// A node without a log cannot vote, so a leader may be impossible to elect.
+    /// Warns if so many voters have lost their Raft logs, and thus their votes, that no leader can be elected.
     fn lost_logs_warning(&self, report: &StatusReport) -> Option<HostWarning> {
         let voters = report.nodes.iter().filter(|node| node.votes);
         let (lost, left): (Vec<_>, Vec<_>) =
@@ -302,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn removing_the_marker_takes_effect_without_a_restart() {
+    fn deleting_the_exclusion_marker_takes_effect_without_a_restart() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let state = tempfile::tempdir().unwrap();
         std::fs::write(marker_path(state.path()), "n3").unwrap();

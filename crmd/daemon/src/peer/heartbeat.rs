@@ -16,7 +16,7 @@ use crate::inputs::{InputSender, LoopInput};
 use crate::peer::keys::KeyManager;
 use crate::peer::links;
 
-/// Starts the thread. Its reports arrive as events, and it stops when the handle is dropped.
+/// Starts the heartbeat thread. Its reports arrive as events, and it stops when the handle is dropped.
 pub fn start(
     roster: &Roster,
     settings: &Settings,
@@ -58,7 +58,7 @@ pub fn peer_addresses(roster: &Roster, me: NodeId) -> Vec<PeerAddresses> {
         .collect()
 }
 
-/// The thread's view of the links. Blocks until it answers.
+/// Queries the heartbeat thread for the state of the links. Blocks until the thread answers.
 pub fn status(handle: &Weak<Handle>) -> Option<NetStatus> {
     handle.upgrade()?.status().ok()
 }

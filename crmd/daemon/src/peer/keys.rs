@@ -40,7 +40,7 @@ struct NodeKeys {
     cross_certificates: Vec<String>,
 }
 
-/// How many rotations the cross-certificates reach back.
+/// The maximum number of cross-certificates to keep, one for each past key rotation.
 const CROSS_CERTIFICATES_MAX: usize = 8;
 
 /// The TLS configuration for peer connections.
@@ -54,7 +54,7 @@ pub struct PeerTlsConfig {
     pub oldest_trusted_generation: u64,
 }
 
-/// The key ring and what is derived from it.
+/// Holds this node's cluster keys and the TLS configuration derived from them.
 pub struct KeyManager {
     me: NodeId,
     directory: ConfigDir,
@@ -103,12 +103,12 @@ impl KeyManager {
         self.tls.subscribe()
     }
 
-    /// Outgoing connections that trusted keys older than this generation must reconnect.
+    /// Subscribes to the key generation below which outgoing connections must reconnect.
     pub fn outgoing_generation(&self) -> watch::Receiver<u64> {
         self.outgoing_generation.subscribe()
     }
 
-    /// Incoming connections that trusted keys older than this generation must be closed.
+    /// Subscribes to the key generation below which incoming connections must be closed.
     pub fn incoming_generation(&self) -> watch::Receiver<u64> {
         self.incoming_generation.subscribe()
     }
@@ -136,7 +136,7 @@ impl KeyManager {
     /// Performs one rotation step, and acknowledges it once it is on disk. The node repeats a step
     /// that fails.
     pub fn rotate(&self, change: &KeyRotation, heartbeat: &Weak<net::Handle>) -> Result<()> {
-        // A copy, so that readers do not wait for the disk. Steps run one at a time.
+        // Work on a copy of the key ring, so that readers do not wait for the disk. Steps never overlap.
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let make = |keys: &KeySet| NodeKeys::from_key_set(keys, self.me, &ring.current.keys);
         if let Some(new) = ring.after_step(change, make)? {
@@ -256,7 +256,7 @@ impl PeerTlsConfig {
             server: ServerTlsConfig::new()
                 .identity(server_identity)
                 .client_ca_root(Certificate::from_pem(trusted))
-                // A joining host has no certificate yet. The peer service requires one.
+                // Allow clients without a certificate, so that hosts can join. The peer service still requires one.
                 .client_auth_optional(true),
             oldest_trusted_generation: others.fold(ring.current.number, u64::min),
         })

@@ -16,7 +16,7 @@ use crate::warning::HostWarning;
 
 /// Validates and applies changes of this node's links.
 pub struct LocalLinks {
-    /// Its `links` are kept equal to the addresses that heartbeats use.
+    /// A copy of the node's settings, whose `links` track the addresses that heartbeats currently use.
     settings: Settings,
 }
 
@@ -69,7 +69,7 @@ impl LocalLinks {
         )))
     }
 
-    /// Moves heartbeats and the peer server to these addresses. Returns whether they have moved.
+    /// Rebinds heartbeats and the peer server to `links`. Returns whether the addresses were changed.
     pub fn listen_on(
         &mut self,
         links: &[SocketAddr],
@@ -144,7 +144,7 @@ pub fn warn_of_unbound(warnings: &mut Vec<HostWarning>, local_node: &NodeName, h
     }
 }
 
-/// Heartbeats use UDP, so a link looks healthy even if its TCP port is in use.
+/// Warns of TCP ports that another program uses. Such a link still looks healthy, because heartbeats use UDP.
 pub fn warn_of_ports_in_use(
     warnings: &mut Vec<HostWarning>,
     local_node: &NodeName,
@@ -162,7 +162,7 @@ pub fn warn_of_ports_in_use(
 /// The addresses that no interface has, with their link numbers.
 fn missing_addresses(addresses: &[SocketAddr]) -> Vec<(usize, IpAddr)> {
     let links = addresses.iter().map(SocketAddr::ip).enumerate();
-    // Skip removed links, wildcards and 127.0.0.0/8, of which only one address is listed.
+    // Skip removed links, wildcards and 127.0.0.0/8, since interfaces list only one loopback address.
     let named = links.filter(|(_, ip)| !ip.is_unspecified() && !ip.is_loopback());
     named.filter(|(_, ip)| matches!(is_local(*ip), Ok(false))).collect()
 }

@@ -45,7 +45,7 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The services for remote nodes, which share the peers' port.
 pub trait RemoteServices: Send + Sync {
-    /// Adds them to a server that trusts keys from this generation on.
+    /// Adds the remote node services to `router`, which trusts keys of `trusted_generation` and later.
     fn add_services(&self, router: Router, trusted_generation: u64) -> Router;
 }
 
@@ -53,13 +53,13 @@ pub trait RemoteServices: Send + Sync {
 pub struct PeerHandlers {
     /// This node's name.
     pub name: NodeName,
-    /// Receives messages and join requests.
+    /// The event loop's input queue, which receives peer messages and join requests.
     pub inputs: InputSender,
     /// Authenticates connections.
     pub keys: Arc<KeyManager>,
     /// Records requests from removed nodes.
     pub exclusion: ExclusionTracker,
-    /// Knows the state of the links.
+    /// The heartbeat thread, which reports the state of the links.
     pub heartbeat: Weak<Handle>,
     /// Answers requests about fence devices.
     pub fencing: Box<dyn FencingHandler>,
@@ -79,7 +79,7 @@ pub struct PeerListener {
     /// The ids of removed nodes.
     removed_nodes: watch::Sender<BTreeSet<NodeId>>,
     dedup: Dedup,
-    /// By link number.
+    /// The listen addresses, indexed by link number.
     addresses: watch::Sender<Vec<SocketAddr>>,
     listener_tasks: Arc<Mutex<BTreeMap<SocketAddr, AbortHandle>>>,
     /// Addresses whose port was in use at the last attempt.
@@ -160,7 +160,7 @@ impl PeerListener {
                     logged = None;
                     self.accept(listener).await;
                 }
-                // Logged once: an interface may stay down for months.
+                // Log each kind of error only once, because an interface may stay down for months.
                 Err(error) if logged != Some(error.kind()) => {
                     tracing::warn!(%address, ?error, "could not listen for connections from other nodes; retrying");
                     logged = Some(error.kind());
@@ -220,7 +220,7 @@ impl PeerListener {
         let router = Server::builder()
             .tls_config(tls.server.clone())?
             .max_concurrent_streams(STREAMS_MAX)
-            // Streams from a peer that lost power would otherwise stay open.
+            // Use keepalives to close the streams of a peer that lost power.
             .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
             .add_service(restrict_to_members(
                 peers,

@@ -4,24 +4,24 @@ use std::time::Duration;
 
 use crate::config::timing;
 
-/// The limits for one detection time.
+/// The timeouts of peer connections, derived from the failure detection time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerTimeouts {
     /// After this time the TCP connection is retried, possibly on another link.
     pub connect: Duration,
-    /// The kernel of a frozen host still accepts connections, so the handshake needs its own limit.
+    /// The TLS handshake timeout, needed because the kernel of a frozen host still accepts connections.
     pub handshake: Duration,
-    /// How often an idle stream is tested.
+    /// The interval between keepalive pings on an idle stream.
     pub keepalive_interval: Duration,
-    /// How long the peer's host may leave that test, or any other data, unacknowledged.
+    /// How long the peer's host may leave a keepalive ping, or any other data, unacknowledged.
     pub keepalive: Duration,
 }
 
 impl PeerTimeouts {
-    /// The limits for this cluster-wide detection time.
+    /// Computes the timeouts for the cluster-wide failure detection time `lost_after`.
     pub fn new(lost_after: Option<Duration>) -> Self {
-        // When TCP stalls on a link that still passes heartbeats, a keepalive and then one reconnect time out. Both
-        // must end before the peer counts as lost for not acknowledging requests, so each gets half of the slack.
+        // If TCP stalls while heartbeats still work, a keepalive and then one reconnect time out. Both must expire
+        // before the unresponsive peer is declared lost, so each gets half of the extra detection time.
         let share = timing::extra_detection_time(lost_after) / 2;
         Self {
             connect: Duration::from_millis(500) + share,

@@ -6,17 +6,17 @@ use std::error::Error;
 
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as TlsError};
 
-/// Whose clock is wrong.
+/// The side of a TLS connection whose wrong clock makes certificates appear invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WrongClock {
-    /// This node's.
+    /// This node's clock is wrong.
     Local,
-    /// The peer's.
+    /// The peer's clock is wrong.
     Peer,
 }
 
 impl WrongClock {
-    /// `None` if the connection failed for another reason.
+    /// Determines from a TLS error whose clock is wrong; `None` if the connection failed for another reason.
     pub fn from_error(error: &(dyn Error + 'static)) -> Option<Self> {
         use CertificateError::{Expired, ExpiredContext, NotValidYet, NotValidYetContext};
         match tls_cause(error)? {

@@ -1,8 +1,8 @@
 //! Connects the containers of bundles to this member.
 //!
-//! The scheduler describes a container as Pacemaker does, with a shared key and a control port. Here they
-//! are replaced by this host's programs and by a socket that identifies the replica. The recorded
-//! definition does not include those, so an upgrade restarts no container.
+//! The scheduler describes a container as Pacemaker does, with a shared key and a control port. This module replaces
+//! those with this host's Rota programs and a socket that identifies the replica. The replacements are not part of the
+//! recorded resource definition, so an upgrade restarts no container.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,10 +23,10 @@ use super::service::GatewayServices;
 const PACEMAKER_COMMAND: &str = "/usr/sbin/pacemaker-remoted";
 const PACEMAKER_KEY: &str = " -v /etc/pacemaker/authkey:/etc/pacemaker/authkey";
 
-/// The replicas that have run on this host since its boot.
+/// Serves the sockets of the bundle replicas that have run on this host since it booted.
 pub struct BundleReplicas {
     local_node: (NodeId, String),
-    /// Has one directory per replica, so that a container keeps its mount when the socket is replaced.
+    /// The parent of the per-replica socket directories. Containers mount a directory, so its socket can be replaced.
     sockets_dir: PathBuf,
     programs_dir: PathBuf,
     services: GatewayServices,
@@ -34,7 +34,7 @@ pub struct BundleReplicas {
 }
 
 impl BundleReplicas {
-    /// Listens on no socket yet.
+    /// Creates the component without opening any replica sockets yet.
     pub fn new(settings: &Settings, services: GatewayServices) -> Self {
         let own = std::env::current_exe().unwrap_or_default();
         Self {
@@ -53,7 +53,7 @@ impl BundleReplicas {
         }
     }
 
-    /// Adapts an operation on the container of a replica. Others are returned unchanged.
+    /// Rewrites an operation on a bundle container to use Rota's programs and socket. Other operations are unchanged.
     pub fn adapt_container_op(&self, mut op: ResourceOp, state: &ClusterState) -> ResourceOp {
         let guest = state.guest_of_resource(&op.resource).and_then(|id| state.remote(id));
         let Some(replica) = guest.filter(|it| matches!(it.kind, Kind::Replica(_))) else {
@@ -112,7 +112,7 @@ impl BundleReplicas {
     fn serve(&self, name: &NodeName) -> Result<()> {
         let dir = self.sockets_dir.join(name.as_str());
         rota_settings::permissions::prepare_state_dir(&dir)?;
-        // A socket's path is limited to 108 bytes.
+        // Bind through /proc/self/fd, because a Unix socket's path is limited to 108 bytes.
         let opened = std::fs::File::open(&dir)
             .context("could not open the directory of the socket through which a bundle container connects to the cluster")?;
         let short = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_key_and_the_control_port_are_removed() {
+    fn only_authkey_and_control_port_are_removed_from_container_options() {
         let given = format!(
             " -e PCMK_remote_port=3121{PACEMAKER_KEY} -p 10.0.0.1:80:80 -p 10.0.0.1:3121:3121 --user=root "
         );

@@ -16,18 +16,18 @@ use crate::inputs::{InputSender, LoopInput};
 /// must not displace those for live hosts.
 const BATCH_SIZE: usize = 32;
 
-/// A round sends a check this often, if it has no answer.
+/// How many times a target is sent a network check before it counts as unanswered.
 const ATTEMPTS: usize = 2;
 
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(350);
 
 type CheckTargets = Arc<Vec<CheckTarget>>;
 
-/// Runs one round at a time.
+/// Checks the networks of remote nodes over UDP, one pass over the targets at a time.
 pub struct NetworkChecks(mpsc::UnboundedSender<CheckTargets>);
 
 impl NetworkChecks {
-    /// Starts the task. Each round's result arrives as an event.
+    /// Starts the network check task. The results of each pass arrive as an event.
     pub fn start(inputs: InputSender) -> Self {
         let (sender, mut rounds) = mpsc::unbounded_channel::<CheckTargets>();
         tokio::spawn(async move {
@@ -41,9 +41,9 @@ impl NetworkChecks {
         Self(sender)
     }
 
-    /// Begins a round.
+    /// Queues one pass of network checks over `targets`.
     pub fn run(&self, targets: CheckTargets) {
-        // The task ends only with the daemon.
+        // Ignore the send result: the network check task runs until the daemon exits.
         let _ = self.0.send(targets);
     }
 }
@@ -69,7 +69,7 @@ async fn run_check_round(targets: CheckTargets, sockets: &mut Vec<Sockets>) -> V
     answered
 }
 
-/// For IPv4 and IPv6. They are kept, so that a firewall tracks each flow only once.
+/// An IPv4 and an IPv6 socket for network checks. They are reused, so that a firewall tracks each flow only once.
 #[derive(Default)]
 struct Sockets([Option<UdpSocket>; 2]);
 
@@ -85,7 +85,7 @@ impl Sockets {
             *socket = UdpSocket::bind(SocketAddr::new(any, 0)).await.ok();
         }
         if let Some(socket) = socket {
-            // Without a route or buffer space, the check stays unanswered.
+            // Ignore send errors (no route, no buffer space): the check then counts as unanswered.
             let _ =
                 tokio::time::timeout(Duration::from_millis(5), socket.send_to(datagram, to)).await;
         }
@@ -109,7 +109,7 @@ impl Sockets {
 struct CheckBatch {
     targets: CheckTargets,
     range: Range<usize>,
-    /// A target's nonce is this plus its position in the batch.
+    /// The base nonce. Each target's nonce is this value plus the target's index in the batch.
     nonce: u64,
 }
 
@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_host_answers_only_for_its_own_node() {
+    async fn network_check_is_answered_only_for_the_hosts_own_node() {
         let host = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let address = host.local_addr().unwrap();
         tokio::spawn(async move {

@@ -28,21 +28,21 @@ use crate::peer::keys::KeyManager;
 use crate::peer::server::{ConnectionHandle, RemoteServices};
 use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
 
-/// A request for a session lists the definitions of all running instances.
+/// The maximum frame size, which must fit a session request with the definitions of all running instances.
 const FRAME_MAX: usize = 1 << 20;
 
-/// A tool's request holds one attribute.
+/// The size limit of an admin request from a remote node, which holds one attribute.
 const REQUEST_MAX: usize = 64 << 10;
 
 /// How many attribute writes of all remote nodes may wait for their commit.
 const PENDING_MAX: usize = 256;
 
-/// After this time the host retries at another member.
+/// How long a remote node's join waits for its commit before the host retries at another member.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 const UNKNOWN_REMOTE_MESSAGE: &str = "this host is not a remote node of the cluster: it was removed, or another host has joined in its place";
 
-/// What all connections share.
+/// The state shared by all connections from remote nodes to this member.
 #[derive(Clone)]
 pub struct GatewayServices {
     inputs: InputSender,
@@ -94,7 +94,7 @@ impl RemoteServices for GatewayServices {
     }
 }
 
-/// How a caller shows which node it is.
+/// How a remote node authenticates: with a TLS certificate, or through its bundle container's socket.
 #[derive(Clone)]
 enum AuthMethod {
     Certificate { trusted_generation: u64 },
@@ -108,7 +108,7 @@ struct GatewayEndpoint {
 }
 
 impl GatewayEndpoint {
-    /// The first remote node that `find` returns.
+    /// Looks up a remote node with `find`. If there is none, fails with `missing`, or as unavailable without quorum.
     async fn find_remote(
         &self,
         find: impl for<'s> FnOnce(&'s ClusterState) -> Option<&'s RemoteNode> + Send + 'static,
@@ -123,7 +123,7 @@ impl GatewayEndpoint {
         }
     }
 
-    /// Uses a join token. A host whose reply was lost finds its key known.
+    /// Redeems a remote node's join token. A retry after a lost reply succeeds, because the key is already registered.
     async fn redeem_token(&self, digest: Digest, key: Digest) -> Result<RemoteNode, Status> {
         let has_token = move |it: &&RemoteNode| {
             it.key == Some(key) || it.token.is_some_and(|(known, _)| known == digest)

@@ -1,4 +1,4 @@
-//! Carries the messages between the node and the streams of remote nodes.
+//! Carries messages between this member's event loop and the gRPC streams of remote nodes.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -15,13 +15,14 @@ use tonic::{Status, Streaming};
 
 use crate::inputs::InputSender;
 
-/// A node that is this far behind loses its stream, and gets all its rows with the next one.
+/// The capacity of a remote node's send queue. On overflow the stream is closed, and the node receives the state of all
+/// its resource instances when it reconnects.
 const QUEUED_MAX: usize = 1_024;
 
-/// What a remote node receives.
+/// The stream of frames that this member sends to a remote node.
 pub type OutgoingFrames = ReceiverStream<Result<Frame, Status>>;
 
-/// The open streams. Clones share state.
+/// The open streams to remote nodes. Clones share state.
 #[derive(Clone)]
 pub struct RemoteStreams {
     inputs: InputSender,
@@ -31,7 +32,7 @@ pub struct RemoteStreams {
 #[derive(Default)]
 struct OpenStreams {
     last_id: u64,
-    /// Dropping an entry ends both directions.
+    /// The open streams by id. Removing an entry closes its stream in both directions.
     streams: BTreeMap<StreamId, StreamHandle>,
 }
 
@@ -41,7 +42,7 @@ struct StreamHandle {
 }
 
 impl RemoteStreams {
-    /// No stream is open yet.
+    /// Creates an empty registry of remote node streams.
     pub fn new(inputs: InputSender) -> Self {
         Self { inputs, open: Arc::default() }
     }
@@ -90,7 +91,7 @@ impl RemoteStreams {
 
     async fn read(&self, stream: StreamId, mut incoming: Streaming<Frame>) {
         while let Some(Ok(frame)) = incoming.next().await {
-            // A newer release may have further messages.
+            // Ignore undecodable frames, which may be message types of a newer release.
             if let Ok(message) = UpstreamMessage::decode(&frame.message) {
                 self.deliver(stream, StreamEvent::Received(message)).await;
             }

@@ -13,17 +13,17 @@ use rota_store::BackgroundLog;
 use crate::file_queue::FileQueue;
 use crate::storage::saved_configs::SavedConfigurations;
 
-/// How often other changes than those of the [`ConfigVersion`] are looked for, and a failure is retried.
+/// The interval for retrying a failed save, and for saving changes that leave the [`ConfigVersion`] unchanged.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// After a copy, the next one waits this many times as long as it took, but at most [`PAUSE_MAX`].
+/// The pause between saves, as a multiple of the last save's duration. It is capped at [`PAUSE_MAX`].
 const PAUSE_FACTOR: u32 = 4;
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// The CIB's epochs and the state of the keys.
+/// The CIB's `admin_epoch` and `epoch`, and the number and step of the key rotation.
 type ConfigVersion = (u64, u64, Option<(u64, RotationStep)>);
 
-/// Submits one copy at a time.
+/// Saves copies of the configuration in the background, one at a time.
 pub struct ConfigSaver {
     copies: SavedConfigurations,
     files: FileQueue,
@@ -31,14 +31,14 @@ pub struct ConfigSaver {
     /// Whether the node has caught up. Until then, it may be replaying old configurations.
     has_caught_up: bool,
     last_submitted: Option<(ConfigVersion, LogIndex)>,
-    /// Receives whether the running job has succeeded.
+    /// Receives whether the save in progress has succeeded.
     pending_result: Option<Receiver<bool>>,
     started_at: Instant,
     next_save_at: Instant,
 }
 
 impl ConfigSaver {
-    /// Reads the newest copy.
+    /// Creates the saver, and looks up the newest saved configuration on disk.
     pub fn new(node: &str, copies: SavedConfigurations, files: FileQueue) -> Self {
         copies.newest();
         Self {
@@ -53,7 +53,7 @@ impl ConfigSaver {
         }
     }
 
-    /// The newest copy, if the node has no Raft log.
+    /// If the node has no Raft log, returns a report of that with its newest saved configuration.
     pub fn lost_log_report(&self, node: &Node<BackgroundLog>) -> Option<LostLog> {
         (node.replica().last_index().0 == 0)
             .then(|| LostLog::new(self.node.clone(), self.copies.cached_newest()))

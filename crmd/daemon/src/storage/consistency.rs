@@ -1,4 +1,4 @@
-//! The host's side of divergence detection: computing digests, and remembering the verdict.
+//! Supports the detection of diverged replicas: computes state digests, and stores whether this node has diverged.
 
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -12,7 +12,7 @@ use crate::inputs::{InputSender, LoopInput};
 use crate::storage::store;
 use rota_host::files;
 
-/// The thread that computes digests and looks for forked stores.
+/// The thread that computes state digests and finds Raft stores that were set aside after a log conflict.
 pub struct DigestWorker(Sender<Box<DigestJob>>);
 
 impl DigestWorker {
@@ -31,7 +31,7 @@ impl DigestWorker {
 
     /// Queues a job; the result arrives as an event.
     pub fn submit(&self, job: Box<DigestJob>) {
-        // The thread ends only with the process.
+        // Ignore the send result: the digest thread runs until the process exits.
         let _ = self.0.send(job);
     }
 }
@@ -59,7 +59,7 @@ fn run_worker(queue: &Receiver<Box<DigestJob>>, inputs: &InputSender, state_dir:
     }
 }
 
-/// The verdict is about the store, so it lies inside it and is set aside with it.
+/// The path of the divergence marker. It is inside the Raft store's directory, so both are set aside together.
 fn divergence_marker(state_dir: &Path) -> PathBuf {
     store::active_store_dir(state_dir).join("diverged")
 }
@@ -69,7 +69,7 @@ pub fn is_diverged(state_dir: &Path) -> bool {
     divergence_marker(state_dir).exists()
 }
 
-/// Logs a new verdict and stores it, so that a restart does not let a diverged replica lead.
+/// Logs and stores whether this replica has diverged, so that a diverged one cannot become leader by restarting.
 pub fn record_divergence(state_dir: &Path, diverged: bool) {
     let file = divergence_marker(state_dir);
     let stored = if diverged {

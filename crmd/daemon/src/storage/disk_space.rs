@@ -12,7 +12,7 @@ use rota_ids::NodeName;
 
 const MB: u64 = 1 << 20;
 
-/// The warning threshold. The Raft log's own reserve does not count as free.
+/// The free space below which the status warns. Space reserved by the Raft log does not count as free.
 const LOW_SPACE_BYTES: u64 = 64 * MB;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
@@ -27,7 +27,7 @@ pub struct DiskSpace {
 /// The free bytes on a directory's file system, if known.
 fn free_bytes(dir: &Path) -> Option<u64> {
     let disk = statvfs(dir).ok()?;
-    // The last blocks are kept for root.
+    // Only root can use the file system's reserved blocks.
     let blocks = if geteuid().is_root() { disk.blocks_free() } else { disk.blocks_available() };
     Some(blocks.saturating_mul(disk.fragment_size()))
 }
@@ -43,7 +43,7 @@ impl DiskSpace {
     async fn monitor(self) {
         loop {
             let dir = self.state_dir.clone();
-            // `statvfs` can hang on a failed disk.
+            // Use a blocking thread, because `statvfs` can hang on a failed disk.
             if let Ok(Some(free)) = tokio::task::spawn_blocking(move || free_bytes(&dir)).await
                 && self.free_bytes.swap(free, Ordering::SeqCst) >= LOW_SPACE_BYTES
                 && free < LOW_SPACE_BYTES

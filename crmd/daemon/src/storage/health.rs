@@ -13,7 +13,7 @@ use crate::inputs::{InputSender, LoopInput};
 
 const SCRUB_INTERVAL: Duration = Duration::from_secs(60);
 
-/// A sync that takes this long is reported, for [`SLOW_SYNC_EXPIRY`].
+/// The Raft log sync duration that counts as slow. A slow sync is reported for [`SLOW_SYNC_EXPIRY`].
 const SLOW_SYNC_THRESHOLD: Duration = Duration::from_secs(2);
 const SLOW_SYNC_EXPIRY: Duration = Duration::from_secs(60);
 
@@ -63,7 +63,7 @@ impl DiskHealth {
         thread.map(|_| log).context("could not start the thread that verifies the Raft log")
     }
 
-    /// The findings that have not expired.
+    /// Reports the current disk error and any recent repair or slow sync.
     pub fn report(&self) -> DiskReport {
         let (mut findings, mut report) = (self.findings(), DiskReport::default());
         findings.last_repair.take_if(|(at, _)| at.elapsed() >= REPAIR_EXPIRY);

@@ -22,7 +22,7 @@ use crate::storage::saved_configs::SavedConfigurations;
 use crate::storage::store;
 use rota_host::clock::now;
 
-/// A single probe could miss a daemon that is restarting.
+/// How many times each peer is checked for a running daemon. One attempt could miss a restarting daemon.
 const PROBE_ATTEMPTS: u32 = 3;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -130,7 +130,7 @@ fn render_preview(node_name: &str, state: &ClusterState, removed: &[RemovedNode]
     )
 }
 
-/// A removed or isolated host sees the others as lost, and would create a second cluster.
+/// Fails if rotad runs on any other node. Recovering a removed or isolated host would create a second cluster.
 fn ensure_peers_stopped(removed: &[RemovedNode]) -> Result<()> {
     let others = config::build_roster(removed.iter().map(|removed| &removed.member)).members;
     let running: Vec<&str> = std::thread::scope(|scope| {
@@ -167,8 +167,7 @@ fn attribute_restore_hint(removed: &[RemovedNode]) -> Option<String> {
     )
 }
 
-/// Completes a non-atomic swap that a power cut interrupted. Opening a missing store would create
-/// an empty one.
+/// Completes a swap of Raft stores that a power cut interrupted. Opening a missing store would create an empty one.
 fn finish_interrupted_recovery(state_dir: &Path) -> Result<()> {
     let (log, new) = (state_dir.join("log"), state_dir.join("recovering/log"));
     if !log.exists() && new.exists() {
@@ -213,14 +212,13 @@ fn bootstrap_log(
     Ok(backup)
 }
 
-/// Swaps the stores atomically where possible, so that a daemon never finds none and creates an
-/// empty one.
+/// Swaps the Raft stores, atomically if possible, because a daemon that finds no store creates an empty one.
 fn swap_stores(log: &Path, new: &Path) -> Result<PathBuf> {
     let backup = rota_store::next_backup_path(log, "before-recovery")?;
     std::fs::rename(new, &backup)?;
     match renameat2(AT_FDCWD, log, AT_FDCWD, &backup, RenameFlags::RENAME_EXCHANGE) {
         Ok(()) => {}
-        // Some file systems cannot (ZFS before 2.2, NFS).
+        // Fall back to plain renames where `RENAME_EXCHANGE` is unsupported (ZFS before 2.2, NFS).
         Err(Errno::EINVAL | Errno::ENOSYS | Errno::EOPNOTSUPP) => {
             std::fs::rename(&backup, new)?;
             std::fs::rename(log, &backup)?;

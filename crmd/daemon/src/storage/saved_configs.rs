@@ -1,8 +1,8 @@
 //! The last few configurations, as plain files that do not depend on the Raft log.
 //!
-//! Copy N consists of `cib-N.xml`, of `cib-N.state` with the nodes, keys and links too, and of
-//! `cib-N.sha256`, which is written last. They contain passwords, so they are kept with the host's
-//! keys: the state directory holds no secret in plain text.
+//! Saved configuration N consists of `cib-N.xml`, `cib-N.state` (which adds the nodes, keys and links) and
+//! `cib-N.sha256`, which is written last. The files contain passwords, so they are stored with the host's keys: the
+//! state directory holds no plain-text secrets.
 
 use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -20,7 +20,7 @@ use sha2::{Digest as _, Sha256};
 
 const COPIES_KEPT: u64 = 10;
 
-/// Begins the first line of a `.state` file. The cluster's ID, the term and the index follow.
+/// The format tag at the start of a `.state` file, followed by the cluster ID, the Raft term and the log index.
 const FORMAT: &str = "rota-state-1";
 
 /// The directory of saved configurations. Clones share state.
@@ -31,18 +31,18 @@ pub struct SavedConfigurations {
     cached_newest: Arc<Mutex<Option<SavedConfiguration>>>,
 }
 
-/// A copy whose checksums are right.
+/// A saved configuration whose checksums have been verified.
 pub struct SavedConfigCopy {
-    /// Its XML file.
+    /// The path of the saved configuration's XML file.
     pub path: PathBuf,
-    /// Where the Raft log was when it was saved.
+    /// The Raft log position at which the configuration was saved.
     pub log_position: Position,
     /// An encoded [`ClusterState::without_status`].
     pub encoded_state: Vec<u8>,
 }
 
 impl SavedConfigurations {
-    /// The copies of the cluster that this host belongs to.
+    /// Locates the saved configurations of this host's cluster in the configuration directory.
     pub fn from_directory(directory: &ConfigDir) -> Result<Self> {
         Ok(Self {
             dir: directory.path().join("saved"),
@@ -51,12 +51,12 @@ impl SavedConfigurations {
         })
     }
 
-    /// Where the copies are.
+    /// The directory that holds the saved configurations.
     pub fn directory(&self) -> &Path {
         &self.dir
     }
 
-    /// The newest intact copy.
+    /// Reads the newest intact saved configuration, skipping damaged ones.
     pub fn newest(&self) -> Option<SavedConfigCopy> {
         let mut numbers: Vec<u64> = self.files().map(|(number, _)| number).collect();
         numbers.sort_unstable();
@@ -85,7 +85,7 @@ impl SavedConfigurations {
     /// Saves the configuration, unless the newest intact copy has it already.
     pub fn save(&self, state: ClusterState, position: Position) -> Result<()> {
         let configured = state.without_status();
-        // The event loop has to copy the CIB for each change while this reference exists.
+        // Release the state early: while it is shared, the event loop must copy the CIB for each change.
         drop(state);
         let encoded = configured.encode()?;
         if self.newest().is_some_and(|newest| newest.encoded_state == encoded) {
@@ -104,7 +104,7 @@ impl SavedConfigurations {
         let written = parts.into_iter().try_for_each(|(kind, content)| {
             files::replace_durably(&self.path(number, kind), content)
         });
-        // Failed attempts must not displace good copies.
+        // After a failed write, delete only the new copy, so that failures never displace good copies.
         let is_surplus = |other: u64| match written {
             Ok(()) => other + COPIES_KEPT <= number,
             Err(_) => other == number,
@@ -145,7 +145,7 @@ impl SavedConfigurations {
     }
 }
 
-/// In the format of `sha256sum`.
+/// The checksums of a saved configuration's XML and state files, in `sha256sum` format.
 fn checksums(number: u64, xml: &[u8], state: &[u8]) -> String {
     let (xml, state) = (Sha256::digest(xml), Sha256::digest(state));
     format!("{xml:x}  cib-{number}.xml\n{state:x}  cib-{number}.state\n")

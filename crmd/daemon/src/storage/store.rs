@@ -1,4 +1,4 @@
-//! The Raft store: opening it, and setting aside and finding unusable ones.
+//! Opens the Raft store, moves unusable stores aside, and finds those that were moved.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -18,7 +18,7 @@ use crate::storage::consistency;
 use rota_host::clock::now;
 use rota_host::files;
 
-/// The store that the daemon uses.
+/// The directory of the Raft store that the daemon uses.
 pub fn active_store_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("log")
 }
@@ -26,11 +26,11 @@ pub fn active_store_dir(state_dir: &Path) -> PathBuf {
 /// Opens the Raft store, or creates an empty one.
 pub fn open(directory: &ConfigDir, settings: &Settings) -> Result<OpenOutcome<LoadedLog>> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    // Larger than any earlier store of this node, as long as its clock does not go back.
+    // A time-based id exceeds those of this node's earlier stores, unless the clock has gone back.
     let new_store_id = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
     let dir = active_store_dir(&settings.state_dir);
     if !dir.exists() {
-        // The old key may have been lost with the old log.
+        // Create a store key if necessary: the old key may have been lost together with the old Raft log.
         directory.ensure_store_key()?;
     }
     let opened =
@@ -55,8 +55,7 @@ pub fn open_replica(
     start: impl FnOnce(LoadedLog) -> Result<BackgroundLog>,
 ) -> Result<Replica<BackgroundLog>> {
     let config = rota_replica::Config::new(settings.node_id);
-    // In the configuration directory, so that losing the state directory cannot bootstrap a second
-    // cluster.
+    // Keep the marker outside the state directory, so that losing that cannot bootstrap a second cluster.
     let marker = directory.path().join("log-began");
     let had_a_log = marker.exists();
     let is_replaced = had_a_log && matches!(opened, OpenOutcome::Fresh(_));
@@ -163,7 +162,7 @@ pub fn resync(config: &Path) -> Result<ExitCode> {
         consistency::is_diverged(&settings.state_dir),
         "the state on {node} has not diverged; its store is left as it is"
     );
-    // The lock keeps a daemon from opening the store meanwhile.
+    // Hold the store's lock, so that no daemon opens it while it is being moved.
     let _locked = open_existing(&directory, &path)?;
     let moved_to = rota_store::set_aside_as(&path, "diverged")?;
     println!(

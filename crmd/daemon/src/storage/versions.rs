@@ -26,7 +26,7 @@ fn versioned_directories<'a>(
 /// Checks the format versions of this host's files.
 ///
 /// # Errors
-/// When a later release has changed one of them.
+/// If a newer release has changed one of the on-disk formats.
 pub fn check_formats(directory: &ConfigDir, settings: &Settings) -> Result<()> {
     Ok(versioned_directories(directory, settings)
         .iter()
@@ -61,7 +61,7 @@ pub fn is_too_new(error: &anyhow::Error) -> bool {
     entry || store
 }
 
-/// Logs the error, marks the store, and returns the exit code.
+/// Logs that the stored data is from a newer release, marks the store as unreadable, and returns the exit code.
 pub fn report_too_new(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
     mark_unreadable(state_dir)?;
     tracing::error!(
@@ -71,7 +71,7 @@ pub fn report_too_new(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCod
     Ok(ExitCode::from(NEEDS_OPERATOR))
 }
 
-/// Decodes all committed data, and removes the marker if that succeeds.
+/// Decodes all committed Raft data and, on success, removes the file that marks the store as unreadable.
 pub fn verify_readable(state_dir: &Path, opened: &OpenOutcome<LoadedLog>) -> Result<()> {
     if let OpenOutcome::Ready(store) = opened {
         decode_committed(store.content())?;

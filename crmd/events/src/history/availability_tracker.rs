@@ -8,7 +8,7 @@ use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_status::history::Operation;
 
-/// Where instances are active, and whether they are promoted: by resource, then instance and node.
+/// Tracks the role of each active instance, keyed by resource and then by instance and node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AvailabilityTracker(BTreeMap<Text, BTreeMap<(Text, NodeName), Role>>);
 
@@ -23,7 +23,7 @@ enum Role {
 pub struct AvailabilityChange {
     /// The resource.
     pub resource: Text,
-    /// Whether it is available now.
+    /// Whether the resource is now available.
     pub is_available: bool,
 }
 
@@ -130,7 +130,7 @@ impl AvailabilityTracker {
         self.has_active_instance(resource, is_promotable(config, resource))
     }
 
-    /// Whether any instance is active, or with `needs_promoted` promoted.
+    /// Whether `resource` has an active instance, which must be promoted if `needs_promoted` is set.
     fn has_active_instance(&self, resource: &Text, needs_promoted: bool) -> bool {
         let roles = self.0.get(resource).into_iter().flat_map(BTreeMap::values);
         roles.into_iter().any(|role| !needs_promoted || *role == Role::Promoted)

@@ -1,4 +1,4 @@
-//! Turns log entries into history records.
+//! Turns Raft log entries into history records.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -20,7 +20,7 @@ use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
 use crate::cluster_event::{ClusterEvent, remote_node_change};
 use crate::watcher::{AppliedEntry, LocalNode, LogUpdate, PreviousConfig, config_epoch};
 
-/// How many transitions are kept, since the DC computes new ones during a slow stop.
+/// How many recent transitions are kept. Several are needed because the DC computes new ones during a slow stop.
 const TRANSITIONS_MAX: usize = 16;
 
 /// Produces history records.
@@ -42,19 +42,19 @@ pub struct HistoryRecorder {
 pub struct RecordTimes {
     /// Now, in milliseconds since 1970.
     pub now_ms: i64,
-    /// When this host's previous incarnation was last running.
+    /// When the previous daemon on this host was last known to be running, in milliseconds since 1970.
     pub awake_ms: Option<i64>,
 }
 
 impl HistoryRecorder {
-    /// A keeper on this node that has seen nothing yet.
+    /// Creates a history recorder for the local node `me`, with empty state.
     pub fn new(me: LocalNode) -> Self {
         let (availability, recent_transitions, recorded_outages, unreachable_since_ms) =
             Default::default();
         Self { me, availability, recent_transitions, recorded_outages, unreachable_since_ms }
     }
 
-    /// The records for an event. `state` already includes it.
+    /// Builds the history records for a Raft log update. `state` must already include the update.
     pub fn records_for(
         &mut self,
         update: &LogUpdate,
@@ -147,8 +147,8 @@ impl HistoryRecorder {
         }
         for state_change in &applied.news {
             if let StateChange::View(change) = state_change {
-                // If all nodes were down, no node recorded the loss, so services ended when this host last ran. The
-                // loss of the current incarnation is only a partition, and is dated normally.
+                // If all nodes were down, none recorded the loss, so date it to when this host last ran. A loss of the
+                // current incarnation is only a partition, and is dated normally.
                 let is_before = |(node, incarnation): &(NodeId, Incarnation)| {
                     *node == self.me.node && *incarnation != self.me.life
                 };
@@ -179,7 +179,7 @@ impl HistoryRecorder {
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
         all.extend(fencing_or_admin_event(applied, state));
-        // Failures have their own records, so skip their counters.
+        // Skip fail count attributes, because failures have history records of their own.
         let counts =
             |name: &str| name.starts_with("fail-count-") || name.starts_with("last-failure-");
         let attributes =
@@ -231,7 +231,7 @@ impl HistoryRecorder {
         let (changes, cause) = match kind {
             NodeChange::Lost => (self.availability.remove_node(node, config), "was lost"),
             NodeChange::Left => (self.availability.remove_node(node, config), "left"),
-            // A node that was only cut off still runs its resources. A new boot has no history.
+            // A node that was only partitioned still runs its resources; a rebooted one has no history.
             _ => {
                 let own = state.cib.status.nodes.iter().find(|own| {
                     kind == NodeChange::Came && own.uname == node.0 && !own.history.is_empty()
@@ -343,7 +343,7 @@ impl HistoryRecorder {
     }
 }
 
-/// The time of an operation that ran without quorum, and was logged later.
+/// The time of an operation that ran without quorum and reached the Raft log later; `None` for other entries.
 fn unlogged_op_time_ms(entry: &Entry) -> Option<i64> {
     let result = entry.result()?;
     let is_own = result.order.is_some_and(|order| order.is_local());
@@ -414,7 +414,7 @@ fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Optio
         Entry::FenceAsked { target, by: requester, .. } => {
             HistoryEvent::FenceAsked { target: target.clone(), by: requester.clone() }
         }
-        // A manual confirmation has no fencing note, and the recovery would look unfenced without this.
+        // Record a manual confirmation here: it has no `FencingNote`, so recovery would look unfenced.
         Entry::Verdict(Verdict { target, proof: proof @ Proof::Administrator { who }, .. }) => {
             HistoryEvent::Fencing {
                 target: target.clone(),
@@ -443,7 +443,7 @@ fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Optio
     })
 }
 
-/// Describes a link change as a request, because any node that fails to apply it cancels it.
+/// Describes a link change as only requested, because the change is cancelled if any node fails to apply it.
 fn describe_link_request(request: &LinkChangeRequest) -> String {
     let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
         addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()

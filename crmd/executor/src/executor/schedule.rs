@@ -12,7 +12,7 @@ struct MonitorTimer {
     monitor: IntentId,
     due_at: Moment,
     interval: Duration,
-    /// The DC waits for the first result.
+    /// Whether the monitor has reported its first result, which the DC waits for.
     has_reported: bool,
     has_begun: bool,
 }
@@ -21,7 +21,7 @@ struct MonitorTimer {
 pub(super) struct MonitorSchedule(Vec<MonitorTimer>);
 
 impl MonitorSchedule {
-    /// Keeps a timer for exactly the monitors of this row.
+    /// Adds and removes timers to match the recurring monitors of `instance`.
     pub fn sync_timers(&mut self, now: Moment, instance: &Instance) {
         self.0.retain(|timer| instance.intent(timer.monitor).is_some());
         for monitor in &instance.monitors {
@@ -63,7 +63,7 @@ impl MonitorSchedule {
             .for_each(|it| it.due_at = it.due_at.min(now));
     }
 
-    /// An action has ended. The transition gets an interval for its next step.
+    /// Postpones monitors by one interval after an action, to leave time for the transition's next step.
     pub fn reset_timers(&mut self, now: Moment) {
         for timer in self.0.iter_mut().filter(|timer| timer.has_begun) {
             timer.due_at = if timer.has_reported { now + timer.interval } else { now };
@@ -71,7 +71,7 @@ impl MonitorSchedule {
     }
 }
 
-/// A fixed part of the interval, so that monitors do not run in step after a restart of the daemon.
+/// A per-resource offset within the interval, so that monitors do not all run at once after a daemon restart.
 fn stagger_ms(op: &ResourceOp) -> u64 {
     let mix = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x9E37_79B1);
     (u64::from(op.interval) * u64::from(op.resource.bytes().fold(0, mix))) >> 32

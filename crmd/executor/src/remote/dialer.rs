@@ -6,14 +6,14 @@ use rota_ids::{Moment, NodeId};
 
 use super::message::{Gateway, GatewayDirectory, IDLE_TIMEOUT};
 
-/// The pause after every gateway has failed.
+/// The delay before reconnecting once all gateway members have failed.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// The pause after a refusal.
+/// The delay before reconnecting after a gateway member has refused the node.
 const REFUSED_PAUSE: Duration = Duration::from_secs(1);
 
-/// A connection attempt gets [`IDLE_TIMEOUT`] once for each failed pass over the gateways, up to this
-/// factor: thousands of nodes may be connecting at once.
+/// The largest connect timeout, as a multiple of [`IDLE_TIMEOUT`]. The timeout grows with each failed pass over the
+/// gateways, because thousands of nodes may be connecting at once.
 const TIMEOUT_FACTOR_MAX: u32 = 4;
 
 pub(super) enum DialDecision {
@@ -32,11 +32,11 @@ pub(super) struct Dialer {
     state: DialerState,
     /// The index of the gateway to try next.
     next_index: usize,
-    /// Failed attempts since the last session.
+    /// The number of failed connection attempts since the last session.
     failures: u32,
     was_refused: bool,
-    /// The order of gateways for which the node has left a working one. It does so only once, because
-    /// it may be unable to reach the better one.
+    /// The gateway ranking that last made the node leave a working gateway. The node switches only once per ranking,
+    /// because the preferred gateway may be unreachable.
     last_switch_ranking: Vec<NodeId>,
 }
 
@@ -109,7 +109,7 @@ impl Dialer {
         self.select_next_gateway(now + REFUSED_PAUSE);
     }
 
-    /// Takes a new list. Returns whether the node leaves its gateway for a better one.
+    /// Replaces the gateway list. Returns whether the node leaves its current gateway for a preferred one.
     pub fn update_gateways(&mut self, directory: &GatewayDirectory, now: Moment) -> bool {
         self.gateways.clone_from(&directory.gateways);
         let ranking: Vec<NodeId> = self.gateways.iter().map(|gateway| gateway.node).collect();
@@ -123,7 +123,7 @@ impl Dialer {
 
     fn select_next_gateway(&mut self, retry_at: Moment) {
         let failed = self.gateways.iter().position(|it| Some(it.node) == self.gateway());
-        // After a session, the best of the others comes first.
+        // After losing a session, try the best-ranked other gateway first; after that, go down the list.
         self.next_index = match failed {
             Some(at) if at == 0 || self.failures > 1 || self.was_refused => at + 1,
             _ => 0,

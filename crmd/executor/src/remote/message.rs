@@ -1,7 +1,7 @@
-//! The messages between a remote node and its gateway.
+//! The messages between a remote node and its gateway (the cluster member it connects to).
 //!
-//! They are MessagePack with field names. A receiver skips a message that it cannot decode, so that
-//! members and remote nodes can be upgraded in any order.
+//! Messages are encoded as MessagePack with field names. A receiver skips those it cannot decode, so that members and
+//! remote nodes can be upgraded in any order.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,17 +19,17 @@ use crate::report::Report;
 /// How often a gateway with quorum pings its remote nodes.
 pub const PING_INTERVAL: Duration = Duration::from_secs(1);
 
-/// After this time without a message, either end gives the stream up.
+/// How long either end waits for a message before it closes the stream.
 pub const IDLE_TIMEOUT: Duration = Duration::from_millis(2_500);
 
-/// From a remote node to its gateway.
+/// A message from a remote node to its gateway member.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum UpstreamMessage {
     /// Asks for a session.
     Hello(Box<Hello>),
     /// The answer to [`DownstreamMessage::Ping`].
     Pong,
-    /// The outcome of an intent.
+    /// The result of a requested resource operation.
     Report(Box<Report>),
     /// Asks for a graceful shutdown.
     Leave,
@@ -38,12 +38,12 @@ pub enum UpstreamMessage {
 /// A request for a session.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Hello {
-    /// The daemon.
+    /// The boot id and start number of the remote node's daemon.
     pub incarnation: Incarnation,
-    /// The epoch of the node's latest session. It proves that this boot was alive after that session
-    /// began, so a delayed request of a dead boot cannot displace its successor.
+    /// The epoch of the node's latest session. Knowing it proves that this boot was alive after that session began, so
+    /// a delayed request from an earlier boot cannot displace the current one.
     pub epoch: u64,
-    /// Why all its instances have to be probed, if they do.
+    /// Why all of the node's resource instances must be probed again; `None` if they need not be.
     pub reprobe: Option<ProbeCause>,
     /// The instances that an earlier daemon of this boot left running.
     pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
@@ -51,30 +51,30 @@ pub struct Hello {
     pub version: Text,
 }
 
-/// From a gateway to a remote node.
+/// A message from a gateway member to a remote node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum DownstreamMessage {
     /// The gateway is alive and has quorum.
     Ping,
     /// Repeat the [`Hello`] with this epoch.
     Epoch(u64),
-    /// The session is committed. These rows are at least as new as any that the node has seen.
+    /// The session is committed. The included instance states are at least as new as any that the node has seen.
     Accepted {
         /// The session's epoch.
         epoch: u64,
         /// The gateway's Raft term and membership; see [`crate::Executor::expire_before`].
         #[serde(default)]
         current: (Term, ViewId),
-        /// The highest report number in the table.
+        /// The highest report sequence number in the instance table.
         sequence: i64,
-        /// All rows of the node.
+        /// The recorded state of each resource instance on the remote node.
         rows: Vec<(Text, Instance)>,
     },
-    /// Rows have changed.
+    /// The recorded state of some of the remote node's resource instances has changed.
     Rows {
-        /// The rows; none for one that was removed.
+        /// The new state of each changed instance; `None` if the instance was removed.
         rows: Vec<(Text, Option<Instance>)>,
-        /// The instance and number of a report that these rows include.
+        /// The instance and sequence number of a committed report whose effect this update includes.
         committed: Option<(Text, i64)>,
     },
     /// The members to connect to.
@@ -85,12 +85,12 @@ pub enum DownstreamMessage {
     Close,
     /// The node has been shut down in the cluster.
     Left,
-    /// The cluster considers this boot fenced.
+    /// The cluster considers the remote node's current boot to have been fenced.
     Fenced,
 }
 
 impl DownstreamMessage {
-    /// Whether the gateway closes the stream after it.
+    /// Whether the gateway closes the stream after sending this message.
     pub const fn is_final(&self) -> bool {
         matches!(self, Self::Refused(_) | Self::Close | Self::Left | Self::Fenced)
     }
@@ -99,19 +99,19 @@ impl DownstreamMessage {
 /// The members that a remote node can connect to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GatewayDirectory {
-    /// Best first.
+    /// The gateway members, in order of preference.
     pub gateways: Vec<Gateway>,
-    /// Whether the first one is better than the sender.
+    /// Whether the remote node should switch from the sending member to the first gateway in the list.
     pub should_move: bool,
     /// The UDP port for network checks.
     pub check_port: u16,
 }
 
-/// A member.
+/// A cluster member that remote nodes can connect to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Gateway {
-    /// Its id, which its certificate names.
+    /// The member's node id, as stated in its certificate.
     pub node: NodeId,
-    /// Its address on each link.
+    /// The member's address on each cluster link.
     pub addresses: Vec<SocketAddr>,
 }

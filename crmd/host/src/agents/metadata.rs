@@ -23,8 +23,8 @@ pub async fn run_with_params(runner: &Runner, request: Request) -> (Outcome, Opt
     (outcome, await_params(lookup).await)
 }
 
-/// Starts a lookup. It continues if nobody waits for it, so that it fills the cache or kills a
-/// hanging agent.
+/// Starts fetching an OCF agent's metadata. The task finishes even if not awaited, to fill the cache or kill a hung
+/// agent.
 pub fn start_lookup(runner: &Runner, agent: Option<&Agent>) -> Option<MetadataLookup> {
     let agent = agent.filter(|agent| agent.class() == Class::Ocf)?.clone();
     let runner = runner.clone();

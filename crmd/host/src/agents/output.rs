@@ -4,14 +4,14 @@ use rota_cib::status::normalize_degraded_rc;
 use rota_instance::OcfCode;
 use rota_runner::{Action, Outcome, Status};
 
-/// Limits on the logged output of one run.
+/// The maximum number of stderr lines that are logged per agent call.
 const LINES_MAX: usize = 50;
 const LINE_CHARS_MAX: usize = 500;
 
 /// The result that counts as success.
 #[derive(Clone, Copy)]
 pub enum ExpectedResult {
-    /// This exit code.
+    /// Only the given exit code counts as success.
     Code(i32),
     /// Any state that a probe may find, including a missing agent.
     AnyState,

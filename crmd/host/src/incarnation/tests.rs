@@ -37,7 +37,7 @@ impl TestHost {
 }
 
 #[test]
-fn each_start_of_a_boot_has_its_number() {
+fn each_daemon_start_increments_the_start_number() {
     let host = TestHost::new();
     let first = host.start().unwrap();
     let second = host.start().unwrap();
@@ -79,7 +79,7 @@ fn a_new_kernel_boot_id_or_init_process_is_a_reboot() {
 }
 
 #[test]
-fn a_run_directory_on_a_disk_does_not_hide_a_boot() {
+fn reboot_is_detected_despite_a_persistent_run_directory() {
     let mut host = TestHost::new();
     let first = host.start().unwrap();
     fs::write(host.run_dir().join("memory"), "what ran before").unwrap();

@@ -1,5 +1,5 @@
-//! Standard output, optionally behind a queue. It leads to a disk, directly or through the journal,
-//! and a daemon that waited for a stalled disk would be fenced.
+//! Writes the daemon log to standard output, optionally through a queue. The output ends up on a disk, directly or
+//! through the journal, and a daemon that blocked on a stalled disk would be fenced.
 
 use std::io::{self, Write};
 use std::sync::OnceLock;
@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
 use std::time::Duration;
 
-/// Further messages are dropped and counted.
+/// The capacity of the log message queue. Messages that do not fit are dropped and counted.
 const QUEUE_MAX: usize = 8_192;
 
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(200);
@@ -40,14 +40,14 @@ impl Write for LogWriter {
     }
 }
 
-/// From now on, a thread writes the log. Call [`flush`] before the process exits or is replaced.
+/// Moves log output to a background thread. Call [`flush`] before the process exits or re-executes.
 pub fn write_in_background() -> io::Result<()> {
     let (sender, queue) = sync_channel(QUEUE_MAX);
     std::thread::Builder::new().name("daemon-log".to_owned()).spawn(move || {
         while let Ok(first) = queue.recv() {
             for item in std::iter::once(first).chain(queue.try_iter()) {
                 match item {
-                    // There is nowhere to report a failure.
+                    // Ignore write errors: a failure of the daemon log cannot be logged.
                     QueueItem::Message(message) => drop(io::stdout().write_all(&message)),
                     QueueItem::Flush(done) => drop(done),
                 }

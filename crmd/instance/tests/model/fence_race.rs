@@ -117,7 +117,7 @@ fn a_fence_race_never_powers_off_both_nodes() {
 }
 
 #[test]
-fn nodes_that_share_their_slots_power_each_other_off() {
+fn nodes_with_the_same_fencing_time_slots_power_each_other_off() {
     FenceRace { owns_even_slots: [true; 2] }
         .checker()
         .spawn_bfs()

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rota_store::{Archive, Error, Key};
 
-/// Whether the directory is close to its limit. The margin is for the writes until the next check.
+/// Whether the history directory is close to `bytes_max`. The margin allows for writes until the next check.
 pub fn needs_compaction(dir: &Path, bytes_max: u64) -> bool {
     disk_usage(dir) > bytes_max / 8 * 7
 }
@@ -46,7 +46,7 @@ pub fn rewrite(
     Ok(reopen(dir)?.with_encryption(key))
 }
 
-/// sled's background threads hold the lock for a moment after a database is dropped.
+/// Opens the archive with retries, because sled's threads briefly keep the lock after a database is dropped.
 fn reopen(dir: &Path) -> Result<Archive, Error> {
     for _ in 0..100 {
         match Archive::open(dir) {

@@ -1,8 +1,8 @@
-//! Which records are old enough to be deleted, given that the clock may be or have been wrong.
+//! Determines which history records have expired, allowing for a system clock that is or was wrong.
 
 use crate::limits::HISTORY_RETENTION;
 
-/// A longer interval between two records may be a jump of the clock, and does not count towards their age.
+/// The longest gap between two records that counts towards their age. A longer gap may be a clock jump.
 const GAP_MAX_MS: u64 = 31 * 24 * 3_600 * 1_000;
 
 /// Whether a record of this age has expired.
@@ -10,7 +10,7 @@ pub fn is_expired(age_ms: i64) -> bool {
     u128::try_from(age_ms).is_ok_and(|age| age > HISTORY_RETENTION.as_millis())
 }
 
-/// How many of the first records have expired, given the dates of all in the order of the Raft log.
+/// The number of expired records at the start of the history. `dates_ms` has all record times in Raft log order.
 pub fn expired_count(dates_ms: &[i64], now_ms: i64) -> usize {
     let (mut age, mut later, mut count) = (0, now_ms, dates_ms.len());
     for (index, &date) in dates_ms.iter().enumerate().rev() {

@@ -1,5 +1,4 @@
-//! What has happened since the daemon began, as counters. Each node counts what it did itself, so that
-//! sums over the nodes are right.
+//! Prometheus counters since the daemon started. Each node counts its own work, so sums over nodes are correct.
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -15,7 +14,7 @@ use super::Labels;
 /// Duration buckets in seconds, from a trivial monitor to a database recovery.
 const BUCKETS: [f64; 10] = [0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 20.0, 60.0, 180.0, 600.0];
 
-/// Seconds: from a flash drive to a storage path failover.
+/// Buckets for Raft log sync times in seconds, ranging from a flash drive to a storage path failover.
 const SYNC_BUCKETS: [f64; 9] = [0.001, 0.005, 0.02, 0.1, 0.3, 1.0, 3.0, 10.0, 60.0];
 
 type DurationHistograms = Family<Labels, Histogram, fn() -> Histogram>;
@@ -108,7 +107,7 @@ impl Counters {
                 let labels = vec![("node", target.to_string()), ("outcome", outcome.to_owned())];
                 self.fencings.get_or_create(&labels).inc();
             }
-            // An unexpected probe result is not a failure, and expected ones are not reported.
+            // Skip probes: an unexpected result is not a failure, and expected results produce no event.
             ClusterEvent::Operation(operation) if operation.is_probe => {}
             ClusterEvent::Operation(operation) => {
                 let outcome = match operation.status {

@@ -16,7 +16,7 @@ use super::Labels;
 
 /// All gauges of a report.
 pub fn build_gauges(report: &StatusReport, snapshot: Option<&StatusSnapshot>) -> Registry {
-    // One Prometheus job may scrape several clusters with the same node and resource names.
+    // Add a cluster label: one Prometheus job may scrape several clusters that use the same names.
     let name = (Cow::from("cluster"), Cow::from(report.cluster.to_string()));
     let mut gauges = GaugeRegistry(Registry::with_prefix_and_labels("rota", std::iter::once(name)));
     add_cluster_gauges(&mut gauges, report);

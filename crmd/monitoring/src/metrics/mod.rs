@@ -15,7 +15,7 @@ use rota_status::StatusReport;
 /// Names and values of a metric's labels.
 type Labels = Vec<(&'static str, String)>;
 
-/// The whole page, in the text format of OpenMetrics.
+/// Renders all metrics in the OpenMetrics text format.
 pub fn render_metrics(report: &StatusReport, counters: &Counters) -> String {
     encode(&gauges::build_gauges(report, None), counters)
 }

@@ -1,5 +1,5 @@
-//! Runs `rota` commands for the web UI as the signed-in user, with the CLI's checks and previews. A browser selects a
-//! row of [`ALLOWED_COMMANDS`] and its names, and cannot pass options.
+//! Runs `rota` commands for the web UI as the signed-in user, with the CLI's checks and previews. A browser selects an
+//! entry of [`ALLOWED_COMMANDS`] and supplies positional arguments, but cannot pass options.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -18,11 +18,11 @@ pub use crate::compat::web_commands_aliases::*;
 /// A command that the web UI may run.
 struct AllowedCommand {
     name: &'static str,
-    /// How many names may follow.
+    /// The maximum number of positional arguments, such as node or resource names.
     names_max: usize,
     /// The option for a preview, if there is one.
     preview_flag: Option<&'static str>,
-    /// The options for the real run.
+    /// The options that are passed when the command is executed rather than previewed.
     run_flags: &'static [&'static str],
 }
 
@@ -99,7 +99,7 @@ pub fn example_commands() -> impl Iterator<Item = Vec<&'static str>> {
 pub struct CommandRequest {
     /// The command's name.
     command: String,
-    /// Its arguments.
+    /// The command's positional arguments, such as node or resource names.
     #[serde(default)]
     names: Vec<String>,
     /// Whether to show only the preview.
@@ -114,13 +114,13 @@ pub enum InvalidCommand {
     /// The command is unknown.
     #[error("the web UI has no such command; use the command line instead (see 'rota help')")]
     Command,
-    /// Names are missing, surplus or invalid.
+    /// The command has missing, extra or invalid arguments.
     #[error(
         "the web UI sent a command whose argument (a node, resource or history entry) is missing or invalid; reload \
      the page and try again"
     )]
     Names,
-    /// The command has no preview.
+    /// A preview was requested, but the command has none.
     #[error("the web UI cannot preview the effect of this command")]
     Plan,
 }
@@ -165,20 +165,20 @@ impl CommandRequest {
 pub struct CliRunner {
     /// The program and its leading arguments, which begin with `setpriv` for another user.
     pub program: Vec<String>,
-    /// All of its environment.
+    /// The command's complete environment; nothing is inherited from the daemon.
     pub environment: BTreeMap<String, String>,
 }
 
 /// A command's result.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct CommandOutput {
-    /// Whether it succeeded.
+    /// Whether the command exited successfully.
     #[serde(rename = "good")]
     succeeded: bool,
-    /// Its output.
+    /// The command's standard output.
     #[serde(rename = "text")]
     stdout: String,
-    /// Its error output.
+    /// The command's standard error.
     #[serde(rename = "notes")]
     stderr: String,
 }
@@ -190,7 +190,7 @@ impl CommandOutput {
 }
 
 impl CliRunner {
-    /// Runs `rota WORDS…` until it exits or times out.
+    /// Runs `rota` with `args` until it exits or times out.
     pub async fn run(&self, args: &[impl AsRef<OsStr> + Sync]) -> CommandOutput {
         self.run_with_input(args, "").await
     }
@@ -232,9 +232,9 @@ impl CliRunner {
             }
             Ok((_, stderr, Err(error))) => CommandOutput::failed(format!("{stderr}{error}")),
             Err(_) => {
-                // SIGTERM lets it remove temporary constraints, such as the bans of a restart.
+                // Send SIGTERM, so that `rota` can remove temporary constraints, such as a restart's bans.
                 if let Some(pid) = child.id().and_then(|id| i32::try_from(id).ok()) {
-                    // It may have ended just now.
+                    // Ignore errors: the command may have just exited.
                     let _ = kill(Pid::from_raw(pid), Signal::SIGTERM);
                 }
                 CommandOutput::failed(format!(
@@ -250,7 +250,7 @@ impl CliRunner {
 async fn read_limited(pipe: Option<impl AsyncRead + Unpin>) -> String {
     let mut bytes = Vec::new();
     if let Some(pipe) = pipe {
-        // What was read before an error counts.
+        // On a read error, keep the output that was read so far.
         let _ = pipe.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes).await;
     }
     String::from_utf8_lossy(&bytes).into_owned()

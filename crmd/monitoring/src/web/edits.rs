@@ -9,7 +9,7 @@ use super::commands::is_valid_name;
 
 pub use crate::compat::web_edits_aliases::*;
 
-/// Each edit, and its arguments. `{}` stands for the next name, and `…` for the pairs.
+/// The `rota` argument template of each edit. `{}` stands for the next name, and `…` for the `NAME=VALUE` pairs.
 const TEMPLATES: &[(&str, &str)] = &[
     ("resource create", "resource create {} {} …"),
     ("resource update", "resource update {} …"),
@@ -43,7 +43,7 @@ pub struct EditForm {
     template_name: String,
     #[serde(default)]
     names: Vec<String>,
-    /// An empty value removes the setting.
+    /// The names and values to set. An empty value removes the setting.
     #[serde(default)]
     values: Vec<(String, String)>,
     /// Whether to show only the preview.
@@ -57,14 +57,14 @@ pub struct EditForm {
 pub struct Invocation {
     /// The arguments.
     pub arguments: Vec<String>,
-    /// One secret per line. In the arguments, any local user could read them.
+    /// The command's standard input, with one secret per line. Any local user could read secrets in the arguments.
     pub input: String,
 }
 
 /// Why a form is rejected. Values are never quoted, because they may be secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidForm {
-    /// No template has this name.
+    /// The form names an unknown kind of edit.
     #[error("the web UI does not support the requested kind of configuration change")]
     Edit,
     /// The names or pairs do not fit the template.

@@ -46,16 +46,16 @@ pub type DocumentSource = Arc<
         + Sync,
 >;
 
-/// Why there is no document.
+/// Why a status, events or metrics document could not be generated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
     /// The daemon is shutting down.
     #[error("the daemon is shutting down")]
     Ending,
-    /// The user may not read it, for this reason.
+    /// The user may not read the document; the string gives the reason.
     #[error("{0}")]
     Forbidden(String),
-    /// The user's identity has changed since sign-in, as described.
+    /// The session is invalid because the user's identity has changed since sign-in; the string gives the reason.
     #[error("{0}")]
     Stranger(String),
 }

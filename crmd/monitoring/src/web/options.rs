@@ -3,7 +3,7 @@
 use rota_cib::options::{CLUSTER, FENCE_DEVICE, META, OPERATION, OptionSpec, OptionType};
 use serde_json::{Value, json};
 
-/// All tables as JSON. An option has the form of a parameter in `rota resource describe`.
+/// All known options as JSON, each in the format that `rota resource describe` uses for parameters.
 pub fn options_json() -> String {
     let table = |options: &[OptionSpec]| Value::from_iter(options.iter().map(option_json));
     let tables = json!({

@@ -55,21 +55,21 @@ const JSON: &str = "application/json";
 pub struct AccessPolicy {
     /// The documents for anonymous requests; `None` requires sign-in.
     pub open: Option<DocumentSource>,
-    /// The sessions; `None` on a listener that could be eavesdropped.
+    /// The sessions of signed-in users; `None` disables sign-in on a listener that could be eavesdropped.
     pub guests: Option<Arc<SessionStore>>,
     /// Where fully qualified host names are accepted.
     pub full_names: FqdnPolicy,
 }
 
-/// Where a fully qualified `Host` header is accepted. Otherwise a foreign site could read anonymous documents through
-/// DNS rebinding.
+/// The routes that accept a fully qualified `Host` header. Restricting them prevents other sites from reading anonymous
+/// documents through DNS rebinding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FqdnPolicy {
-    /// Nowhere: local clients use the address.
+    /// No route accepts fully qualified host names; local clients use the IP address.
     Nowhere,
-    /// Only for metrics, since Prometheus addresses targets by name.
+    /// Only `/metrics` accepts fully qualified host names, because Prometheus addresses targets by name.
     Metrics,
-    /// Everywhere, since reading requires sign-in.
+    /// All routes accept fully qualified host names, which is safe because reading requires sign-in.
     Everywhere,
 }
 
@@ -78,7 +78,7 @@ const METRICS: &str = "/metrics";
 #[derive(Clone)]
 struct RouterState {
     policy: AccessPolicy,
-    /// Commands that may run at once.
+    /// Limits how many `rota` commands run concurrently.
     command_permits: Arc<Semaphore>,
 }
 
@@ -191,7 +191,7 @@ fn bad_request(reason: &impl ToString) -> Response {
 }
 
 impl RouterState {
-    /// Runs `rota` as the guest. With `echo`, the reply includes the arguments.
+    /// Runs `rota` as the signed-in user. With `echo`, the reply includes the arguments.
     async fn run_command(
         &self,
         user: Arc<SessionUser>,
@@ -202,7 +202,7 @@ impl RouterState {
             let reason = "too many commands from the web UI are running; try again\n";
             return (StatusCode::SERVICE_UNAVAILABLE, reason).into_response();
         };
-        // Closing the browser in the middle of a restart must not end it there: the service would stay off.
+        // Spawn a task, so that closing the browser cannot abort a restart and leave the service stopped.
         let run = tokio::spawn(async move {
             let _permit = permit;
             let Invocation { arguments, input } = invocation;

@@ -1,4 +1,4 @@
-//! Connections, bounded in number and time, in the clear or over TLS.
+//! Accepts HTTP and HTTPS connections, limiting their number and lifetime.
 
 use std::io;
 use std::sync::Arc;

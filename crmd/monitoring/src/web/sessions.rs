@@ -19,7 +19,7 @@ pub struct SessionUser {
     pub name: String,
     /// The documents that the user may read.
     pub documents: DocumentSource,
-    /// How `rota` is run for them.
+    /// Runs `rota` commands as this user.
     pub rota: CliRunner,
 }
 

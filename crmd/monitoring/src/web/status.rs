@@ -11,7 +11,7 @@ struct StatusDocument<'a> {
     report: &'a StatusReport,
     /// One element for each of the report's resources, in the same order.
     resource_health: Vec<ResourceHealth<'a>>,
-    /// Present during a failure.
+    /// The impact of the current failure; `None` if there is no failure.
     impact: Option<FailureImpact>,
 }
 

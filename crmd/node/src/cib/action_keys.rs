@@ -50,7 +50,7 @@ pub fn is_same_probe(task: &Task, in_flight: &ResourceOp) -> bool {
         && op.operation == in_flight.operation
         && op.interval == in_flight.interval
         && op.params == in_flight.params
-        // The log records only whether the result was the one that its own request expected.
+        // The expected results must match too: a logged result is judged only against its own request.
         && op.expected_rc == in_flight.expected_rc
         && (&op.class, &op.provider, &op.agent)
             == (&in_flight.class, &in_flight.provider, &in_flight.agent)

@@ -7,12 +7,12 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::rule::Rule;
 use rota_cib::walk::SetKind;
 
-/// The resources that a change may affect.
+/// The resources that a change of `is-managed` or maintenance settings may affect.
 #[derive(Debug, PartialEq, Eq)]
 pub enum ManagementChange<'c> {
     /// Only the resources with these IDs.
     Of(BTreeSet<&'c str>),
-    /// All: the change is to the cluster, a node, defaults or a template, or may be referenced elsewhere.
+    /// All resources: the changed setting is on the cluster, a node, defaults or a template, or may be referenced.
     OfAll,
 }
 
@@ -64,7 +64,7 @@ struct Word<'c> {
     kind: SetKind,
     owner: &'c str,
     pair: &'c NvPair,
-    /// The rule of its set.
+    /// The rule of the attribute set that contains the setting.
     rule: Option<&'c Rule>,
 }
 

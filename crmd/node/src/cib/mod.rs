@@ -33,8 +33,7 @@ pub use rota_policy::left_running::*;
 
 const INFINITY: &str = "INFINITY";
 
-/// The Cib of a new cluster. Stickiness is above zero: users expect that nothing moves without
-/// need (and `pcs cluster setup` does the same).
+/// The CIB of a new cluster. As with `pcs cluster setup`, stickiness is positive, so resources do not move needlessly.
 pub fn initial_cib(cluster: &Text) -> Cib {
     let header = Header {
         validate_with: "pacemaker-3.9".into(),
@@ -90,7 +89,7 @@ fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
     })
 }
 
-/// Limits of the executor, as far as the properties set them.
+/// The per-node limit on concurrent actions, if `node-action-limit` sets one.
 pub fn executor_limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
     let limit = cluster_property(cib, "node-action-limit", now, zone)?;
     Some(Limits { per_node: limit.parse().ok().filter(|n| *n > 0)? })

@@ -10,7 +10,7 @@ use rota_ids::{NodeId, NodeName, WallTime};
 
 use super::{node_uuid, set_attribute, witness_attributes};
 
-/// in_ccm, crmd, join, expected.
+/// The values of a node state's `in_ccm`, `crmd`, `join` and `expected` attributes, in that order.
 pub(super) type MembershipFields = [&'static str; 4];
 
 pub(super) const MEMBER: MembershipFields = ["true", "online", "member", "member"];
@@ -38,7 +38,7 @@ pub fn remove_node(id: NodeId) -> Vec<Change> {
     vec![Change::NodeGone { node: id }, forced_change(vec![edit])]
 }
 
-/// Forces the edits, so that errors elsewhere in the configuration cannot block them.
+/// Wraps `edits` in a forced change, so that errors elsewhere in the configuration cannot block them.
 pub(super) fn forced_change(edits: Vec<Edit>) -> Change {
     Change::Configure(Configure { edits, force: true, ..Configure::default() })
 }

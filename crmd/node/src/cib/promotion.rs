@@ -9,14 +9,14 @@ use rota_cib::value::lenient_score;
 use rota_cib::{Cib, Config, Score};
 use rota_ids::{NodeName, OpKind, Text, duration, strip_instance_suffix};
 
-/// Higher than any score that agents set, and lower than an administrator's INFINITY.
+/// The promotion score of a newly promoted instance: above agents' scores, but below an administrator's INFINITY.
 const NEW_PRIMARY_SCORE: &str = "500000";
 
-/// Gives the best promotion score to each instance that `awaits_monitor` after its promotion (by node ID and history).
-/// Returns these instances.
+/// Raises the promotion score of each newly promoted instance that still awaits its first monitor, as decided by
+/// `awaits_monitor(node id, history)`. Returns these instances.
 ///
-/// Agents such as PAF write the scores of all instances in that monitor, one by one, with the local score last. A
-/// transition computed between two writes would demote the new primary.
+/// Agents such as PAF write all instances' scores one by one in the first monitor after a promotion, with the local
+/// score last. A transition computed between two writes would demote the new primary.
 pub fn favour_new_primaries(
     cib: &mut Cib,
     awaits_monitor: impl Fn(&Text, &ResourceHistory) -> bool,

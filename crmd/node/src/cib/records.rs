@@ -38,7 +38,7 @@ pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Chan
     let at = result.record.last_rc_change.unwrap_or_default();
     let is_fatal = match OpKind::from_name(operation) {
         OpKind::Stop => true,
-        // UTC, so that all replicas agree.
+        // Evaluate the property's rules in UTC, so that all replicas get the same result.
         OpKind::Start => cluster_property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
             .and_then(|value| rota_cib::value::parse_bool(&value))
             .unwrap_or(true),
@@ -93,7 +93,7 @@ pub fn changes_for_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Cha
     }
 }
 
-/// The time since which a stop during shutdown locks its resource to the node (`shutdown-lock`).
+/// The start time of the `shutdown-lock` that a successful stop during node shutdown creates, if any.
 pub fn shutdown_lock_time(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<i64> {
     if result.record.kind() != OpKind::Stop || result.is_unexpected() || result.class == "stonith" {
         return None;
@@ -102,7 +102,7 @@ pub fn shutdown_lock_time(cib: &Cib, node: NodeId, result: &OperationResult) -> 
     let own = cib.status.nodes.iter().filter(|state| state.id == id);
     let requested_at = own.flat_map(|state| &state.attributes).find_map(|set| set.get("shutdown"));
     let since = requested_at?.parse::<i64>().ok().filter(|at| *at > 0)?;
-    // UTC, so that all replicas agree.
+    // Evaluate the property's rules in UTC, so that all replicas get the same result.
     let locks = rota_cib::value::parse_bool(&cluster_property(
         cib,
         "shutdown-lock",

@@ -9,7 +9,7 @@ use rota_ids::{NodeId, NodeName};
 use super::nodes::{CLEANLY_DOWN, MembershipFields, forced_change, node_state_change};
 use super::{node_uuid, set_attribute};
 
-/// Unreachable, and not to be fenced yet. The scheduler leaves a pending remote node alone.
+/// The state of an unreachable remote node that is not being fenced yet: pending, so the scheduler does not act on it.
 const SUSPENDED: MembershipFields = ["true", "online", "pending", "member"];
 
 /// Adds remote nodes. An existing node entry keeps its attributes.
@@ -48,12 +48,12 @@ pub fn remove_remotes(nodes: &[NodeId]) -> Vec<Change> {
     states.chain([forced_change(edits.collect())]).collect()
 }
 
-/// A remote node is unreachable, and its fencing is withheld.
+/// Marks a remote node as unreachable while its fencing is withheld.
 pub fn mark_remote_suspended(id: NodeId, name: &NodeName) -> Change {
     node_state_change(id, name, SUSPENDED)
 }
 
-/// The member that a remote node is connected to.
+/// Records the member that a remote node is connected to.
 pub fn set_remote_gateway(id: NodeId, gateway: Option<&NodeName>) -> Change {
     update_extra_attributes(
         id,
@@ -61,7 +61,7 @@ pub fn set_remote_gateway(id: NodeId, gateway: Option<&NodeName>) -> Change {
     )
 }
 
-/// The state of one of a remote node's networks.
+/// Records whether one of a remote node's networks is up.
 pub fn set_remote_network(id: NodeId, network: &str, is_up: bool) -> Change {
     let value = NewValue::Set(if is_up { "up" } else { "down" }.into());
     set_attribute(node_uuid(id), format!("{NETWORK_ATTRIBUTE}{network}").into(), value)

@@ -1,4 +1,4 @@
-//! Edits of a copy of the CIB, to ask the scheduler about a situation.
+//! Edits a copy of the CIB to run the scheduler on a hypothetical situation.
 
 use rota_cib::node::Node as NodeEntry;
 use rota_cib::resource::Resource;

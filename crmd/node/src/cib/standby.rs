@@ -20,7 +20,7 @@ fn standby_pair(set_id: &str) -> NvPair {
     NvPair { id, name: Some(STANDBY.into()), value: Some("on".into()), ..NvPair::default() }
 }
 
-/// Puts a node back into standby if a permanent or transient attribute took it out. Returns whether it did.
+/// Puts a witness back into standby if a node attribute took it out. Returns whether the CIB was changed.
 pub fn keep_in_standby(cib: &mut Cib, node: NodeId) -> bool {
     let (id, mut was_changed) = (node_uuid(node), false);
     let mut remove_overrides = |set: &mut NvSet| {
@@ -37,7 +37,7 @@ pub fn keep_in_standby(cib: &mut Cib, node: NodeId) -> bool {
         return was_changed;
     };
     entry.attributes.iter_mut().for_each(&mut remove_overrides);
-    // A set with a rule may not always apply.
+    // Only a set without a rule guarantees standby, because a rule may not always apply.
     let mut plain = entry.attributes.iter_mut().filter(|set| set.rule.is_none());
     if plain.any(|set| set.get(STANDBY).is_some()) {
         return was_changed;

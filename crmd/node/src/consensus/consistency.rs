@@ -1,8 +1,8 @@
 //! Divergence detection: replicas compare digests of their state at one Raft log index.
 //!
-//! The leader only picks the index. Each replica publishes its digest in a [`ReplicaStatus`] and
-//! judges itself, so a diverged leader cannot overrule a majority. None of this uses the Raft log:
-//! it has to work when applying the log is what went wrong.
+//! The leader only chooses the log index to compare. Each replica publishes its digest in a [`ReplicaStatus`] and
+//! decides for itself whether it has diverged, so a diverged leader cannot overrule a majority. The comparison bypasses
+//! the Raft log, because it must work when applying the log is at fault.
 
 mod verdict;
 
@@ -20,7 +20,7 @@ use crate::state::ClusterState;
 pub use crate::state::DigestJob;
 use verdict::Ballot;
 
-/// How often replicas are compared, and statuses repeated.
+/// The interval at which replicas compare their state digests and resend their status.
 pub const COMPARE_EVERY: Duration = Duration::from_secs(20);
 /// How long a comparison waits for the digests of reachable peers.
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -30,7 +30,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// The peers whose heartbeats arrive, with their incarnations.
 pub(crate) type Reachable = BTreeMap<NodeId, Incarnation>;
 
-/// One comparison.
+/// One comparison of the replicas' state digests at a Raft log index.
 struct Comparison {
     leader: NodeId,
     index: u64,
@@ -40,11 +40,11 @@ struct Comparison {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// The index is not applied yet.
+    /// This replica has not yet applied the Raft log up to the index being compared.
     Applying,
     /// Digests are being computed and exchanged.
     Collecting,
-    /// This replica has its verdict, or timed out waiting for one.
+    /// This replica has determined whether it has diverged, or has timed out waiting for digests.
     Done,
 }
 
@@ -53,19 +53,19 @@ pub(crate) struct Consistency {
     own_id: NodeId,
     own_status: ReplicaStatus,
     peers: BTreeMap<NodeId, ReplicaStatus>,
-    /// To which incarnation of each peer the current status was sent, and when.
+    /// For each peer: the incarnation that this replica's current status was sent to, and the time of sending.
     status_sent: BTreeMap<NodeId, (Incarnation, Moment)>,
     round: Option<Comparison>,
     /// Whether this incarnation has compared its state with a quorum.
     was_compared: bool,
-    /// Comparisons begun until then. Each waits longer, in case disks are slow.
+    /// How many comparisons this node started before the first succeeded. Each waits longer, in case disks are slow.
     attempts: u32,
-    /// The reachable peers at the last verdict, until a new status or comparison could change it.
+    /// The reachable peers when divergence was last evaluated. A new status or comparison clears this cache key.
     peers_at_verdict: Option<Reachable>,
 }
 
 impl Consistency {
-    /// A replica that has just started.
+    /// Creates the divergence detector for a replica that has just started.
     pub fn new(own_id: NodeId, incarnation: Incarnation) -> Self {
         let own_status = ReplicaStatus::new(incarnation);
         let (peers, status_sent) = Default::default();
@@ -120,7 +120,7 @@ impl Consistency {
         peers.chain([(self.own_id, &self.own_status)])
     }
 
-    /// Takes a peer's status. One of a past incarnation only causes another request.
+    /// Stores a peer's status. A status from an earlier incarnation only causes it to be requested again.
     pub fn receive(&mut self, from: NodeId, status: ReplicaStatus, wants_reply: bool) {
         if wants_reply {
             self.status_sent.remove(&from);
@@ -137,12 +137,12 @@ impl Consistency {
     /// Sends this replica's status to the peers that may lack it.
     pub fn publish(&mut self, now: Moment, reachable: &Reachable, effects: &mut Vec<Effect>) {
         for (&to, &incarnation) in reachable {
-            // The message that reports the beginning or the end of a stall may get lost.
+            // Poll during a disk stall, because the message that reports its start or end may be lost.
             let wants_reply = self.own_status.disk_stalled
                 || self.peer_status(to, incarnation).is_none_or(|status| status.disk_stalled);
             let pause = if wants_reply { RETRY_AFTER } else { COMPARE_EVERY };
             let last = self.status_sent.get(&to).filter(|(receiver, _)| *receiver == incarnation);
-            // A reply that asked for another one would never end.
+            // A reply must not request a reply in turn, or the exchange would never end.
             let wants_reply =
                 wants_reply && (last.is_some() || self.peer_status(to, incarnation).is_none());
             if last.is_none_or(|(_, at)| now.since(*at) >= pause) {
@@ -154,7 +154,7 @@ impl Consistency {
         }
     }
 
-    /// Whether the leader should begin a comparison.
+    /// Whether the leader should start a new comparison of state digests.
     pub fn is_due(&self, now: Moment, reachable: &Reachable) -> bool {
         let Some(round) = &self.round else { return true };
         let age = now.since(round.began);
@@ -181,8 +181,8 @@ impl Consistency {
         self.round.take_if(|round| round.phase == Phase::Applying && round.index < index);
     }
 
-    /// The job for the current comparison, once `state` includes its index. Call this before each
-    /// entry is applied, with the index before that entry.
+    /// Returns the digest job once `state` has reached the index being compared. Call this before applying each Raft
+    /// log entry, with the preceding index as `applied`.
     pub fn digest_job(&mut self, applied: u64, state: &ClusterState) -> Option<Effect> {
         let round = self.round.as_mut()?;
         (round.phase == Phase::Applying && round.index <= applied).then(|| {
@@ -191,7 +191,7 @@ impl Consistency {
         })
     }
 
-    /// Judges this replica by the digests at hand. Returns whether it is diverged, if that changed.
+    /// Compares this replica's digest with those received. Returns the new divergence state if it has changed.
     pub fn check_divergence(
         &mut self,
         now: Moment,
@@ -224,7 +224,7 @@ impl Consistency {
             None => has_answered(node),
         };
         let is_decided = all_answered && diverged.is_some() && voters.is_quorum(has_answered);
-        // In a mixed cluster, silent peers count as agreeing; the others have to answer first.
+        // In a mixed-version cluster, older peers count as agreeing; newer peers must answer first.
         let is_confirmed = voters.is_quorum(agrees)
             && (state.reached >= LEADER_VALIDATION || all_answered || diverged.is_some());
         self.was_compared |= is_decided || is_confirmed;

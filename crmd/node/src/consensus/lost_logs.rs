@@ -8,7 +8,7 @@ use rota_ids::{NodeId, Text};
 use crate::protocol::disk::SavedConfiguration;
 use crate::protocol::message::ReplicaStatus;
 
-/// The holder of the newest saved configuration, if none of these nodes has a Raft log.
+/// The node with the newest saved configuration, provided that no node in `statuses` has a Raft log.
 pub(crate) fn newest_copy(
     statuses: &BTreeMap<NodeId, ReplicaStatus>,
 ) -> Option<(NodeId, &Text, &SavedConfiguration)> {

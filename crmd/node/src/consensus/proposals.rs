@@ -13,44 +13,44 @@ use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::message::Message;
 use rota_executor::action_request::ActionRequestId;
 
-/// What to do when the proposal is committed.
+/// Why a Raft proposal was made, which determines what happens when it is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProposalPurpose {
-    /// Answer this client.
+    /// The proposal is for a client request, which is answered on commit.
     Client(RequestId),
-    /// This action of this transition is complete.
+    /// Committing the proposal completes an action of a transition.
     Action {
-        /// The transition.
+        /// The number of the transition that contains the action.
         transition: u64,
-        /// The action.
+        /// The action that the commit completes.
         action: ActionId,
     },
-    /// This action of this transition may begin.
+    /// The proposal is a prerequisite of an action, which may start once it is committed.
     Before {
-        /// The transition.
+        /// The number of the transition that contains the action.
         transition: u64,
-        /// The action.
+        /// The action that waits for the commit.
         action: ActionId,
     },
-    /// It deletes the history that this request concerns, after which the request is abandoned.
+    /// The proposal deletes the operation history that an action request concerns; the request is then abandoned.
     Void(ActionRequestId),
-    /// It logs this action request.
+    /// The proposal writes the given action request to the Raft log.
     Dispatch(ActionRequestId),
-    /// It declares a lost node down without fencing.
+    /// The proposal declares a lost node down without fencing it.
     AssumeDown(NodeId),
-    /// It begins sessions of remote nodes with this gateway.
+    /// The proposal starts the sessions of remote nodes that have connected to this member.
     Sessions,
-    /// It holds the DC's decisions about remote nodes.
+    /// The proposal contains the DC's decisions about remote nodes.
     Remotes,
-    /// It installs a membership.
+    /// The proposal installs a new cluster membership.
     View,
-    /// It deletes this node's history, because the node has lost its runtime state.
+    /// The proposal deletes this node's operation history, because the node has lost its runtime state.
     Itself,
-    /// It reports the state of this node's watchdog.
+    /// The proposal reports the state of this node's watchdog.
     Watchdog,
-    /// It revokes a node's watchdog lease, or records that the watchdog timeout has passed.
+    /// The proposal revokes a node's watchdog lease, or records that its watchdog timeout has passed.
     Starving,
-    /// Nothing further.
+    /// The proposal needs no follow-up when it is committed.
     Plain,
 }
 
@@ -71,7 +71,7 @@ pub struct Proposals {
 }
 
 impl Proposals {
-    /// No proposals yet.
+    /// Creates an empty set of pending proposals for this incarnation.
     pub fn new(own_id: NodeId, incarnation: Incarnation) -> Self {
         Self { own_id, incarnation, next_number: 1, pending: BTreeMap::new() }
     }
@@ -164,8 +164,8 @@ impl Proposals {
         requests
     }
 
-    /// Replaces the selected entries, and withdraws those without a replacement. Returns the client
-    /// requests among the withdrawn.
+    /// Rewrites the pending proposals that match `select`, withdrawing those for which `replacement` returns `None`.
+    /// Returns the withdrawn client requests.
     pub fn replace(
         &mut self,
         select: impl Fn(&Entry) -> bool,
@@ -185,7 +185,7 @@ impl Proposals {
         withdrawn
     }
 
-    /// Since when the oldest action request or operation result has waited.
+    /// The submission time of the oldest uncommitted action request or operation result.
     pub fn oldest_recovery_step(&self) -> Option<Moment> {
         let is_step = |it: &&PendingProposal| {
             matches!(it.purpose, ProposalPurpose::Dispatch(_))
@@ -194,7 +194,7 @@ impl Proposals {
         self.pending.values().find(is_step).map(|pending| pending.submitted_at)
     }
 
-    /// Whether an operation result waits.
+    /// Whether any operation result is waiting to be committed.
     pub fn has_results(&self) -> bool {
         self.pending.values().any(|pending| pending.proposal.reported_instance().is_some())
     }
@@ -202,8 +202,8 @@ impl Proposals {
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
     /// appended to the local log.
     ///
-    /// Proposals about this node's past wait until it `is_introduced`: until its feature level is in the log, entries
-    /// are applied by the rules of the oldest level.
+    /// Operation results and history resets wait until this node's feature level is in the Raft log (`is_introduced`),
+    /// because earlier entries are applied under the rules of the oldest feature level.
     pub fn send<S: LogStore>(
         &mut self,
         now: Now,

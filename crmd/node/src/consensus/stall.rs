@@ -7,7 +7,7 @@ use std::time::Duration;
 use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_replica::Members;
 
-/// Why nothing can be committed.
+/// A state in which nothing can be committed, because too many voters cannot write their Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitStall {
     since: Moment,
@@ -20,12 +20,12 @@ pub struct CommitStall {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StalledDisk {
     pub node: NodeName,
-    /// None if the disk does not respond.
+    /// The disk's I/O error; `None` if the disk does not respond at all.
     pub error: Option<Text>,
 }
 
 impl CommitStall {
-    /// The stall, if the connected voters are a majority but those among them that can write are not.
+    /// Detects a stall: the connected voters form a majority, but those with a working disk do not.
     pub(crate) fn detect(
         since: Moment,
         members: &Members,

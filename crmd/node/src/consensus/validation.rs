@@ -13,7 +13,7 @@ use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::level::LEADER_VALIDATION;
 use crate::state::{ApplyError, ClusterState};
 
-/// Proposals beyond this are dropped; their proposers resend them.
+/// The capacity of the validation queue. Excess proposals are dropped, and their proposers resend them.
 const QUEUE_MAX: usize = 1_024;
 
 /// Proposals that wait for validation on the leader.
@@ -23,7 +23,7 @@ pub(crate) struct ValidationQueue {
     /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
     /// that are each valid may be invalid together.
     barrier: u64,
-    /// The proposal at that index. A slow commit must not fill the log with copies of it.
+    /// The most recently appended proposal. Resends of it are ignored, so a slow commit does not duplicate it.
     appended: Option<ProposalId>,
 }
 
@@ -59,7 +59,7 @@ impl ValidationQueue {
         if applied.0 >= self.barrier { self.queue.pop_front() } else { None }
     }
 
-    /// Appends the proposal or its rejection to the log. Returns whether the log took it.
+    /// Validates a proposal and appends it, or its rejection, to the Raft log. Returns whether the append succeeded.
     pub fn append<S: LogStore>(
         &mut self,
         mut proposal: Proposal,
@@ -85,7 +85,7 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
     if let Some(why) = state.remote_config_refusal(after, at) {
         return Err(why.into());
     }
-    // A stopped node cannot be probed, so nothing would find its service under a new name.
+    // Refuse to rename a resource left running on a stopped node, where no probe could find it again.
     for (node, services) in state.resources_left_running() {
         let removed = before.all_primitives().filter(|old| {
             services.iter().any(|it| strip_instance_suffix(&it.id) == old.id)
@@ -105,7 +105,7 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
     Ok(())
 }
 
-/// The findings of a large change can exceed the size limit of a log entry.
+/// Truncates a rejection reason, because the findings of a large change can exceed the size of a Raft log entry.
 fn truncate_reason(reason: &str) -> rota_ids::Text {
     const CHARS_MAX: usize = 65_536;
     reason.chars().take(CHARS_MAX).collect()

@@ -1,4 +1,4 @@
-//! Reads the limits for the admission check from the configuration, without the scheduler's code.
+//! Reads each resource's limits on active and promoted instances, for a safety check independent of the scheduler.
 //!
 //! Rules in meta attributes are not evaluated: of several values, the most permissive one counts.
 
@@ -14,19 +14,19 @@ use rota_cib::value::{lenient_integer, parse_bool};
 use rota_ids::Text;
 use rota_instance::ActiveLimit;
 
-/// What the configuration says about one primitive.
+/// The configured instance limits, and the fencing and probe requirements, of one primitive.
 #[derive(Clone, Copy)]
 pub(super) struct ConfiguredLimits {
     pub active_limit: ActiveLimit,
     pub promoted_max: u32,
     pub is_fence_device: bool,
     pub requires_fencing: bool,
-    /// No `resource-discovery` applies to it, and it does not run inside a container.
+    /// Whether the resource is probed on all nodes: it has no `resource-discovery` limit and is not in a container.
     pub is_probed_everywhere: bool,
 }
 
 impl ConfiguredLimits {
-    /// A guest's connection only tests the session, so any number of them are safe.
+    /// The limits of a guest's connection resource. It only tests the session, so any number of instances is safe.
     pub const CONNECTION: Self = Self {
         active_limit: ActiveLimit::OnePerNode,
         promoted_max: 0,
@@ -125,7 +125,7 @@ impl MetaAttributes<'_> {
     fn clone_limits(&self) -> (ActiveLimit, u32) {
         let is_unique = self.values(&["globally-unique"]).any(|it| parse_bool(it) == Some(true))
             || self.max_value(&["clone-node-max"]) > Some(1);
-        // Where a rule does not hold, `clone-max` is the number of nodes.
+        // A `clone-max` under a rule is no firm limit: if the rule is false, it defaults to the node count.
         let is_conditional =
             self.sets.iter().any(|set| set.rule.is_some() && set.get("clone-max").is_some());
         let active = match self.max_value(&["clone-max"]) {
@@ -137,7 +137,7 @@ impl MetaAttributes<'_> {
     }
 }
 
-/// The ids that constraints with `resource-discovery` name; none if a pattern may name any.
+/// The ids of resources whose probes `resource-discovery` restricts; `None` if an `rsc-pattern` could match any.
 fn restricted_discovery<'c>(config: &'c Config, index: &Index<'c>) -> Option<BTreeSet<&'c str>> {
     let mut ids = BTreeSet::new();
     for constraint in &config.constraints {

@@ -1,4 +1,4 @@
-//! Turns action requests into Raft log entries, with the limits for the admission check.
+//! Turns action requests into Raft log entries that include the instance limits to check when they are applied.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) struct Dispatcher {
     /// The epochs of the configuration that `configured_limits` was read from.
     config_epochs: Option<(u64, u64)>,
     configured_limits: BTreeMap<Text, ConfiguredLimits>,
-    /// The latest refusal of the admission check, by resource.
+    /// For each resource, why the instance safety check last refused one of its actions.
     admission_refusals: BTreeMap<Text, Text>,
 }
 
@@ -52,7 +52,8 @@ impl Dispatcher {
         self.configured_limits.get(strip_instance_suffix(resource)).copied()
     }
 
-    /// The log entry for a request; `None` if it has to be sent as a message. `migrate_from` completes a migration.
+    /// Builds the Raft log entry for a request; `None` if it must be sent as a peer message. For a `migrate_to`,
+    /// `migrate_from` is the matching operation on the target.
     pub fn log_entry(
         &mut self,
         member: &Member,

@@ -29,8 +29,8 @@ impl Controller {
         run_id: SchedulerRunId,
         context: &mut ControllerContext<'_>,
     ) {
-        // Always drain: the next transition would not know of actions begun from now on, and both could start the same
-        // resource.
+        // Start no further actions of the current transition: the next one would not know of them, and both could start
+        // the same resource.
         self.step_current_transition(StepInput::Drain, context);
         let job = SchedulerJob {
             expected: self.requests.expected_results(&self.transitions, context.state),
@@ -64,7 +64,7 @@ impl Controller {
         // A fencing target may have become necessary for quorum.
         let guard = self.quorum_guard(context.state);
         result.fences.retain(|target| !guard.is_needed_for_quorum(target));
-        // An instance whose monitor completed during the run no longer needs the raised score.
+        // A new primary whose monitor completed during the scheduler run no longer needs its raised score.
         if self
             .transitions
             .confirm_promotions(|node, id| context.state.is_promotion_confirmed(node, id))
@@ -201,7 +201,7 @@ impl Controller {
             self.dispatcher.clear_refusals();
         }
         let fenced = self.fencing.end_transition();
-        // The scheduler run in progress covers both cases.
+        // A scheduler run in progress already accounts for any fencing and follow-up work.
         if self.scheduling.is_running() {
             return;
         }
@@ -244,7 +244,7 @@ impl Controller {
                 }
                 None => RequestedAction::Leave,
             },
-            // See [`Self::pending_unfencing`].
+            // Unfencing is not started here; the node picks it up through [`Self::pending_unfencing`].
             Task::Fence { action: FenceAction::On, .. } => return,
             Task::Fence { target, action, delay_s, .. } => {
                 let (target, action) = (target.clone(), *action);
@@ -279,8 +279,8 @@ impl Controller {
         self.request_action(message, action, action_ref, context);
     }
 
-    /// Records a fencing target. The failing, still retried fencing of other nodes is cancelled if losing both them and
-    /// `target` would cost quorum.
+    /// Records a fencing target. Cancels retries of other nodes' failed fencing if fencing both them and `target` would
+    /// lose quorum.
     fn schedule_fencing(&mut self, target: &NodeName, context: &mut ControllerContext<'_>) {
         self.fencing.schedule(target.clone());
         let guard = self.quorum_guard(context.state).without_member(target);
@@ -335,7 +335,7 @@ impl Controller {
             }
             self.throttle.record_attempt(&op.key, &member.name, context.now.moment);
         }
-        // Logged requests arrive in order.
+        // Requests in the Raft log arrive in order, so only directly sent ones can be superseded.
         let superseded = if state.instance_table().is_some() {
             Vec::new()
         } else {
@@ -345,7 +345,7 @@ impl Controller {
         superseded.into_iter().for_each(|message| self.abandon_request(message, context));
     }
 
-    /// Issues a request. `origin` is its action, if it belongs to a transition of this term.
+    /// Issues an action request to a member. `origin` is the action behind it, if that is in a transition of this term.
     fn issue_request(
         &mut self,
         member: &Member,
@@ -430,7 +430,7 @@ impl Controller {
         if !self.handshake.has_completed_once() || state.unheard.is_empty() {
             return;
         }
-        // For actions of this term, only nodes that were offline at their end lack the notification.
+        // For this term's actions, only nodes that were offline at completion missed the notification.
         let is_complete = |notifications: &&PostNotifications| {
             let unit = notifications.unit;
             let executor =
@@ -459,7 +459,7 @@ impl Controller {
     }
 }
 
-/// A remote node is shut down by a log entry, which its gateway passes on.
+/// The Raft log entry that shuts down a remote node; the member it is connected to forwards the shutdown.
 fn remote_shutdown_entry(action: &Action, state: &ClusterState) -> Option<Entry> {
     let node = state.remote_named(action.node.as_ref()?)?.node.id;
     let left =

@@ -1,4 +1,4 @@
-//! The nodes that are being fenced, and the guard that keeps the fencing of live members from costing quorum.
+//! Tracks the nodes that are being fenced, and prevents the fencing of live members from breaking quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use crate::state::{ClusterState, FIRST_REMOTE_ID};
 /// The nodes that are being fenced.
 #[derive(Default)]
 pub(super) struct FencingTargets {
-    /// Scheduled by a transition, and not confirmed yet.
+    /// The nodes whose fencing a transition has scheduled, but which are not confirmed as fenced yet.
     scheduled: BTreeSet<NodeName>,
     /// The targets of the manual requests that are being executed.
     manual: BTreeSet<NodeName>,
-    /// Recently cancelled fencing, which may still take effect.
+    /// When each node's fencing was cancelled. A recently cancelled power-off may still take effect.
     cancelled_at: BTreeMap<NodeName, Moment>,
     /// A node that was fenced in the current transition. That cleared its failures without an abort, so the scheduler
     /// runs again when the transition completes.
@@ -91,7 +91,7 @@ impl FencingTargets {
         self.cancelled_at.retain(|_, at| now.since(*at) < CANCELLED_FENCING_GRACE);
     }
 
-    /// The guard for the current state.
+    /// Builds the quorum guard, which decides whether live members may be fenced, from the current state.
     pub fn quorum_guard(
         &self,
         dc: NodeId,
@@ -118,10 +118,10 @@ impl FencingTargets {
             _ => None,
         };
         let (failed, manual) = (&health.fencing_failed, &self.manual);
-        // A target is unreachable as soon as it is off, before its fencing is committed.
+        // Use `online` here: a powered-off target is unreachable before its fencing is committed.
         let is_in_progress =
             |target: &&NodeName| online.contains_key(*target) && !failed.contains(*target);
-        // The previous DC may have fenced it for the same failed stop.
+        // The previous DC may already have fenced a lost node that has a failed stop.
         let unconfirmed = state.lost_with_failed_stop().filter(|lost| !failed.contains(*lost));
         let is_leaving = |id: &&NodeId| cib::has_shutdown_request(&state.cib, **id);
         let waiting = executor.into_iter().flat_map(Executor::fencing_waiting);
@@ -145,7 +145,7 @@ impl FencingTargets {
 pub(super) struct QuorumGuard {
     /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
     active_targets: BTreeSet<NodeName>,
-    /// Members whose fencing was cancelled, perhaps too late.
+    /// Members whose fencing was cancelled, but which may still be powered off.
     cancelled_targets: BTreeSet<NodeName>,
     /// Live members whose scheduled fencing has not begun.
     waiting_targets: BTreeSet<NodeName>,
@@ -157,19 +157,19 @@ pub(super) struct QuorumGuard {
     /// The Raft configuration. Members beyond the seventh are learners.
     raft_members: Arc<Members>,
     dc: Option<NodeName>,
-    /// The current transition has fenced a node. The same failed stop must not cost another node, and only a new
-    /// transition takes that into account.
+    /// Whether the current transition has fenced a node. Further live members then wait for a new transition, so that
+    /// one failed stop does not get two nodes fenced.
     has_fenced_in_transition: bool,
 }
 
 impl QuorumGuard {
-    /// The guard after this member has been fenced.
+    /// Returns the quorum guard as it would be after `member` is fenced.
     pub fn without_member(mut self, member: &NodeName) -> Self {
         self.live_nodes.remove(member);
         self
     }
 
-    /// The members without which there would be no quorum, and the unreachable ones.
+    /// The names of the members that quorum depends on, and of the unreachable members.
     pub fn into_needed_members(mut self, state: &ClusterState) -> BTreeSet<Text> {
         // A node that is being fenced does not count towards quorum.
         let targets = self.active_targets.iter().filter_map(|name| self.live_nodes.get(name));
@@ -205,7 +205,7 @@ impl QuorumGuard {
     }
 
     /// Whether the fencing of a live member must wait: it is needed for quorum, another live member is being fenced or
-    /// was in this transition, or it is the DC and other targets remain. A lost node is never spared.
+    /// was fenced in this transition, or it is the DC and other targets remain. Fencing a lost node never waits.
     pub fn must_delay_fencing(&mut self, target: &NodeName) -> bool {
         if !self.live_nodes.contains_key(target) {
             return false;

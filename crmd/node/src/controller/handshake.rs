@@ -18,12 +18,12 @@ pub(super) struct DcHandshake {
     answered_nodes: BTreeSet<NodeId>,
     unanswered_nodes: BTreeSet<NodeId>,
     last_asked_at: Option<Moment>,
-    /// All nodes that were members at the start of the term have answered.
+    /// Whether all nodes that were members at the start of the Raft term have answered.
     has_completed_once: bool,
 }
 
 impl DcHandshake {
-    /// Returns whether the node had not answered before.
+    /// Records that a node has reported its in-flight actions. Returns whether this was its first answer.
     pub fn record_answer(&mut self, node: NodeId) -> bool {
         self.unanswered_nodes.remove(&node);
         self.answered_nodes.insert(node)

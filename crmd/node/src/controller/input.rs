@@ -1,4 +1,4 @@
-//! The controller's entry point.
+//! The events that drive the DC's controller, and their dispatch.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::state::{OperationOutcome, ProposalOutcome};
 pub(crate) enum Input<'a> {
     /// This node has become the DC.
     Elected,
-    /// A batch of events has ended.
+    /// A batch of events has been processed, so the controller can start any work that is due.
     Advance { may_act: bool },
     /// The current health of the members.
     MemberHealth(MemberHealth),
@@ -24,7 +24,7 @@ pub(crate) enum Input<'a> {
     ManualFencingTargets(BTreeSet<NodeName>),
     /// A new transition is needed.
     Abort(AbortReason),
-    /// A status change has also invalidated the scheduler run in progress.
+    /// A status change has invalidated both the current transition and any scheduler run in progress.
     Invalidate,
     /// This node's event loop was stalled.
     Stalled,
@@ -32,23 +32,23 @@ pub(crate) enum Input<'a> {
     Planned { result: Box<SchedulerResult>, may_act: bool },
     /// A member reports its in-flight actions.
     Synced { from: NodeId, term: Term, in_flight: Vec<ActionRequest> },
-    /// A node has these requests, and its logged intents, from earlier DCs.
+    /// Take over a node's requests from earlier DCs: those in `in_flight` and those pending in the instance table.
     Adopt { node: NodeId, in_flight: Vec<ActionRequest> },
     /// A node has acknowledged a request.
     RequestAcknowledged(ActionRequestId),
-    /// A node has refused a request because it has seen a newer token.
+    /// A node has refused an action request because it has seen a newer fencing token.
     RequestRefused { id: ActionRequestId, newest: FencingToken },
-    /// A request is committed, and was admitted or refused.
+    /// An action request was committed to the Raft log; `answer` says whether it passed the safety check.
     RequestCommitted { id: ActionRequestId, answer: Option<ProposalOutcome> },
     /// The result of a request will never be committed.
     RequestAbandoned(ActionRequestId),
     /// An operation result is committed.
     OperationEnded { id: Option<ActionRequestId>, key: &'a Text, outcome: OperationOutcome },
-    /// The entry that carries out an action is committed.
+    /// The Raft log entry that performs a transition's action was committed.
     ActionCommitted { transition: u64, action: ActionId },
-    /// The entry that must precede an action is committed.
+    /// The Raft log entry that must precede a transition's action was committed.
     PrerequisiteCommitted { transition: u64, action: ActionId },
-    /// The instance table has changed for these nodes.
+    /// The recorded state of resource instances (the instance table) has changed on these nodes.
     TableChanged(&'a [NodeId]),
     /// A daemon has registered, so deferred actions may begin.
     DaemonRegistered,
@@ -69,13 +69,13 @@ pub(crate) enum Input<'a> {
 /// The DC's own knowledge of the members, which is newer than the committed membership.
 #[derive(Debug, Default)]
 pub(crate) struct MemberHealth {
-    /// Members that this node has lost.
+    /// Members that this node's failure detector has declared lost.
     pub lost: BTreeSet<NodeId>,
     /// Members that send no heartbeats, or whose watchdog is about to expire.
     pub unreachable: BTreeSet<NodeId>,
     /// Members that lag behind the Raft log or do not acknowledge it, and so count towards no majority.
     pub lagging: BTreeSet<NodeId>,
-    /// Nodes that all fence devices have failed for so far. Their fencing is retried.
+    /// Nodes for which every fence device has failed so far. Their fencing is retried.
     pub fencing_failed: BTreeSet<NodeName>,
     /// The Raft configuration.
     pub raft_members: Arc<Members>,

@@ -1,6 +1,6 @@
-//! Members that the DC has lost, but that are still in the committed membership. This usually lasts a millisecond, but
-//! no new membership is installed while too few nodes have steady heartbeats, even if Raft has a majority. The
-//! resources of such a member may be down, so those ordered after them are not activated meanwhile.
+//! Delays activations that depend on a member which the DC has lost but which is still in the committed membership,
+//! because that member's resources may be down. This state usually lasts a millisecond, but no new membership is
+//! installed while too few nodes have steady heartbeats, even if Raft has a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::OrderingRelations;
 use crate::planner::ordering::is_activation;
 use crate::state::ClusterState;
 
-/// Maps each resource that is ordered after a resource on such a member to that member.
+/// Maps each resource that is ordered after a resource on a lost member to that member's name.
 pub(super) struct LostDependencies<'a>(BTreeMap<&'a str, &'a NodeName>);
 
 impl<'a> LostDependencies<'a> {
@@ -34,10 +34,10 @@ impl<'a> LostDependencies<'a> {
         Self(dependents)
     }
 
-    /// The member that an action has to wait for.
+    /// The lost member that blocks `action`, because the action depends on a resource there.
     pub fn blocking_node(&self, action: &Action) -> Option<&NodeName> {
         let Task::Resource(op) = &action.task else { return None };
-        // A migrated resource is already on its target.
+        // Do not delay `migrate_from`: the resource has already arrived on its target node.
         let is_activation = is_activation(op.kind()) && op.kind() != OpKind::MigrateFrom;
         self.0.get(op.primitive_id()).copied().filter(|_| is_activation)
     }

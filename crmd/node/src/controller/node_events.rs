@@ -15,7 +15,7 @@ use crate::state::{ClusterState, FIRST_REMOTE_ID};
 use crate::table::InstanceTable;
 
 impl Controller {
-    /// Takes a member's in-flight actions. It reports them when asked in a new term, or after acting without quorum.
+    /// Adopts the in-flight actions that a member reports, in reply to a new DC or after acting without quorum.
     pub fn handle_sync_reply(
         &mut self,
         from: NodeId,
@@ -45,7 +45,7 @@ impl Controller {
         self.requests.adopt(node, in_flight);
     }
 
-    /// Takes over the intents that earlier DCs have logged for a node.
+    /// Adopts the pending operation requests that earlier DCs wrote to the Raft log for `node`.
     pub(crate) fn adopt_intents(&mut self, node: NodeId, state: &ClusterState) {
         for (_, instance) in
             state.instance_table().into_iter().flat_map(|table| table.rows_on(node))
@@ -54,7 +54,7 @@ impl Controller {
         }
     }
 
-    /// The same for all remote nodes, which a new DC does not ask.
+    /// Adopts the logged operation requests of all remote nodes, which a new DC does not query.
     pub(crate) fn adopt_remote_intents(&mut self, state: &ClusterState) {
         let rows = state.instance_table().into_iter().flat_map(InstanceTable::rows);
         for (key, instance) in rows.filter(|(key, _)| key.node >= FIRST_REMOTE_ID) {
@@ -64,7 +64,7 @@ impl Controller {
         }
     }
 
-    /// A node's daemon was restarted. It finds its intents in the table, and is asked for the rest.
+    /// Handles a daemon restart. Logged requests stay pending; the node is asked again for other in-flight actions.
     pub(crate) fn handle_daemon_restart(&mut self, node: NodeId, state: &ClusterState) {
         if state.instance_table().is_none() {
             return self.resend_after_restart(node);
@@ -111,7 +111,7 @@ impl Controller {
     }
 
     fn exclude_node(&mut self, node: NodeId, is_down: bool, context: &mut ControllerContext<'_>) {
-        // The node may return with a notification in flight, which must not be requested again.
+        // Query the node again when it returns: a notification may be in flight and must not be repeated.
         self.handshake.forget_answer(node);
         let Some(name) = context.state.name_of(node) else { return };
         if self.transitions.exclude_node(name, is_down) {
@@ -120,8 +120,8 @@ impl Controller {
         self.start_ready_actions(context);
     }
 
-    /// A remote node has left, or a guest's parent has stopped. The transition that caused it goes on:
-    /// it may start the guest again.
+    /// Abandons the requests of a remote node that has left, or of a guest whose parent resource has stopped. The
+    /// transition that caused this continues, because it may start the guest again.
     pub(crate) fn handle_remote_left(&mut self, node: NodeId, context: &mut ControllerContext<'_>) {
         let open = self
             .requests
@@ -133,7 +133,7 @@ impl Controller {
         }
     }
 
-    /// The fencing of a node is committed.
+    /// Handles the committed fencing of a node: completes its fence action, or aborts the transition if there is none.
     pub fn handle_node_fenced(
         &mut self,
         target: &NodeName,
@@ -142,7 +142,7 @@ impl Controller {
     ) {
         let is_in_transition =
             self.transitions.fencing_in_flight().any(|(fenced, _)| fenced == target);
-        // Record this first, or the next node could be fenced for the same failed stop.
+        // Record the fencing first, or another node could be fenced for the same failed stop.
         self.fencing.confirm(target, id, is_in_transition);
         if let Some(id) = id {
             self.handle_node_down(id, context);
@@ -154,7 +154,7 @@ impl Controller {
             .map(|(_, action)| action.id);
         match waiting {
             Some(action) => {
-                // The scheduler run in progress would fence the node again.
+                // Invalidate any scheduler run in progress, which would fence the node again.
                 if id.is_some() {
                     self.scheduling.record_input_change(InputChange::ActualState);
                 }
@@ -182,7 +182,7 @@ impl Controller {
     /// nothing is scheduled until each has answered again or is lost.
     pub fn handle_event_loop_stall(&mut self, context: &mut ControllerContext<'_>) {
         self.handshake.forget_answers_except(self.local_node);
-        // Their answers alone would not trigger the scheduler.
+        // Abort explicitly, because the members' answers alone would not trigger the scheduler.
         self.abort_transition(AbortReason::Membership, context);
     }
 }

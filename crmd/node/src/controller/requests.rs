@@ -26,11 +26,11 @@ use crate::table::{InstanceTable, Key};
 pub(super) struct InFlightRequest {
     pub message: ActionRequest,
     pub node: NodeId,
-    /// Its action, if it belongs to a transition of this term.
+    /// The transition action behind the request, if that transition belongs to the current Raft term.
     pub action_ref: Option<ActionRef>,
-    /// Why it was scheduled.
+    /// The scheduler's reason for the action.
     pub reason: Option<Text>,
-    /// Its node has acknowledged it, or its intent is committed.
+    /// Whether the node has acknowledged the request, or the request is committed to the Raft log.
     is_acknowledged: bool,
     sent_at: Option<Moment>,
     /// The deadline for the result, once the node has acknowledged the request.
@@ -65,7 +65,7 @@ impl InFlightRequest {
 pub(super) struct Requests {
     in_flight: BTreeMap<ActionRequestId, InFlightRequest>,
     last_request_number: u64,
-    /// This term's first logged request. Earlier ones were sent as messages.
+    /// The id of this term's first request that went through the Raft log. Earlier ones were sent as peer messages.
     first_logged_id: Option<ActionRequestId>,
 }
 
@@ -152,7 +152,7 @@ impl Requests {
                 || request.message.task == RequestedAction::Leave;
             if !request.is_acknowledged && is_due && is_sent {
                 request.sent_at = Some(now.moment);
-                // The current transition relies on the request too.
+                // Resend with the current fencing token, because the current transition also relies on the request.
                 request.message.token = token;
                 let message = Message::Order(Box::new(request.message.clone()));
                 context.todo.push(Effect::Peer { to: request.node, message });
@@ -164,7 +164,7 @@ impl Requests {
     pub fn poll_overdue(&mut self, now: Moment, state: &ClusterState) -> Vec<ActionRequestId> {
         let mut overdue = Vec::new();
         for (id, request) in &mut self.in_flight {
-            // The executor answers every logged intent.
+            // Requests in the Raft log need no deadline, because the executor always reports their result.
             let is_logged = state.instance_table().is_some() && !id.is_local();
             if !request.is_acknowledged || is_logged || !state.is_online(request.node) {
                 request.result_deadline = None;
@@ -180,8 +180,8 @@ impl Requests {
         overdue
     }
 
-    /// The requests that have left the table without a result. Of the remote
-    /// nodes, only those whose rows have `changed` can have any.
+    /// The requests that were removed from the instance table without a result. Remote nodes are checked only if they
+    /// are listed in `changed`.
     pub fn missing_from_table(
         &self,
         table: &InstanceTable,
@@ -293,8 +293,8 @@ impl Requests {
                 _ => None,
             })
             .collect();
-        // A stop, even one that is only announced, ends a concurrent monitor. If the monitor counted, a restarting
-        // resource would be considered running and stay stopped.
+        // A pending stop ends the resource's monitors, even if it has not started yet. If such a monitor counted, a
+        // restarting resource would be considered running and stay stopped.
         let mut stops: BTreeSet<(NodeId, Text)> =
             self.in_flight.values().filter_map(stop_target).collect();
         stops.extend(expected.iter().filter_map(|it| match &it.what {
@@ -338,8 +338,8 @@ impl Requests {
         expected
     }
 
-    /// This DC's requests for resources that their node has stopped by itself after losing quorum. They preceded that
-    /// stop unless the message was delayed, which the log will show.
+    /// This DC's requests for resources that their node is stopping by itself after losing quorum. The requests ran
+    /// before that stop unless their message was delayed, which the Raft log will show.
     pub fn overtaken_by_local_stop(&self) -> Vec<&InFlightRequest> {
         let own = self.in_flight.values().filter(|request| request.message.id.is_local());
         let stops: BTreeSet<(NodeId, Text)> = own.filter_map(stop_target).collect();
@@ -371,7 +371,7 @@ impl Requests {
             .collect()
     }
 
-    /// Whether this starts a unique resource while another node has an outstanding request for it.
+    /// Whether `op` starts a single-instance resource while another node has an action in flight for it.
     pub fn is_in_flight_elsewhere(
         &self,
         op: &ResourceOp,

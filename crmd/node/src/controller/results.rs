@@ -17,7 +17,7 @@ use crate::protocol::entry::Entry;
 use crate::state::{OperationOutcome, ProposalOutcome};
 
 impl Controller {
-    /// The node has acknowledged the request.
+    /// Records that a node has acknowledged an action request.
     pub fn handle_request_ack(&mut self, request_id: ActionRequestId) {
         self.requests.set_acknowledged(request_id, true);
     }
@@ -34,7 +34,7 @@ impl Controller {
         }
     }
 
-    /// A request is committed, and was admitted or refused.
+    /// Handles a committed action request, and withdraws it if the instance safety check refused it.
     pub(crate) fn handle_request_committed(
         &mut self,
         request_id: ActionRequestId,
@@ -58,7 +58,7 @@ impl Controller {
         self.withdraw_request(request_id, context);
     }
 
-    /// An operation result is committed.
+    /// Handles a committed operation result: advances the transition, or aborts it if the result was unexpected.
     pub fn handle_operation_result(
         &mut self,
         request_id: Option<ActionRequestId>,
@@ -66,7 +66,7 @@ impl Controller {
         outcome: OperationOutcome,
         context: &mut ControllerContext<'_>,
     ) {
-        // The local stop ended first, contrary to the assumption, so the start must not be scheduled again.
+        // The node's own stop ended before the DC's request, not after it as assumed; do not start twice.
         let local_stop_ended_first = request_id.is_some_and(ActionRequestId::is_local)
             && !self.requests.overtaken_by_local_stop().is_empty();
         let request = request_id.and_then(|request_id| self.requests.remove(request_id));
@@ -76,7 +76,7 @@ impl Controller {
                 .abort_transition(AbortReason::UnexpectedResult { key: key.clone() }, context);
         };
         let unexpected = outcome == OperationOutcome::Unexpectedly;
-        // The next transition assumes that the request was executed.
+        // A cancellation needs an abort, because the next transition assumes that the request ran.
         let was_cancelled = outcome == OperationOutcome::Cancelled
             && matches!(request.message.task, RequestedAction::Run(_));
         if unexpected {
@@ -115,7 +115,8 @@ impl Controller {
         self.finish_action(request.action_ref, input, context);
     }
 
-    /// Whether this was the first monitor after a promotion, from which on the agent's score counts.
+    /// Confirms a promotion if `request` was its first monitor, so the agent's own score applies. Returns whether it
+    /// was.
     fn confirm_promotion(
         &mut self,
         request: &InFlightRequest,
@@ -150,7 +151,7 @@ impl Controller {
             && cib::has_different_digest(&context.state.cib, name, op)
     }
 
-    /// The CIB change of an action is committed.
+    /// Completes an action whose CIB change has been committed.
     pub fn handle_action_committed(
         &mut self,
         transition: u64,
@@ -162,7 +163,7 @@ impl Controller {
         }
     }
 
-    /// The entry that must precede an action is committed.
+    /// Requests an action now that the Raft log entry that must precede it is committed.
     pub fn handle_prerequisite_committed(
         &mut self,
         transition: u64,
@@ -170,7 +171,7 @@ impl Controller {
         context: &mut ControllerContext<'_>,
     ) {
         let action_ref = ActionRef { transition, action };
-        // The node may have left in the meantime.
+        // Check that the action is still in flight, because its node may have left in the meantime.
         if let Some(action) = self.transitions.in_flight_action(action_ref).cloned()
             && let Task::Resource(op) = &action.task
         {
@@ -178,7 +179,7 @@ impl Controller {
         }
     }
 
-    /// Stops waiting for the requests that have left the table without a result.
+    /// Stops waiting for requests that were removed from the instance table without a result.
     pub(crate) fn reconcile_with_table(
         &mut self,
         changed_nodes: &[NodeId],

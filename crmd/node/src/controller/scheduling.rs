@@ -22,7 +22,7 @@ enum Phase {
     Executing,
     /// A new transition is needed.
     Aborted(SchedulerTrigger),
-    /// The scheduler is computing one.
+    /// The scheduler is computing a new transition.
     Scheduling(SchedulerRun),
 }
 
@@ -30,7 +30,7 @@ enum Phase {
 #[derive(Clone)]
 struct SchedulerTrigger {
     reason: AbortReason,
-    /// A result was discarded since the last transition, because the desired state had changed.
+    /// Whether a scheduler result was discarded since the last transition because the desired state had changed.
     follows_discarded_result: bool,
 }
 
@@ -41,7 +41,7 @@ struct SchedulerRun {
     is_reported_slow: bool,
     input: Arc<Cib>,
     input_change: InputChange,
-    /// The first abort during this run, which causes the next one.
+    /// The reason for the first abort during this scheduler run, which triggers the next run.
     next_reason: Option<AbortReason>,
 }
 
@@ -56,9 +56,9 @@ impl SchedulerRun {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum InputChange {
     Unchanged,
-    /// The result is still valid for the previous desired state.
+    /// Only the desired state has changed; the scheduler's result is still valid for the previous desired state.
     DesiredState,
-    /// The actual state differs from what the run assumes.
+    /// The cluster's actual state differs from what the scheduler run assumes.
     ActualState,
 }
 
@@ -83,13 +83,14 @@ pub(super) struct Scheduling {
     phase: Phase,
     last_ticket: SchedulerRunId,
     last_run_at: Now,
-    /// Runs that were cancelled in a row.
+    /// The number of consecutive scheduler runs that were cancelled.
     cancelled_runs: u32,
     consecutive_transitions: u32,
     recheck_at: Option<WallTime>,
     recheck_interval: Option<Duration>,
     earlier_runs: SchedulerHistory,
-    /// The nodes that the last run was not to fence: [`SchedulerJob::needed`] and [`SchedulerJob::spared`].
+    /// The nodes that the last scheduler run could not fence because quorum needs them ([`SchedulerJob::needed`]). The
+    /// next field holds its other fencing exemptions ([`SchedulerJob::spared`]).
     needed_for_quorum: BTreeSet<Text>,
     exempt_from_fencing: BTreeSet<(Text, NodeName)>,
 }
@@ -126,7 +127,7 @@ impl Scheduling {
         matches!(&self.phase, Phase::Scheduling(run) if run.is_reported_slow)
     }
 
-    /// Whether a run is needed that has not started yet.
+    /// Whether a scheduler run is needed but has not started yet.
     pub fn is_run_requested(&self) -> bool {
         match &self.phase {
             Phase::Executing => false,
@@ -135,7 +136,7 @@ impl Scheduling {
         }
     }
 
-    /// Requests a run. Of several reasons, the first is kept.
+    /// Requests a scheduler run. If one is already requested, its reason is kept.
     pub fn request_run(&mut self, reason: AbortReason) {
         match &mut self.phase {
             Phase::Executing => {
@@ -158,7 +159,7 @@ impl Scheduling {
     /// Whether a time-based recheck is due. If so, its deadline is cleared.
     pub fn take_due_recheck(&mut self, now: Now) -> bool {
         let elapsed = now.moment.since(self.last_run_at.moment);
-        // If the clock went back, an expired ban may apply again.
+        // Also recheck if the wall clock went back, because an expired ban may apply again.
         let is_due = self.recheck_at.is_some_and(|at| now.wall >= at)
             || self.recheck_interval.is_some_and(|interval| elapsed >= interval)
             || now.wall < self.last_run_at.wall;
@@ -168,7 +169,7 @@ impl Scheduling {
         is_due
     }
 
-    /// Whether the current transition exempts a node from fencing that is no longer exempt.
+    /// Whether the current transition relies on a node's fencing exemption that no longer applies.
     pub fn has_outdated_exemption(
         &self,
         needed_now: impl FnOnce() -> BTreeSet<Text>,
@@ -180,7 +181,7 @@ impl Scheduling {
                 || !exempt.is_empty() && !exempt.is_subset(&state.fencing_exemptions()))
     }
 
-    /// The ticket for a run, if one is needed and the rate limit allows it.
+    /// The id of the next scheduler run, if one is needed and the rate limit allows it.
     pub fn poll_due_run(&mut self, now: Moment) -> Option<SchedulerRunId> {
         if now.since(self.last_run_at.moment) >= TRANSITION_BACKOFF {
             self.consecutive_transitions = 0;
@@ -190,7 +191,7 @@ impl Scheduling {
         is_due.then_some(SchedulerRunId { number: self.last_ticket.number + 1, ..self.last_ticket })
     }
 
-    /// Starts the run that [`Self::poll_due_run`] has issued a ticket for.
+    /// Starts the scheduler run whose id [`Self::poll_due_run`] has returned.
     pub fn start_run(&mut self, job: SchedulerJob, context: &mut ControllerContext<'_>) {
         debug_assert!(matches!(self.phase, Phase::Aborted(_)) && job.ticket > self.last_ticket);
         let Phase::Aborted(trigger) = &self.phase else { return };
@@ -210,8 +211,8 @@ impl Scheduling {
         context.todo.push(Effect::Plan(Box::new(job.with_history(self.earlier_runs.clone()))));
     }
 
-    /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The
-    /// time allowed doubles with each, so that a large and busy cluster still gets a transition.
+    /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The time limit
+    /// doubles after each cancellation, so that a large and busy cluster still gets a transition.
     pub fn cancel_stuck_run(&mut self, now: Moment) {
         let allowed = SLOW_SCHEDULER_THRESHOLD.saturating_mul(1 << self.cancelled_runs.min(8));
         if let Phase::Scheduling(run) = &self.phase
@@ -236,7 +237,7 @@ impl Scheduling {
         }
     }
 
-    /// Ends the run. If its result is to be executed, returns the run's input and reason.
+    /// Ends a scheduler run. Returns its input CIB and reason if the result should be executed, otherwise `None`.
     pub fn finish_run(
         &mut self,
         result: &SchedulerResult,
@@ -251,8 +252,8 @@ impl Scheduling {
         self.cancelled_runs = 0;
         let is_usable = match run.input_change {
             InputChange::Unchanged => true,
-            // Constant edits must not starve the cluster. A change of management settings always discards the result,
-            // though: a resource that it stopped would stay stopped.
+            // Discard a result only once for edits, or constant edits would starve the cluster. Always discard it if
+            // management settings changed: a resource that it stopped would stay stopped.
             InputChange::DesiredState => {
                 std::mem::replace(&mut run.trigger.follows_discarded_result, true)
                     && cib::management_change(&run.input, cib).is_none()

@@ -16,7 +16,7 @@ use crate::protocol::message::Message;
 use crate::protocol::pending_actions::{PendingActionRequest, PendingActions};
 use crate::state::ClusterState;
 
-/// What the DC is waiting for. The released peer message and status report carry it as text.
+/// What the DC is waiting for. It is sent as text, for compatibility with released peers and status clients.
 #[derive(Debug, thiserror::Error)]
 enum PendingWork {
     #[error("waiting for {node} to report its in-flight actions")]
@@ -73,7 +73,7 @@ impl Controller {
         }
         let current = self.transitions.current_executor().into_iter().flat_map(Executor::waiting);
         let current = current.map(|action| (action, reasons.for_action(action)));
-        // Reasons belong to the current transition, so an older action would get the wrong one.
+        // Show no reason for actions of older transitions: only the current transition's reasons are kept.
         let older = self.transitions.unfinished().flat_map(|(_, executor)| executor.waiting());
         let lost = LostDependencies::new(&self.health.lost, self.transitions.relations(), state);
         for (action, reason) in current.chain(older.map(|action| (action, None))) {
@@ -123,7 +123,7 @@ impl Controller {
             .push(Effect::Log(ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) }));
     }
 
-    /// Whether the current transition replaces one that the checker rejected.
+    /// Whether the current transition is a fallback for one that the transition checker rejected.
     pub const fn was_transition_rejected(&self) -> bool {
         self.transitions.rejection_warning().is_some()
     }

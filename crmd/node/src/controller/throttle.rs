@@ -62,22 +62,22 @@ impl RestartThrottle {
         self.attempts.get(&(op.resource.clone(), op.kind(), node.clone()))
     }
 
-    /// Adds to the set of held actions.
+    /// Adds resources and nodes to the set of those whose actions are being delayed.
     pub fn add_delayed(&mut self, targets: BTreeSet<Text>) {
         self.delayed_targets.extend(targets);
     }
 
-    /// Clears the set of held actions before it is evaluated again.
+    /// Clears the set of delayed resources and nodes before their actions are evaluated again.
     pub fn clear_delayed(&mut self) {
         self.delayed_targets.clear();
     }
 
-    /// Whether any action is held.
+    /// Whether any action is being delayed.
     pub fn has_delayed(&self) -> bool {
         !self.delayed_targets.is_empty()
     }
 
-    /// Why an action is held, in words.
+    /// Explains why `action` is delayed, for the status report.
     pub fn describe_delay(&self, action: &Action) -> Option<String> {
         match &action.task {
             Task::Resource(op) if self.delayed_targets.contains(&op.key.resource) => {

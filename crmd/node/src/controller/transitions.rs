@@ -38,20 +38,21 @@ struct UnfinishedTransition {
 #[derive(Default)]
 pub(super) struct Transitions {
     current_number: u64,
-    /// Absent before the first transition, and if the checker rejected every graph.
+    /// The current transition's executor; `None` before the first one, or if the transition checker rejected all
+    /// graphs.
     current: Option<Executor>,
-    /// Oldest first.
+    /// The unfinished work of replaced transitions, oldest first.
     unfinished: Vec<UnfinishedTransition>,
     /// The CIB whose management settings the scheduled actions respect.
     scheduled_cib: Option<Arc<Cib>>,
     relations: OrderingRelations,
     reasons: TransitionReasons,
-    /// Shown while the current transition replaces one that the checker rejected.
+    /// The status warning to show while the current transition is a fallback for a rejected one.
     rejection_warning: Option<Text>,
     /// Newly promoted instances that get the best promotion score until their first monitor completes.
     unconfirmed_promotions: BTreeSet<(NodeName, Text)>,
-    /// All members shut down together, as the last step. If they left one by one, the last would have no quorum to
-    /// record their clean shutdown, and would be fenced after the next start.
+    /// Whether all members shut down together, as the transition's last step. If they left one by one, the last ones
+    /// would lack the quorum to record a clean shutdown, and would be fenced after the next start.
     is_cluster_shutdown: bool,
     /// The transition in which each node's last incarnation ended.
     down_in_transition: BTreeMap<NodeName, u64>,
@@ -108,7 +109,8 @@ impl Transitions {
             .flat_map(Executor::continuing_operations)
     }
 
-    /// Retires the current transition, keeping the work that has begun, and takes over the description of the next.
+    /// Retires the current transition, keeping the work that has begun, and takes the next one's metadata from
+    /// `result`.
     pub fn replace_current(&mut self, result: &mut SchedulerResult, input: Arc<Cib>) {
         let transition = self.current_number;
         debug_assert!(self.unfinished.iter().all(|it| it.transition < transition));
@@ -144,7 +146,7 @@ impl Transitions {
         self.unconfirmed_promotions.len() < before
     }
 
-    /// The executor of the current transition or of a remainder.
+    /// The executor of the current transition, or of an earlier transition's unfinished work.
     pub fn executor_of(&self, transition: u64) -> Option<&Executor> {
         if transition == self.current_number {
             return self.current.as_ref();
@@ -175,7 +177,7 @@ impl Transitions {
         Some((found, ActionRef { transition, action }))
     }
 
-    /// The ID under which an action's executor knows it.
+    /// Maps an action's original ID to its ID in the executor, which renumbers a replaced transition's actions.
     pub fn executor_action_id(&self, action_ref: ActionRef) -> Option<ActionId> {
         self.find_unfinished(action_ref.transition).map_or(Some(action_ref.action), |it| {
             it.new_action_ids.get(&action_ref.action).copied()
@@ -224,7 +226,7 @@ impl Transitions {
         let executor = self.executor_of(action_ref.transition)?;
         let after = Some(UnitMembership { unit: at.unit, part: UnitPhase::After });
         let is_recipient = |other: &Action| match executor.progress(other.id) {
-            // A lost node is not waited for, but it may return soon in the same incarnation.
+            // Keep a lost node as a recipient: it is not waited for, but may return in the same incarnation.
             Some(ActionState::Done) => other.node.as_ref().is_some_and(|node| {
                 self.down_in_transition
                     .get(node)
@@ -244,8 +246,8 @@ impl Transitions {
         PostNotifications::new(unit, step, recipients).map(Box::new)
     }
 
-    /// Withdraws announced actions that have not begun, if management settings have changed, and returns whether they
-    /// have. A resource that was stopped now would stay stopped during maintenance.
+    /// If `is-managed` or maintenance settings have changed, cancels affected actions that have not begun, and returns
+    /// true. A resource that was stopped now would stay stopped during maintenance.
     pub fn withdraw_unmanaged(&mut self, cib: &Arc<Cib>) -> bool {
         let previous = self.scheduled_cib.as_ref().filter(|it| !Arc::ptr_eq(it, cib));
         let Some(change) = previous.and_then(|it| cib::management_change(it, cib)) else {
@@ -293,7 +295,7 @@ impl Transitions {
         }
         let mut must_abort = false;
         for remainder in &mut self.unfinished {
-            // The current transition assumes that this work completes.
+            // Abort if an earlier transition's work is broken: the current one assumes that it completes.
             must_abort |= remainder.executor.on_node_lost(node, is_down).is_broken;
         }
         if let Some(executor) = &mut self.current {
@@ -304,7 +306,7 @@ impl Transitions {
 
     /// Whether the shutdown of all members is all that is left of the current transition.
     pub fn only_cluster_shutdown_remains(&self) -> bool {
-        // A shutdown that a failed stop has blocked is no longer waiting.
+        // Require all shutdown actions to be waiting; one that a failed stop has blocked is not.
         self.current.as_ref().filter(|_| self.is_cluster_shutdown).is_some_and(|executor| {
             let is_shutdown = |action: &&Action| action.task == Task::Shutdown;
             executor.in_flight().next().is_none()

@@ -26,7 +26,7 @@ pub(super) struct WaitConditions<'a> {
     pub now: Moment,
     pub concurrent_operations: Vec<NodeOperation>,
     pub lost_dependencies: LostDependencies<'a>,
-    /// Nodes that may not shut down yet.
+    /// The target nodes of pending migrations, which may not shut down yet.
     pub migration_targets: BTreeSet<NodeName>,
     pub guard: RefCell<QuorumGuard>,
     /// Collects the resources and nodes whose actions wait until time passes or a node returns.
@@ -88,10 +88,9 @@ impl WaitConditions<'_> {
         }
     }
 
-    /// Whether an action waits for something that ends without the DC.
+    /// Whether `op` must wait for an action on an orphan, a member's registration, or the stop of a guest.
     fn must_defer(&self, op: &ResourceOp, node: &NodeName) -> bool {
-        // A new resource may be a deleted one under another name, so a probe would see that action
-        // half done.
+        // A new resource may be a renamed orphan, so its probe must not overlap the orphan's actions.
         let is_orphan_action = |other: &NodeOperation| {
             (other.node == *node || other.kind() == OpKind::MigrateTo)
                 && other.kind() != OpKind::Monitor
@@ -115,8 +114,9 @@ impl WaitConditions<'_> {
     }
 }
 
-/// What the actions of `transition` may have to wait for: the remaining work of earlier transitions, requests without a
-/// transition, and the in-flight actions of later ones. Later actions that have not begun wait for the earlier instead.
+/// The operations that actions of `transition` may have to wait for: unfinished work of earlier transitions, requests
+/// outside any transition, and in-flight actions of later transitions. Later actions that have not begun wait for
+/// `transition` instead.
 pub(super) fn concurrent_operations(
     transition: u64,
     transitions: &Transitions,
@@ -133,7 +133,7 @@ pub(super) fn concurrent_operations(
     earlier.chain(later.filter_map(|request| request.node_operation(state))).collect()
 }
 
-/// Whether the resource may be active in a guest whose parent is being stopped, which will end it.
+/// Whether the resource may still be active in a guest whose parent resource is being stopped.
 fn waits_for_guest_stop(
     op: &ResourceOp,
     in_flight: &[NodeOperation],

@@ -16,59 +16,59 @@ pub enum ClientRequest {
     Change(Change),
     /// A write of a private attribute.
     Private {
-        /// The node.
+        /// The node whose private attribute is written.
         node: NodeName,
-        /// Its name.
+        /// The attribute's name.
         name: Text,
         /// The new value.
         value: NewValue,
     },
-    /// A write with a delay.
+    /// A dampened node attribute write, which takes effect after a delay.
     Dampened(DampenedWrite),
     /// Fencing of a node.
     Fence {
-        /// The node.
+        /// The node to fence.
         target: NodeName,
-        /// off, reboot or on.
+        /// The requested fence action: off, reboot or on.
         wish: FenceGoal,
         /// The requester.
         by: Text,
     },
     /// Withdraw a fencing request.
     TakeBack {
-        /// Which node.
+        /// The node whose fencing request is cancelled.
         target: NodeName,
         /// The requester.
         by: Text,
     },
     /// An administrator confirms that a node is off.
     Confirm {
-        /// The node.
+        /// The node that is confirmed to be off.
         target: NodeName,
         /// The administrator.
         by: Text,
     },
     /// Register a single-use join token.
     Token {
-        /// Digest of its secret.
+        /// The digest of the join token's secret.
         digest: [u8; 32],
-        /// When it expires.
+        /// When the join token expires.
         expires: WallTime,
     },
     /// A new node asks to join.
     Admit {
-        /// Digest of its join secret.
+        /// The digest of the secret in the new node's join token.
         digest: [u8; 32],
-        /// Its name.
+        /// The new node's name.
         name: NodeName,
-        /// Its addresses.
+        /// The new node's address on each cluster link.
         links: Vec<std::net::SocketAddr>,
-        /// Whether it is a witness, which runs no resources.
+        /// Whether the new node is a witness, which votes but runs no resources.
         witness: bool,
     },
     /// Remove a node permanently.
     Remove {
-        /// The node.
+        /// The node to remove.
         node: NodeName,
         /// New keys for the remaining nodes; none in the simulator.
         keys: Option<Box<KeySet>>,
@@ -96,14 +96,14 @@ pub enum ClientRequest {
 pub enum ClientReply {
     /// Done and committed; the Cib has this version.
     Done(Version),
-    /// A new node was admitted.
+    /// A new node was added to the cluster.
     Admitted {
         /// The new node.
         newcomer: Member,
         /// All nodes, including the new one.
         members: Vec<Member>,
     },
-    /// Not done; nothing was changed. The text says why and what to do.
+    /// The request was refused and nothing was changed. The text gives the reason and a remedy.
     Refused(Text),
     /// The cluster is idle.
     Idle,

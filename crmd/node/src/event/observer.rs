@@ -9,21 +9,21 @@ use crate::protocol::entry::Proposal;
 pub use crate::protocol::message::TransitionSummary;
 use crate::state::ClusterState;
 
-/// A log event. Applying all of them reproduces the node's state.
+/// A Raft log event for observers. Applying all such events in order reproduces the node's state.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ObserverEvent {
     /// A snapshot has replaced the state.
     Restored {
-        /// The last entry that the state holds.
+        /// The index of the last Raft log entry that the restored state includes.
         at: LogIndex,
-        /// The state.
+        /// The restored cluster state.
         state: Box<ClusterState>,
     },
-    /// An entry was applied.
+    /// A Raft log entry was applied.
     Applied {
-        /// Its index.
+        /// The entry's index in the Raft log.
         at: LogIndex,
-        /// Its content.
+        /// The proposal that the entry contains.
         proposal: Box<Proposal>,
     },
     /// The DC has computed a transition. This is only for the history, and is not in the log.
@@ -33,7 +33,7 @@ pub enum ObserverEvent {
         /// The transition.
         plan: Box<TransitionSummary>,
     },
-    /// The members whose incarnation is unreachable, when quorum is lost or regained. This is not in the log, which
-    /// cannot be written without quorum.
+    /// The members that are unreachable, reported when quorum is lost or regained. The Raft log cannot record this,
+    /// because it cannot be written without quorum.
     Missing(BTreeSet<NodeId>),
 }

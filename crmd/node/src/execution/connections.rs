@@ -1,7 +1,7 @@
 //! The built-in agent of a guest's connection resource: it succeeds while the guest has a session.
 //!
-//! The scheduler orders a guest's resources after this start, and restarts the virtual machine or
-//! container when the start or a monitor fails.
+//! The pending operations on guest connection resources. The scheduler starts a guest's resources after its connection,
+//! and restarts the virtual machine or container if the connection's start or monitor fails.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +25,7 @@ impl Connections {
         self.0.remove(&run);
     }
 
-    /// The calls that have ended.
+    /// Removes and returns the guest connection operations that have completed.
     pub fn take_ended(&mut self, now: Now, state: &ClusterState) -> Vec<(RunId, AgentOutcome)> {
         let outcome = |(run, (began, op)): (&RunId, &(Now, Box<ResourceOp>))| {
             Some((*run, outcome(op, *began, now, state)?))

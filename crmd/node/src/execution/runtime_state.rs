@@ -19,7 +19,7 @@ pub(super) struct RuntimeState<'a> {
     #[serde(rename = "owed")]
     pub power_ons: Cow<'a, SavedPowerOns>,
     pub executor: Cow<'a, PersistentState>,
-    /// `rota` reads this field and the next when the daemon has died.
+    /// The instances that may be running. The `rota` CLI reads this and `is_in_doubt` after the daemon has died.
     pub running: BTreeMap<Text, ()>,
     pub is_in_doubt: bool,
 }

@@ -32,7 +32,7 @@ pub(super) fn plan_without_quorum(
             }
         }
     }
-    // The table lacks these if the store was lost, or the cluster considers the node fenced.
+    // Add running instances that the instance table lacks, after a lost Raft log or a recorded fencing.
     for (name, definitions) in &memory.running {
         let row = own.and_then(|(table, node)| table.get(&Key { node, name: name.clone() }));
         if let Some(it) = definitions.first().filter(|_| row.is_none_or(|row| !row.may_be_active()))
@@ -60,7 +60,7 @@ pub(super) fn plan_without_quorum(
 /// Runs the scheduler for a node that cannot fence.
 pub(crate) fn schedule_alone(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
     unreachable::remove_unenrolled_nodes(cib);
-    // Only the DC can stop resources in a guest. Stopping its parent ends them.
+    // Ignore resources inside guests: only the DC can stop them, and stopping the parent ends them.
     let remotes = cib.status.nodes.iter_mut().filter(|state| state.is_enrolled_remote());
     remotes.for_each(|state| state.history = Default::default());
     let options = rota_policy::Options { alone: true, zone: zone.clone(), ..Default::default() };

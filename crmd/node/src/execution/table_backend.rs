@@ -23,17 +23,17 @@ use crate::table::Key;
 #[derive(Clone, Copy)]
 pub(crate) struct Conditions {
     pub is_departing: bool,
-    /// This node applies `no-quorum-policy`.
+    /// Whether this node has lost quorum and is applying `no-quorum-policy`.
     pub is_alone: bool,
     pub waits_for_lease: bool,
 }
 
-/// Executes the intents that the instance table holds for this node.
+/// Executes the operation requests that the replicated instance table holds for this node.
 pub(super) struct TableBackend {
     executor: Executor,
     guest_connections: Connections,
     newest_token: FencingToken,
-    /// Why the next registration has to ask for probes.
+    /// Why this daemon must request probes of all resources when it next registers with the cluster.
     reprobe: Option<ProbeCause>,
     is_unsaved: bool,
 }
@@ -57,7 +57,7 @@ impl TableBackend {
     pub fn from_saved(saved: RuntimeState<'_>, cx: &Context<impl LogStore>) -> Self {
         let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
         let mut backend = Self::new(saved.executor.into_owned(), last_run, saved.reprobe, cx);
-        // A later term than the log's means that the log was restored from a backup.
+        // Ignore a token from a term beyond the Raft log's, which means the log was restored from a backup.
         if saved.token.term <= cx.replica.term() {
             backend.raise_token(saved.token);
         }
@@ -91,7 +91,7 @@ impl TableBackend {
         state.encode()
     }
 
-    /// Passes all of this node's rows to the executor.
+    /// Loads the state of all of this node's resource instances from the instance table into the executor.
     pub fn load_rows(&mut self, cx: &Context<impl LogStore>) {
         let Some(table) = cx.state.instance_table() else { return };
         self.executor.replace_rows(table.rows_on(cx.config.me).map(|(key, row)| (&key.name, row)));
@@ -118,7 +118,7 @@ impl TableBackend {
         }
     }
 
-    /// Proposes this daemon's registration, once the reports of its predecessor are committed.
+    /// Proposes this daemon's registration once the previous daemon's operation results are committed.
     pub fn register(&mut self, cx: &mut Context<impl LogStore>) {
         let (node, incarnation) = (cx.config.me, cx.config.life);
         let Some(table) = cx.state.instance_table() else { return };
@@ -247,7 +247,7 @@ fn permit(conditions: Conditions, cx: &Context<impl LogStore>) -> ExecutionPermi
         || cx.peers.is_draining_backlog(cx.now.moment)
         || !cx.is_quorate()
     {
-        // Other nodes may rely on the watchdog, or have moved on while this event loop was stalled.
+        // Peers may be relying on this node's watchdog, or may have recovered its resources during a stall.
         ExecutionPermit::DeferActivations
     } else {
         ExecutionPermit::Everything

@@ -109,8 +109,8 @@ fn banned_devices(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<Device
         .collect()
 }
 
-/// After how many failed rounds fencing pauses (`stonith-max-attempts`, if set), and for how long
-/// (`cluster-recheck-interval`).
+/// The fencing back-off: after how many failed attempts it begins (`stonith-max-attempts`, if set), and how long it
+/// lasts (`cluster-recheck-interval`).
 pub fn retry_pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<ExtendedBackoff> {
     let names = ["fencing-max-attempts", "stonith-max-attempts"];
     let after = crate::cib::property_by_aliases(cib, &names, now, zone)?.trim().parse().ok();

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::remote::Remotes;
 use crate::request_error::RequestError;
 
-/// The verdict for a manual confirmation. It is refused for a node that is still alive.
+/// Builds the fencing result for a manual confirmation. Fails if the target node is still alive.
 pub(super) fn verdict(
     target: &NodeName,
     administrator: Text,

@@ -1,7 +1,7 @@
 //! Fence device requests from the DC to the executing node. They are resent until answered, executed once, and answered
 //! each time.
 //!
-//! A lost message or a restarted daemon would otherwise delay recovery by the device's whole timeout.
+//! Without resending, a lost message or a daemon restart would delay recovery by the device's whole timeout.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,7 +13,7 @@ use crate::limits::{REMEMBERED_ATTEMPTS, RESEND_ACTION_REQUEST};
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use rota_executor::action_request::FencingToken;
 
-/// The DC's unanswered requests.
+/// The fence device requests that the DC has sent to peers and that have no reply yet.
 #[derive(Default)]
 pub struct OutgoingRequests(BTreeMap<AttemptId, PendingRequest>);
 
@@ -40,7 +40,7 @@ impl OutgoingRequests {
         self.0.remove(&attempt);
     }
 
-    /// Removes the power-on from the requests for a target, because a restarted executor knows only what is resent.
+    /// Removes the follow-up power-on from a target's pending requests, since a restarted peer obeys what is resent.
     pub fn cancel_power_on(&mut self, target: &NodeName) {
         let matching = self.0.values_mut().filter(|pending| pending.request.target == *target);
         matching.for_each(|pending| pending.request.then_on = false);
@@ -69,7 +69,7 @@ impl OutgoingRequests {
     }
 }
 
-/// The requests that this incarnation has received.
+/// The fence device requests that this daemon has received, tracked so that each is executed only once.
 #[derive(Default)]
 pub struct LocalDeviceRuns {
     runs: BTreeMap<AttemptId, DeviceRun>,
@@ -78,11 +78,11 @@ pub struct LocalDeviceRuns {
 }
 
 enum DeviceRun {
-    /// Running for this requester.
+    /// The device action is running on behalf of the given node.
     Running(NodeId, Box<FenceDeviceRequest>),
-    /// Ended with this reply.
+    /// The device action has ended with the given reply.
     Ended(Reply),
-    /// Cancelled. Any further request is a delayed message.
+    /// The device action was cancelled. Any further request with its id is a delayed duplicate.
     Cancelled,
 }
 
@@ -147,7 +147,7 @@ impl LocalDeviceRuns {
         })
     }
 
-    /// Removes the power-on from the running requests for a target.
+    /// Cancels the follow-up power-on of all running power-off requests for `target`.
     pub fn cancel_power_on(&mut self, target: &NodeName) {
         for run in self.runs.values_mut() {
             if let DeviceRun::Running(_, request) = run

@@ -29,7 +29,7 @@ pub(super) fn configured_devices(cx: &Context<impl LogStore>) -> Vec<Device> {
     configured::devices(&cx.state, cx.now.wall, &cx.zone)
 }
 
-/// Whether a device is one of several that have to be off together.
+/// Whether `device` controls one of the target's redundant power supplies, which must all be off together.
 fn is_power_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bool {
     !configured::topology(state).is_sole_device(target, &DeviceId(device.clone()))
 }
@@ -108,7 +108,7 @@ impl DeviceRunner {
         mut request: Box<FenceDeviceRequest>,
         cx: &mut Context<impl LogStore>,
     ) {
-        // The leader may have sent it before it applied a newer request to stay off.
+        // Drop the power-on if the target must stay off; the leader may not have applied that request yet.
         request.then_on &=
             cx.state.fence_request(&request.target).is_none_or(|it| it.wish != FenceGoal::Off);
         self.power_ons.adopt_saved();
@@ -131,7 +131,8 @@ impl DeviceRunner {
         }
     }
 
-    /// Takes the reply of a local run, and forwards it if a peer requested the run. Returns whether this node did.
+    /// Handles a local fence device's reply, forwarding it to a requesting peer. Returns whether this node was the
+    /// requester.
     pub fn run_ended(
         &mut self,
         attempt: AttemptId,
@@ -187,7 +188,7 @@ impl DeviceRunner {
         self.power_ons.log_applied(index, now.moment);
     }
 
-    /// A snapshot may include requests to keep a host off.
+    /// Updates pending power-ons after a snapshot restore, which may include requests to keep a host off.
     pub fn snapshot_restored(&mut self, index: LogIndex, cx: &Context<impl LogStore>) {
         self.log_applied(index, cx.now);
         let requested = cx.state.fence_requests().filter(|(_, it)| it.wish == FenceGoal::Off);
@@ -199,7 +200,7 @@ impl DeviceRunner {
         self.update_power_ons(cx);
     }
 
-    /// Drops the pending power-ons of a host that has joined, except for supplies not confirmed on.
+    /// Drops the pending power-ons of a host that has joined, except for redundant power supplies not confirmed on.
     pub fn node_joined(&mut self, target: &NodeName, state: &ClusterState) {
         self.power_ons.record_rejoin(target, |device| is_power_supply(state, target, device));
     }

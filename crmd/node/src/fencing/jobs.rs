@@ -27,7 +27,7 @@ use crate::protocol::entry::Entry;
 use crate::remote::Remotes;
 use crate::retries::Retry;
 
-/// What the jobs of a DC work with.
+/// The components that the DC's fencing jobs use.
 pub(super) struct JobContext<'a, S: LogStore> {
     pub cx: &'a mut Context<S>,
     pub devices: &'a mut DeviceRunner,
@@ -39,7 +39,7 @@ pub(super) struct JobContext<'a, S: LogStore> {
 /// The fencing jobs of one term.
 pub(super) struct Jobs {
     fencer: Fencer,
-    /// The state has changed since the fencer last read it.
+    /// Whether the cluster state has changed since the fencer last read it.
     is_outdated: bool,
     /// Power-offs that wait for quorum.
     deferred_power_offs: Vec<Effect>,
@@ -182,7 +182,7 @@ impl Jobs {
         if matches!(proof, Proof::Watchdog { .. }) {
             self.step(Event::Waited { target: target.clone(), proof }, dc);
         }
-        // A remaining request is for another boot. If cancelled, only the next DC would resume it.
+        // Keep the job if a manual request for another boot remains; only the next DC would resume it.
         if dc.cx.state.fence_request(target).is_none() {
             self.cancel(target, dc);
         }
@@ -277,7 +277,7 @@ impl Jobs {
             let logged = logged_incarnation(job.target, &cx.state)?;
             let incarnation =
                 cx.peers.heartbeat_incarnation(cx.state.node_named(job.target)?.id)?;
-            // The fencer completes every request for another boot.
+            // The fencer ends all requests for other boots, so the reboot must be proven for each of them.
             let is_proven = |request: &&Request| {
                 request.incarnation.is_none_or(|it| it.boot == incarnation.boot)
                     || later_boot(request, cx).is_some()
@@ -313,7 +313,7 @@ impl Jobs {
                 dc.two_node.adopt_verdict(&verdict, cx);
                 cx.propose(Entry::Verdict(verdict));
             }
-            // Without any device, this is the normal path to watchdog fencing and not a failure.
+            // Without a fence device, running out of devices is the normal path to watchdog fencing.
             Effect::Exhausted { target, .. }
             | Effect::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
                 if has_only_watchdog(&target, cx) => {}
@@ -335,7 +335,7 @@ fn has_only_watchdog(target: &NodeName, cx: &Context<impl LogStore>) -> bool {
         && !configured_devices(cx).iter().any(|it| it.can_fence(target))
 }
 
-/// A value for `pcmk_delay_max`, determined by the time and the target.
+/// A pseudo-random fraction for the `pcmk_delay_max` delay, derived from the time and the target's name.
 fn pseudo_random(now: Now, target: &NodeName) -> RandomFraction {
     let nanos = now.moment.elapsed().subsec_nanos().to_le_bytes();
     let hash =

@@ -32,7 +32,7 @@ pub(crate) fn request_entry(
     let node = state.node_named(&target).map(|member| member.id);
     let has_watchdog = goal.needs_off() && state.watchdog_of(&target).is_some();
     let may_fence = |it: &Device| it.can_fence(&target) || it.targets == Targets::Listed(None);
-    // The request would stay, and be carried out when a device is created later.
+    // Refuse without a fence device, or the request would stay pending and run once one is created.
     if node.is_some() && !has_watchdog && !configured_devices(cx).iter().any(may_fence) {
         return Err(RequestError::NoFenceDevice(target));
     }
@@ -45,7 +45,7 @@ pub(crate) fn request_entry(
     Ok(Entry::FenceAsked { life: incarnation, target, wish: goal, by: requester })
 }
 
-/// The committed requests that are not complete, in the order of the Raft log. A target has at most one.
+/// The pending manual fencing requests, in Raft log order. Each target has at most one.
 #[derive(Default)]
 pub(super) struct ManualQueue(Vec<QueuedRequest>);
 
@@ -53,30 +53,30 @@ pub(super) struct ManualQueue(Vec<QueuedRequest>);
 struct QueuedRequest {
     target: NodeName,
     request: ManualFenceRequest,
-    /// Names the requesting node. Unknown for a request that was restored from a snapshot.
+    /// The proposal that identifies the requesting node; `None` if the request was restored from a snapshot.
     origin: Option<ProposalId>,
-    /// Whether it has overlapped with the fencing of another member.
+    /// Whether the request has overlapped with the fencing of another member.
     is_contended: bool,
     stage: Stage,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// No DC has executed it.
+    /// No DC has started the request yet.
     New,
-    /// An earlier DC or an earlier job may have begun it.
+    /// An earlier DC or an earlier fencing job may have started the request.
     Resumed,
-    /// This DC's fencer has it.
+    /// This DC's fencer is executing the request.
     Started,
-    /// Its cancellation is proposed.
+    /// The request's cancellation has been proposed to the Raft log.
     Cancelled,
 }
 
-/// Why a request has to wait.
+/// Why a manual fencing request has to wait.
 enum WaitReason {
-    /// This member is fenced first.
+    /// The named member must be fenced first.
     Fencing(NodeName),
-    /// The cluster would lose quorum.
+    /// Fencing the target now would make the cluster lose quorum.
     Quorum,
 }
 
@@ -126,7 +126,7 @@ impl ManualQueue {
         }
     }
 
-    /// Starts the requests that need not wait, and cancels those of nodes that were fenced first.
+    /// Starts the manual requests that need not wait, and cancels those whose requesting node was fenced first.
     pub fn advance(&mut self, jobs: &mut Jobs, dc: &mut JobContext<'_, impl LogStore>) {
         self.report_targets(dc);
         for at in 0..self.0.len() {
@@ -157,8 +157,8 @@ impl ManualQueue {
         }
     }
 
-    /// Recovery does not wait for a request whose devices keep failing. The request returns to the queue,
-    /// because a retry could succeed while the scheduler fences `target`.
+    /// Suspends manual requests whose devices keep failing, so that recovery need not wait for them. They return to the
+    /// queue, because a retry could succeed while the scheduler fences `target`.
     pub fn suspend_failing(
         &mut self,
         target: &NodeName,
@@ -214,7 +214,7 @@ impl ManualQueue {
         let earlier = earlier.filter(|it| it.request.wish.needs_off()).map(|it| &it.target);
         let running =
             jobs.fencer().jobs().map(|job| job.target).chain(controller.fencing_targets());
-        // The other target goes offline before its fencing is confirmed and it is powered on again.
+        // Keep waiting for a target that went offline: its confirmation and power-on may still be pending.
         let blocks = |other: &&NodeName| {
             is_online_member(other, state)
                 || queued.is_contended && state.remote_named(other).is_none()
@@ -223,7 +223,7 @@ impl ManualQueue {
         {
             return Some(WaitReason::Fencing(other.clone()));
         }
-        // An administrator may give up quorum, but a delayed request was made for a different membership.
+        // An administrator may sacrifice quorum, but not with a delayed request made under another membership.
         let is_delayed = queued.is_contended || queued.stage == Stage::Resumed;
         (is_delayed && !controller.keeps_quorum_without(&queued.target, state))
             .then_some(WaitReason::Quorum)
@@ -251,7 +251,7 @@ impl QueuedRequest {
             && is_online_member(&self.target, state)
     }
 
-    /// Cancels the request if its requester was fenced first, so that one of two nodes that fence each other survives.
+    /// The entry that cancels this request if its requester was fenced first, so that mutual fencing leaves a survivor.
     fn cancellation(&self, state: &ClusterState) -> Option<Entry> {
         let origin = self.origin.filter(|it| state.is_fenced(it.node, it.life.boot))?;
         let by = state.name_of(origin.node)?.0.clone();

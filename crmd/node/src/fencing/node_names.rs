@@ -1,4 +1,4 @@
-//! Which nodes the names in the fencing configuration refer to.
+//! Matches the host names in the fencing configuration to cluster nodes.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub(super) fn sorted_node_names(state: &ClusterState) -> Vec<&str> {
     names
 }
 
-/// The hosts that a device lists, and each node under its own spelling if the match is unambiguous both ways.
+/// Adds each node's own spelling to a fence device's host list, if node and listed host match one-to-one.
 pub(super) fn with_node_spellings(
     listed_hosts: &BTreeMap<NodeName, Text>,
     nodes: &[&str],
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_and_hosts_match_without_case_and_plugs_keep_theirs() {
+    fn fencing_targets_match_case_insensitively_and_plug_case_is_preserved() {
         assert_eq!(
             n3_plugs_and_levels(&["n3"]),
             (vec!["n3".into(), "N3".into(), "7".into()], vec![2, 1])

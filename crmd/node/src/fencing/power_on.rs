@@ -1,8 +1,8 @@
 //! Ensures that a host that was powered off for a reboot is powered on again.
 //!
-//! The DC normally does that as part of the fencing. The node that ran the device does it on its own if the fencing
-//! cost the cluster its leader, or was cancelled after the device may have received the command. A new DC completes the
-//! power-ons that the log records as pending.
+//! The DC normally requests the power-on as part of the fencing. The node that ran the device powers the host on itself
+//! if the fencing left the cluster without a leader, or was cancelled after the device may have received the command. A
+//! new DC completes the power-ons that the Raft log records as pending.
 
 mod persistence;
 #[cfg(test)]
@@ -24,20 +24,20 @@ use crate::limits::{
 };
 use crate::protocol::message::FenceDeviceRequest;
 
-/// The pending power-ons.
+/// The power-ons that must still follow the power-off of a fencing reboot.
 #[derive(Default)]
 pub struct PendingPowerOns {
-    /// By target and device, because both power supplies of a host must be restored.
+    /// The pending power-ons, keyed by target and device because both power supplies of a host must be restored.
     by_device: BTreeMap<(NodeName, Text), PendingPowerOn>,
     dc_retries: BTreeMap<NodeName, (Moment, u32)>,
     attempt_count: u64,
-    /// Since when there has been no leader.
+    /// When the cluster lost its Raft leader; `None` while it has one.
     leaderless_since: Option<Moment>,
-    /// Since when this node has delayed its shutdown.
+    /// When this node began to delay its shutdown for a pending power-on.
     shutdown_delayed_since: Option<Moment>,
     /// The state saved for a restarted daemon.
     saved_state: SavedPowerOns,
-    /// When this incarnation began, while the state saved by an earlier one is not adopted yet.
+    /// When the daemon loaded the previous daemon's saved power-ons; `None` if none are waiting to be adopted.
     loaded_at: Option<Moment>,
 }
 
@@ -46,19 +46,19 @@ struct PendingPowerOn {
     due_at: Moment,
     attempts: u32,
     in_flight: Option<AttemptId>,
-    /// Until when an abandoned power-off may still take effect. No leader tracks it.
+    /// The latest time at which an abandoned power-off, which no leader tracks, may still take effect.
     late_power_off_until: Option<Moment>,
     stage: RebootStage,
-    /// The log has recorded the power-off, or the host has been reachable since.
+    /// Whether the Raft log has recorded the power-off, or the host has been reachable after it.
     is_logged_or_up: bool,
 }
 
 /// The progress of a reboot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum RebootStage {
-    /// In progress. A reachable host may be about to lose its other power supply.
+    /// The fencing is in progress. A reachable host may be about to lose its other power supply.
     Fencing,
-    /// A leader has requested the power-on.
+    /// The power-off phase is over: a leader has requested the power-on.
     Over,
     /// The host has returned. If it is unreachable again, it may have been powered off on purpose.
     Back,
@@ -67,13 +67,13 @@ enum RebootStage {
 /// The state of the target of a pending power-on.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TargetState {
-    /// Its heartbeats arrive.
+    /// Whether the target's heartbeats arrive.
     pub is_reachable: bool,
-    /// A leader is fencing it, or will once its loss is committed.
+    /// Whether a leader is fencing the target, or will once the target's loss is committed.
     pub is_being_fenced: bool,
-    /// The log has it as lost and not fenced.
+    /// Whether the Raft log records the target as lost and not yet fenced.
     pub is_unclean: bool,
-    /// The log records the power-off and what is to follow.
+    /// Whether the Raft log records the power-off, and so determines if a power-on follows.
     pub is_power_off_logged: bool,
     /// The device controls one of several power supplies, so it may be off although the host is reachable.
     pub has_redundant_supply: bool,
@@ -128,7 +128,7 @@ impl PendingPowerOns {
             });
             return;
         }
-        // A status query, as before each fence race, changes nothing.
+        // A status query, such as the one before each fence race, does not affect pending power-ons.
         if request.action != Action::Off {
             return;
         }
@@ -142,26 +142,32 @@ impl PendingPowerOns {
                 pending.due_at =
                     now + Duration::from_millis(request.timeout_ms) + POWER_ON_TAKEOVER_DELAY;
             }
-            _ => self.remove_settled(&request.target, |device| *device == request.device),
+            _ => self.remove_unless_power_off_pending(&request.target, |device| {
+                *device == request.device
+            }),
         }
         self.dc_retries.remove(&request.target);
     }
 
-    /// A power-on that a leader requested has succeeded.
+    /// Records that a power-on requested by a leader has succeeded.
     pub fn record_power_on(&mut self, request: &FenceDeviceRequest) {
-        self.remove_settled(&request.target, |device| *device == request.device);
+        self.remove_unless_power_off_pending(&request.target, |device| *device == request.device);
     }
 
     /// Drops the pending power-ons of the selected devices, unless a delayed power-off may still take effect.
-    fn remove_settled(&mut self, target: &NodeName, is_selected: impl Fn(&Text) -> bool) {
+    fn remove_unless_power_off_pending(
+        &mut self,
+        target: &NodeName,
+        is_selected: impl Fn(&Text) -> bool,
+    ) {
         self.by_device.retain(|(known, device), pending| {
             known != target || !is_selected(device) || pending.late_power_off_until.is_some()
         });
     }
 
-    /// The node has returned, perhaps on one power supply. A delayed power-off may still take effect.
+    /// Records that the target has rejoined, perhaps on one power supply. A delayed power-off may still take effect.
     pub fn record_rejoin(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
-        self.remove_settled(target, |device| !is_supply(device));
+        self.remove_unless_power_off_pending(target, |device| !is_supply(device));
         for pending in
             self.by_device.values_mut().filter(|pending| pending.request.target == *target)
         {
@@ -170,7 +176,7 @@ impl PendingPowerOns {
         self.dc_retries.remove(target);
     }
 
-    /// Drops all pending power-ons of a target that is on, or is to stay off.
+    /// Drops all pending power-ons of a target that is powered on or must stay off.
     pub fn remove_target(&mut self, target: &NodeName) {
         self.by_device.retain(|(known, _), _| known != target);
         self.dc_retries.remove(target);
@@ -181,8 +187,8 @@ impl PendingPowerOns {
         self.by_device.is_empty()
     }
 
-    /// The host for which this node delays its shutdown, and whether it was delayed before: a host that its
-    /// power-off may still hit, or has hit. `is_inherited` says whether a later DC powers a host on.
+    /// Returns the host that delays this node's shutdown because this node has powered it off or may still do so, and
+    /// whether the shutdown was already delayed. `is_inherited` says whether a later DC will power a host on.
     pub fn shutdown_blocker(
         &mut self,
         now: Moment,
@@ -212,8 +218,8 @@ impl PendingPowerOns {
         self.by_device.retain(|_, pending| renew(&mut pending.request));
     }
 
-    /// Starts the power-ons that fall to this node: all if there is no leader, else those that no leader knows of while
-    /// the target is unreachable. Attempt IDs derive from `first`.
+    /// Starts the due power-ons that this node is responsible for: all of them if there is no leader, otherwise those
+    /// of unreachable targets that no leader tracks. Attempt IDs derive from `first`.
     pub fn start_due(
         &mut self,
         now: Moment,
@@ -223,7 +229,7 @@ impl PendingPowerOns {
         effects: &mut Vec<Effect>,
     ) {
         self.leaderless_since = if has_leader { None } else { self.leaderless_since.or(Some(now)) };
-        // Allow time for an election.
+        // Treat the leader as present for a short time after its loss, to allow for an election.
         let has_leader =
             self.leaderless_since.is_none_or(|since| now.since(since) < POWER_ON_TAKEOVER_DELAY);
         self.by_device.retain(|_, pending| {
@@ -245,13 +251,13 @@ impl PendingPowerOns {
             let is_local_duty = match pending.late_power_off_until {
                 // A power-on during fencing could keep the supplies from being off at the same time.
                 Some(_) => !(state.is_reachable || has_leader && state.is_being_fenced),
-                // A supply that stays off would go unnoticed until the other one fails.
+                // Restore the returned host's power supply: if left off, it goes unnoticed until the other fails.
                 None if pending.stage == RebootStage::Back => state.is_reachable,
                 None if state.has_redundant_supply && state.is_reachable => {
                     pending.stage == RebootStage::Over || !has_leader
                 }
-                // The fencing was abandoned: a new DC is in maintenance mode, or the host reported that it had stopped
-                // everything before the confirmation arrived.
+                // Power on if there is no leader or the fencing was abandoned: a new DC is in maintenance mode, or the
+                // host reported a clean stop before the fencing was confirmed.
                 None => {
                     !has_leader || is_given_up && (state.is_unclean || !pending.is_logged_or_up)
                 }

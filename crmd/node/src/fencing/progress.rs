@@ -4,7 +4,7 @@ use rota_fencing::Phase;
 use rota_ids::{NodeName, Text};
 use rota_status::PendingFencing;
 
-/// How far the fencing of a node is.
+/// Describes the current phase of a node's fencing for the status report.
 pub fn progress(target: NodeName, phase: &Phase) -> PendingFencing {
     let (words, stuck): (Text, bool) = match phase {
         Phase::Delaying { .. } => ("waiting for the fencing delay".into(), false),

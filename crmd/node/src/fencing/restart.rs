@@ -1,8 +1,8 @@
-//! A sole voter that starts must find out whether its log is current.
+//! Checks at startup whether the Raft log of a node that is the only voter is current.
 //!
-//! The log may have been restored from a backup, and the peer may have been in charge since. The node
-//! therefore elects itself only when the peer has an older log, is powered off, or is confirmed down.
-//! It never fences the peer for that: the peer may have the current data.
+//! The Raft log may have been restored from a backup, and the peer may have been the DC since. The node therefore
+//! elects itself only when the peer has an older log, is powered off, or is confirmed down. The check never fences the
+//! peer, which may have the current data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,16 +26,16 @@ use crate::state::ClusterState;
 /// How often the peer's power is queried.
 const QUERY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The query interval after a device has refused, because BMCs lock out repeated failed logins.
+/// The power query interval after a device error. It is long because BMCs lock out repeated failed logins.
 const QUERY_INTERVAL_AFTER_ERROR: Duration = Duration::from_secs(60);
 
 /// How long the peer may take to respond where fencing is disabled, as after any cold start.
 const WAIT_WITHOUT_FENCING: Duration = Duration::from_secs(20);
 
-/// A running peer has responded by then, so a wait is worth reporting.
+/// How long this node waits for the peer before it reports the wait. A running peer responds sooner.
 const REPORT_AFTER: Duration = Duration::from_secs(2);
 
-/// The progress of the check.
+/// The state of the startup check that a sole voter's Raft log is current.
 pub(super) struct RestartCheck {
     phase: Phase,
     started_at: Moment,
@@ -49,7 +49,7 @@ pub(super) struct RestartCheck {
 #[derive(PartialEq)]
 enum Phase {
     Checking,
-    /// This node has reported that it waits for this peer.
+    /// This node waits for the given peer, and has logged the reason.
     Waiting(NodeId, WaitReason),
     /// This node may elect itself.
     Passed,
@@ -57,7 +57,7 @@ enum Phase {
 
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub(crate) enum WaitReason {
-    /// Released clients match this message.
+    /// A fence device reports the peer as powered on. Released clients match the message text.
     #[error("the peer is powered on, but does not respond")]
     PoweredOn,
     #[error("the peer's power status is unknown: {0}")]
@@ -88,7 +88,7 @@ struct PowerQuery {
 }
 
 impl RestartCheck {
-    /// The check of a daemon that has just started.
+    /// Starts the check at daemon startup, and blocks self-election until it passes.
     pub fn new(cx: &mut Context<impl LogStore>) -> Self {
         cx.replica.allow_self_election(false);
         Self {
@@ -121,12 +121,12 @@ impl RestartCheck {
             self.phase = Phase::Passed;
             cx.replica.allow_self_election(true);
         } else {
-            // A node that is catching up may pass through an old membership in which it voted alone.
+            // Keep checking: a node that is catching up may replay an old membership in which it voted alone.
             self.phase = Phase::Checking;
         }
     }
 
-    /// Records a device's reply, if it belongs to the query.
+    /// Records a fence device's reply, if it belongs to the running power status query.
     pub fn device_replied(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) {
         let Some(slot) = self.query.as_mut().and_then(|it| it.replies.get_mut(&attempt)) else {
             return;
@@ -166,7 +166,7 @@ impl RestartCheck {
         }
     }
 
-    /// An administrator confirms that a node is down. Returns whether the check was waiting for that.
+    /// Records an administrator's confirmation that `target` is down. Returns whether the check was waiting for it.
     pub fn confirm_peer_down(&mut self, target: &NodeName, cx: &Context<impl LogStore>) -> bool {
         self.unchecked_peer(cx).is_some_and(|peer| {
             cx.state.name_of(peer) == Some(target)
@@ -175,12 +175,12 @@ impl RestartCheck {
         })
     }
 
-    /// A node that may have been in charge since this node's log was written.
+    /// Returns a peer that may have been the DC since this node's Raft log was written.
     fn unchecked_peer(&self, cx: &Context<impl LogStore>) -> Option<NodeId> {
         let (state, me) = (&cx.state, cx.config.me);
         let is_current =
             self.has_passed() || is_own_latest_log(state.node_state(me), cx.config.life);
-        // An earlier release does not answer the query.
+        // Skip the check at older feature levels too, because earlier releases do not answer `QueryLog`.
         if is_current || !cx.replica.is_sole_voter() || state.feature_level() < INSTANCE_TABLE {
             return None;
         }

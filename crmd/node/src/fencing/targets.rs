@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::peers::Peers;
 use crate::state::ClusterState;
 
-/// The incarnation of a node that the log would have fenced.
+/// The incarnation of `target` that a fencing would apply to, according to the Raft log.
 pub(super) fn logged_incarnation(target: &NodeName, state: &ClusterState) -> Option<Incarnation> {
     let id = state.node_named(target)?.id;
     let current = state.node_state(id).lost().or_else(|| state.incarnation_of(id));
@@ -37,10 +37,10 @@ pub(super) fn is_up(target: &NodeName, state: &ClusterState, peers: &Peers) -> b
     }
 }
 
-/// The incarnation that proves that the boot which a request names has ended.
+/// Returns a live incarnation of the target from a later boot, which proves that the requested boot has ended.
 ///
-/// Boot IDs have no order, and this node's last heartbeat from the target may be older than the
-/// request. Heartbeats therefore count only against the latest boot in the log.
+/// Boot IDs have no order, and this node's last heartbeat from the target may be older than the request. A heartbeat
+/// therefore proves a reboot only relative to the latest boot in the Raft log.
 pub(super) fn later_boot(request: &Request, cx: &Context<impl LogStore>) -> Option<Incarnation> {
     let state = &cx.state;
     let node = state.node_named(&request.target)?.id;

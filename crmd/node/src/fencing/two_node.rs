@@ -1,6 +1,6 @@
 //! Lets one of two voters continue alone once its peer has left or is fenced.
 //!
-//! [`rota_fencing::two_node`] has the rules that make this safe.
+//! [`rota_fencing::two_node`] has the rules that prevent a split brain.
 
 mod race;
 mod turns;
@@ -38,10 +38,10 @@ use race::{FenceRace, SplitTimes};
 #[derive(Default)]
 pub(super) struct TwoNode {
     lost_peer: Option<LostPeer>,
-    /// Runs only while the peer is lost.
+    /// The current fence race, which runs only while the peer is lost.
     race: Option<FenceRace>,
     race_count: u64,
-    /// Since when the two voters have not received each other's heartbeats in both directions.
+    /// When heartbeats between the two voters stopped in at least one direction.
     split_since: Option<Moment>,
     /// When this node last failed the ARP check. Its peer may have sent a power-off then.
     arp_failed_at: Option<Moment>,
@@ -52,12 +52,12 @@ pub(super) struct TwoNode {
     last_leader: Option<NodeId>,
 }
 
-/// The peer, until its fencing is confirmed.
+/// A lost peer whose fencing is not confirmed yet.
 struct LostPeer {
     node: NodeId,
     since: Moment,
     method: ConfirmationMethod,
-    /// How often all devices have failed.
+    /// The number of races in which all fence devices failed.
     failures: u32,
     retry_at: Moment,
     last_error: Option<Text>,
@@ -66,11 +66,11 @@ struct LostPeer {
 /// How the peer's fencing can be confirmed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ConfirmationMethod {
-    /// By a fence device. This node's resources keep running meanwhile.
+    /// A fence device confirms the fencing. This node's resources keep running meanwhile.
     Device,
-    /// Only manually, because of maintenance mode. Resources keep running.
+    /// Maintenance mode is on, so only an administrator can confirm the fencing. Resources keep running.
     Maintenance,
-    /// Only manually, because no device can. Both nodes apply `no-quorum-policy`.
+    /// No device can fence the peer, so only an administrator can confirm. Both nodes apply `no-quorum-policy`.
     Manual,
 }
 
@@ -78,7 +78,7 @@ enum ConfirmationMethod {
 enum PeerState {
     /// The peer is unreachable, and may run resources.
     Lost(Incarnation),
-    /// The peer runs nothing and decides nothing.
+    /// The peer runs no resources and cannot act as the DC, so it needs no fencing.
     Gone,
 }
 
@@ -137,8 +137,8 @@ impl TwoNode {
         self.miswired_devices.retain(|it| it.target != *target);
     }
 
-    /// A device that reports a reachable node as off controls another host, and is not used until it reports
-    /// correctly. Returns the events for the DC's fencer.
+    /// Records power status reports and returns the events for the DC's fencer. A device that reports a reachable node
+    /// as off controls another host, and is not used until it reports correctly.
     pub fn record_power_status(
         &mut self,
         reports: Vec<ObservedPowerStatus>,
@@ -174,7 +174,7 @@ impl TwoNode {
         reports.into_iter().filter_map(record).collect()
     }
 
-    /// Begins, advances or cancels the race.
+    /// Begins, advances or cancels the two-node fence race.
     pub fn advance(
         &mut self,
         cx: &mut Context<impl LogStore>,
@@ -224,7 +224,7 @@ impl TwoNode {
             }
         }
         let split = SplitTimes { began: self.split_since.unwrap_or(peer_lost), peer_lost };
-        // A winner that cannot write could recover nothing.
+        // Do not fence with a stalled disk: this node could not recover any resource after winning.
         let may_fence = has_device && !cx.replica.is_disk_stalled();
         let effects = self.advance_race(&name, split, may_fence, cx);
         self.execute(effects, cx, devices);
@@ -253,8 +253,8 @@ impl TwoNode {
         self.cancel_race(cx, devices);
     }
 
-    /// The DC has fenced its peer. The verdict cannot be committed without the peer's vote, and a race would
-    /// power the peer off again while it boots.
+    /// Records that this node, as the DC, has fenced its peer. The fencing result cannot be committed without the
+    /// peer's vote, and a fence race would power the peer off again while it boots.
     pub fn adopt_verdict(&mut self, verdict: &Verdict, cx: &Context<impl LogStore>) {
         let Proof::PoweredOff { devices } = &verdict.proof else { return };
         let peer = cx.state.node_named(&verdict.target).map(|member| member.id);
@@ -267,7 +267,8 @@ impl TwoNode {
         }
     }
 
-    /// An administrator confirms that the peer is off. The log has to record its loss first.
+    /// Makes this node the sole voter when an administrator confirms that the peer is off. Proposes a membership
+    /// without the peer, because the Raft log must record the loss before the confirmation.
     pub fn continue_without(
         &mut self,
         target: &NodeName,
@@ -295,10 +296,10 @@ impl TwoNode {
     ) -> Option<PeerState> {
         let (state, me) = (&cx.state, cx.config.me);
         if !state.roster.contains_key(&peer) && state.roster.contains_key(&me) {
-            // It was removed, and stopped before it had lost its vote.
+            // The peer was removed from the cluster, and stopped before Raft had removed its vote.
             return Some(PeerState::Gone);
         }
-        // After repeated losses, Raft messages arrive before heartbeats count again.
+        // Raft contact counts too: after repeated losses, heartbeats are accepted only after a probation.
         let is_reachable = cx.peers.is_reachable(peer) || cx.replica.has_recent_contact(peer);
         let is_fenced_for_disk = || {
             health.blocks_recovery(peer, cx)
@@ -358,7 +359,7 @@ impl TwoNode {
         let stays_off = state.power_state(name) == PowerState::HeldOff
             || state.fence_request(name).is_some_and(|it| it.wish == FenceGoal::Off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
-        let turn = turns::own_turn(
+        let turn = turns::own_fence_slot_schedule(
             (peer, name),
             self.last_leader == Some(me),
             |it| self.trusted_devices(it, cx),
@@ -392,7 +393,7 @@ impl TwoNode {
         let Some(race) = &mut self.race else { return effects };
         let mut executors = configured::executors(&cx.state);
         executors.retain(|node| node.id == cx.config.me);
-        // A peer whose main loop hangs still sends heartbeats, which shows whether the device hit it.
+        // A peer with a hung main loop still sends heartbeats, which show whether the power-off hit it.
         let alive = alive_in_logged_boot(cx);
         let may_begin = may_fence && race.is_due(cx.now.moment, split, alive.contains(peer));
         let events = [
@@ -434,7 +435,7 @@ impl TwoNode {
                     cx.propose(Entry::Verdict(verdict));
                     become_sole_voter(peer, cx);
                 }
-                // Failures repeat, and would pile up without a quorum.
+                // Record only successes in the history: failures repeat, and would pile up without a quorum.
                 Effect::Note(entry) if matches!(entry.outcome, Outcome::Proven(_)) => {
                     cx.propose(Entry::FencingNote(entry))
                 }

@@ -90,7 +90,7 @@ impl Unfencing {
             return;
         }
         let Some(device) = job.next_device(&devices).cloned() else {
-            // Repeat later, in case the proposal is lost.
+            // Schedule a retry, in case the proposal that marks the node as unfenced is lost.
             job.retry_at = Some(now + UNFENCE_RETRY_DELAY);
             cx.propose_for(purpose, Entry::Change(cib::mark_unfenced(node, cx.now.wall)));
             return record_outcome(&target, Outcome::TurnedOn, cx);
@@ -111,7 +111,7 @@ impl Unfencing {
             timeout_ms: u64::try_from(device.timeouts.on.as_millis()).unwrap_or(u64::MAX),
             then_on: false,
         };
-        // A remote node never gets the credentials of a fence device.
+        // The DC runs the device for a remote node, which must never get a fence device's credentials.
         let executor = if cx.state.remote(node).is_some() { cx.config.me } else { node };
         runner.run_on(executor, Box::new(request), cx);
     }
@@ -127,7 +127,7 @@ impl UnfenceJob {
         devices.iter().find(|it| !self.succeeded_devices.contains(&it.id))
     }
 
-    /// Returns the outcome for the fencing history, if this is the job's first failure.
+    /// Records a device's reply. Returns an outcome for the fencing history if it is the job's first failure.
     fn record_reply(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) -> Option<Outcome> {
         let (_, device, _) = self.in_flight.take_if(|(id, ..)| *id == attempt)?;
         if *reply != Reply::On {

@@ -14,11 +14,11 @@ use rota_ids::{NodeName, Text, WallTime};
 use super::configured;
 use crate::state::ClusterState;
 
-/// The private attribute: space-separated `device:fingerprint` pairs. A device that was found by a status query has a
-/// third field with the nodes that were unreachable then.
+/// The name of the private node attribute that lists miswired devices as space-separated `device:fingerprint` pairs. A
+/// device found by a status query has a third field: the nodes that were unreachable at that time.
 pub const ATTRIBUTE: &str = "#fences-another";
 
-/// The attribute value for these devices; empty for none.
+/// Encodes miswired devices as the value of [`ATTRIBUTE`], which is empty if there are none.
 pub fn encode_attribute(recorded: impl Iterator<Item = WrongTargetDevice>) -> Text {
     let entries: BTreeSet<String> = recorded
         .map(|WrongTargetDevice { target, device, silent }| {
@@ -36,13 +36,13 @@ fn encode_device(target: &NodeName, device: &Device) -> String {
     format!("{}:{:016x}", device.id, device_fingerprint(target, device))
 }
 
-/// The committed attribute value of a node.
+/// The committed value of [`ATTRIBUTE`] for `target`, or an empty string.
 pub fn committed_attribute<'a>(state: &'a ClusterState, target: &NodeName) -> &'a str {
     let recorded = state.private.get(target).and_then(|recorded| recorded.get(ATTRIBUTE));
     recorded.map_or("", |entries| entries.as_str())
 }
 
-/// The recorded devices whose configuration has not changed since.
+/// The devices that are recorded as controlling the wrong host and have not been reconfigured since.
 pub fn recorded_devices(
     state: &ClusterState,
     now: WallTime,

@@ -4,7 +4,7 @@
 //! a member forever. A node that leaves Raft, an action request or a `Sync` unanswered for [`PEER_RESPONSE_TIMEOUT`] therefore
 //! counts as lost until it responds again.
 //!
-//! Time counts only while the leader itself runs: after a local stall, the answers are still in its queue.
+//! Deadlines exclude the leader's own stalls, after which the peers' answers may still be in its queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,16 +41,16 @@ struct UnansweredMessage {
 #[derive(Clone, Debug)]
 struct PeerProgress {
     incarnation: Incarnation,
-    /// Whether this incarnation has just started. It sends heartbeats before its log is open.
+    /// Whether the peer's daemon has just started. A new daemon sends heartbeats before its Raft log is open.
     is_new: bool,
-    /// Whether it is a Raft voter or learner.
+    /// Whether the peer is a Raft voter or learner.
     is_raft_member: bool,
-    /// When it last answered Raft, and at which tick of the leader.
+    /// When the peer last answered a Raft message, measured in this node's time as leader.
     answered_at: Duration,
     last_reply_tick: Option<u64>,
-    /// Whether it has answered since this node leads.
+    /// Whether the peer has answered Raft since this node became the leader.
     has_answered: bool,
-    /// Its log index, and when that last advanced or was up to date.
+    /// The index of the last log entry that the peer is known to have.
     matched_index: LogIndex,
     progressed_at: Duration,
     is_receiving_snapshot: bool,
@@ -62,7 +62,7 @@ struct PeerProgress {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Responsiveness {
     Responsive,
-    /// It missed a deadline. `well_since` is since when it has kept up again.
+    /// The peer missed a deadline. `responsive_since` is when it began to keep up again.
     Behind {
         responsive_since: Option<Duration>,
     },
@@ -71,11 +71,11 @@ enum Responsiveness {
 /// The state of the leader's log.
 #[derive(Clone, Copy, Debug)]
 pub struct LeaderLog {
-    /// The last entry.
+    /// The index of the leader's last log entry.
     pub last: LogIndex,
-    /// The last entry that is committed.
+    /// The index of the last committed entry.
     pub committed: LogIndex,
-    /// The extension of all deadlines by a longer failure detection time.
+    /// The time added to every reply deadline when a longer failure detection time is configured.
     pub more_patience: Duration,
 }
 
@@ -93,8 +93,8 @@ pub struct FollowerProgress {
 }
 
 impl FollowerProgress {
-    /// Takes the reachable nodes, the membership and the replication progress. Returns the nodes that have just fallen
-    /// behind, with the reasons.
+    /// Updates each reachable peer's replication progress. Returns the nodes that have just missed a deadline, with the
+    /// reasons.
     pub fn observe(
         &mut self,
         now: Now,
@@ -111,7 +111,7 @@ impl FollowerProgress {
         let mut newly_behind = Vec::new();
         for (node, incarnation) in reachable {
             let last = self.incarnations.insert(node, incarnation);
-            // A restarted DC began its incarnation before this node led, and still needs time to read its log.
+            // A former DC may have restarted before this node became leader, and still be reading its log.
             let is_restarted = members.get(&node).is_some_and(|known| *known != incarnation);
             let is_new = last
                 .map_or(is_restarted || clock > PEER_RESPONSE_TIMEOUT, |last| last != incarnation);
@@ -224,7 +224,7 @@ impl PeerProgress {
             self.last_reply_tick = follower.answered;
             self.answered_at = clock;
             if !std::mem::replace(&mut self.has_answered, true) {
-                // Its log is open, so its deadlines start now.
+                // The first reply shows that the peer's log is open, so its deadlines start now.
                 self.progressed_at = clock;
                 self.unanswered_messages
                     .values_mut()
@@ -240,7 +240,7 @@ impl PeerProgress {
             && self.matched_index.0.saturating_add(CAUGHT_UP_ENTRIES) >= log.committed.0;
     }
 
-    /// Whether it is in Raft, responds and has caught up.
+    /// Whether the peer is a Raft member, responds and has caught up.
     fn is_replicating(&self) -> bool {
         self.is_raft_member && self.has_answered && self.caught_up
     }
@@ -278,7 +278,7 @@ impl PeerProgress {
         }
     }
 
-    /// Whether it has fallen behind just now, and why.
+    /// Updates the peer's responsiveness. Returns the reason if the peer has just missed a deadline.
     fn check_deadlines(
         &mut self,
         clock: Duration,

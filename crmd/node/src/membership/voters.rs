@@ -1,4 +1,4 @@
-//! Keeps Raft's voters and learners in line with the roster.
+//! Keeps Raft's voters and learners in line with the roster (the list of configured cluster nodes).
 
 use rota_ids::NodeId;
 use rota_replica::limits::VOTERS_MAX;
@@ -19,7 +19,7 @@ pub(super) fn reconcile(cx: &mut Context<impl LogStore>) {
         .chain(&members.learners)
         .filter(|it| !cx.state.roster.contains_key(it))
     {
-        // Refused when it would cost the majority; retried with the next change.
+        // Raft refuses a removal that would lose the majority; the next change retries it.
         let _ = cx.replica.remove_member(*node);
     }
     let members = cx.replica.members();
@@ -29,7 +29,7 @@ pub(super) fn reconcile(cx: &mut Context<impl LogStore>) {
     let vacancies = VOTERS_MAX.saturating_sub(members.meant_to_vote.len());
     for node in members.learners.iter().filter(is_candidate).take(vacancies) {
         if let Some(store) = members.stores.get(node) {
-            // Refused if the node's store has changed; retried with the next change.
+            // Raft refuses the promotion if the node's store has changed; the next change retries it.
             let _ = cx.replica.add_member(*node, *store, MemberRole::Voter);
         }
     }
@@ -55,7 +55,7 @@ pub(super) fn add_empty_store(
     cx: &mut Context<impl LogStore>,
 ) {
     let Some(without) = cx.state.name_of(node).cloned() else { return };
-    // After a reboot, this node cannot know whether the peer continued alone before it lost its log.
+    // Only a member may drop a wiped peer: a rebooted node cannot know if the peer ran alone meanwhile.
     if cx.is_member() && !cx.state.is_witness(cx.config.me) {
         match cx.replica.remove_wiped_peer(node, store) {
             Ok(true) => cx.log(LogEvent::VotesAlone { without }),
@@ -67,12 +67,12 @@ pub(super) fn add_empty_store(
         return;
     }
     match cx.replica.add_member(node, store, MemberRole::Voter) {
-        // Refused when the learners are full too; the status then shows the node as pending.
+        // Fall back to a learner. If that limit is reached too, the status shows the node as pending.
         Err(ConfChangeError::TooMany) => {
             _ = cx.replica.add_member(node, store, MemberRole::Learner)
         }
         Err(ConfChangeError::StaleStore) => reject_stale_store(node, cx),
-        // The node retries after a refusal.
+        // Other refusals need no handling, because the joining node repeats its request.
         Ok(())
         | Err(
             ConfChangeError::WouldLoseQuorum
@@ -86,7 +86,8 @@ fn reject_stale_store(node: NodeId, cx: &mut Context<impl LogStore>) {
     cx.send(node, Message::StoreIsStale { least: cx.replica.min_store_id(node).0 });
 }
 
-/// Raises the ID of the empty store. It derives from the clock, which is behind or was once ahead.
+/// Raises the ID of this node's empty log store to `minimum`. Store IDs derive from the clock, so a new ID is too low
+/// if the clock is behind or was once ahead.
 pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context<impl LogStore>) {
     if !cx.peers.is_reachable(from) {
         return;

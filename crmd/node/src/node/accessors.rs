@@ -1,4 +1,4 @@
-//! A node's settings and queries, which its components answer.
+//! Getters and setters of a node, which delegate to its components.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -35,12 +35,12 @@ impl<S: LogStore> Node<S> {
         &self.cx.replica
     }
 
-    /// The replica's members.
+    /// The Raft voters and learners.
     pub fn members(&self) -> Members {
         Members::clone(&self.cx.replica.members())
     }
 
-    /// A node's roster entry.
+    /// A node's entry in the roster (the list of configured cluster nodes).
     pub fn member(&self, node: NodeId) -> Option<&Member> {
         self.cx.state.roster.get(&node)
     }
@@ -55,13 +55,13 @@ impl<S: LogStore> Node<S> {
         self.cx.is_quorate()
     }
 
-    /// Whether this node is the DC and has no pending work. Stalled disks may be holding back failures.
+    /// Whether this node is the DC and has no pending work. False during a commit stall, which may hide failures.
     pub fn is_idle(&self) -> bool {
         self.commit_stall().is_none() && self.controller.as_ref().is_some_and(Controller::is_idle)
     }
 
-    /// Whether messages from this node are accepted. An unknown node may have been added after the end of the local
-    /// log. IDs are never reused, so removed nodes are always recognized.
+    /// Whether messages from the node `from` are accepted. Unknown nodes are accepted, because they may have been added
+    /// after the end of the local log. IDs are never reused, so removed nodes are always recognized.
     pub fn accepts_messages_from(&self, from: NodeId) -> bool {
         !self.cx.state.was_removed(from)
     }
@@ -86,8 +86,8 @@ impl<S: LogStore> Node<S> {
         self.execution.next_wake()
     }
 
-    /// Says that the previous daemon of this boot was shut down, which releases before 0.2 did not
-    /// record in [`crate::Effect::Remember`].
+    /// Records that the previous daemon of this boot shut down cleanly, which releases before 0.2 did not save in
+    /// [`crate::Effect::Remember`].
     pub fn started_after_shutdown(&mut self) {
         self.execution.started_after_shutdown();
     }
@@ -97,7 +97,7 @@ impl<S: LogStore> Node<S> {
         self.shutdown.is_requested()
     }
 
-    /// Whether the others keep their majority when this node leaves.
+    /// Whether the other nodes keep quorum when this node leaves.
     pub fn others_keep_quorum(&self) -> bool {
         self.cx.others_keep_quorum()
     }
@@ -108,7 +108,7 @@ impl<S: LogStore> Node<S> {
         self.watchdog.is_overdue(now, &self.cx, &self.execution)
     }
 
-    /// Fencing jobs and how far each is; empty when this node is not the DC.
+    /// The target and phase of each fencing job; empty when this node is not the DC.
     pub fn fencing_jobs(&self) -> Vec<(NodeName, rota_fencing::Phase)> {
         self.fencing.jobs().map(|job| (job.target.clone(), job.phase)).collect()
     }
@@ -136,13 +136,13 @@ impl<S: LogStore> Node<S> {
             .unwrap_or_default()
     }
 
-    /// The current activity as text.
+    /// The cluster's pending actions, as one line of text each.
     pub fn pending_action_lines(&self) -> Vec<Text> {
         self.pending_actions().descriptions()
     }
 
-    /// The boot of a remote node that has a session and answers this member, and how long the cluster
-    /// would need to notice its end.
+    /// The boot ID of a connected remote node that responds to this member, and how long the cluster would need to
+    /// detect that node's loss.
     pub fn remote_boot(&self, node: NodeId) -> Option<(BootId, Duration)> {
         self.remotes
             .responding_boot(node, &self.cx.state)
@@ -206,7 +206,7 @@ impl<S: LogStore> Node<S> {
         self.health.commit_stall()
     }
 
-    /// The reachable nodes, including this one, that count towards no commit.
+    /// The reachable nodes, including this one, that cannot acknowledge entries because their disks are stalled.
     pub fn stalled_nodes(&self) -> Vec<NodeId> {
         self.health.stalled_statuses(&self.cx).into_keys().collect()
     }
@@ -215,7 +215,7 @@ impl<S: LogStore> Node<S> {
     /// nodes stay members, copy the new log, and probe their resources before anything is started.
     ///
     /// # Errors
-    /// Unless every node is reachable and has no log, and this one has the newest copy.
+    /// Fails unless every node is reachable and has no Raft log, and this node has the newest saved copy.
     pub fn restore_configuration(
         &mut self,
         now: Now,
@@ -231,7 +231,7 @@ impl<S: LogStore> Node<S> {
         self.fencing.is_racing()
     }
 
-    /// Why this node, the only voter, does not elect itself.
+    /// The peer that keeps this node, the only voter, from electing itself, and the reason.
     pub(crate) fn awaited_peer(&self) -> Option<AwaitedPeer> {
         self.fencing.awaited_peer(&self.cx.state)
     }

@@ -34,7 +34,7 @@ impl<S: LogStore> Node<S> {
             controller_inputs::assume_lost_nodes_down(&mut self.cx);
         }
         self.run_executor();
-        // The DC repeats its shutdown requests to other nodes, but not to itself.
+        // Retry the DC's own deferred shutdown here, because it resends shutdown requests only to other nodes.
         let transition = self.controller.as_ref().map(|it| it.fencing_token(&self.cx.state));
         if let Some(transition) = transition.filter(|it| self.shutdown.is_deferred(*it)) {
             self.allow_shutdown(transition);
@@ -106,7 +106,7 @@ impl<S: LogStore> Node<S> {
         ]);
     }
 
-    /// The members get the report before any client is told that the cluster is idle.
+    /// Publishes the pending actions to the members, and only then tells waiting clients that the cluster is idle.
     fn report_activity(&mut self) {
         let Self { cx, fencing, watchdog_expiry: expiry, .. } = self;
         self.activity

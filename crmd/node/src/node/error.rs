@@ -1,11 +1,11 @@
-//! Errors that end a node.
+//! Fatal errors of the node state machine.
 
 use rota_replica as replica;
 
 /// A fatal error: the daemon has to restart.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The log failed.
+    /// An operation on the Raft log failed.
     #[error("an operation on the Raft log failed")]
     Replica(#[from] replica::Error),
     /// The log holds something that this version cannot read.
@@ -19,9 +19,9 @@ pub enum Error {
          install the Rota release that the other nodes run"
     )]
     Level {
-        /// The cluster's level.
+        /// The cluster's feature level.
         reached: u32,
-        /// The highest level of this release.
+        /// The highest feature level that this release supports.
         own: u32,
     },
 }

@@ -91,7 +91,7 @@ impl<S: LogStore> Node<S> {
                 self.allow_shutdown(request.token);
             }
             Disposition::Execute => {
-                self.shutdown.stay_for_action(&request, self.execution.newest_token());
+                self.shutdown.cancel_handover_for_action(&request, self.execution.newest_token());
                 self.execution.execute_request(
                     from,
                     request,

@@ -1,4 +1,4 @@
-//! Applies committed entries and snapshots, and routes their changes and those of the Raft role.
+//! Applies committed entries and snapshots, and routes state changes and Raft role changes to the components.
 
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ impl<S: LogStore> Node<S> {
         }
         self.step_fencing(ToFencing::LeaderChanged { leader, dc_term });
         self.step_membership(ToMembership::RoleChanged(role));
-        // Even if this node is the new leader: the queries went to the previous DC.
+        // Resend the wait-for-idle queries, even if this node is the new leader: they went to the previous DC.
         let queries = leader.map(|leader| self.idle_waiters.query_all(leader, &mut self.cx));
         self.step_controller(queries.unwrap_or_default());
     }
@@ -155,7 +155,7 @@ impl<S: LogStore> Node<S> {
         };
         self.execution.entry_applied(proposal, is_accepted, rows, &mut self.cx);
         if is_accepted {
-            self.stay_for_dispatch(entry);
+            self.delay_shutdown_for_dispatch(entry);
         }
         self.step_remotes(ToRemotes::Applied(entry, rows));
         let changed_nodes: Vec<NodeId> = rows.iter().map(|key| key.node).collect();
@@ -264,16 +264,16 @@ impl<S: LogStore> Node<S> {
         });
         self.step_controller(controller_inputs::for_membership(change, &self.cx));
         if !change.joined.is_empty() {
-            // A returning node may have lost its vote.
+            // Reconcile the Raft voters, because a returning node may have lost its vote.
             self.step_membership(ToMembership::ReconcileVoters);
         }
-        // Also after a daemon restart, which may have lost the latest token.
+        // Treat a daemon restart like a join, because it may have lost the latest fencing token.
         if change.joined.contains(&own) || change.restarted.contains(&own) {
             self.cx.retries.make_due(Retry::AnnounceLevel);
             self.execution.joined(&self.cx);
             self.shutdown.repeat_request(&mut self.cx);
         }
-        // If this is a DC that its predecessor excluded, nothing else collects its own in-flight actions.
+        // A DC that its predecessor excluded must adopt its own in-flight actions; nothing else collects them.
         if change.joined.contains(&own) {
             self.adopt_own_actions();
         }

@@ -9,7 +9,7 @@ use super::Peers;
 use crate::state::ClusterState;
 
 impl Peers {
-    /// The fast path of nearly every round: all members reach each other and keep up, and no other node is reachable.
+    /// Whether all members reach each other and keep up, and no other node is reachable. This is the usual fast path.
     pub(super) fn is_membership_unchanged(
         &self,
         state: &ClusterState,

@@ -12,8 +12,9 @@ use crate::state::ClusterState;
 use super::{PeerStatus, Peers};
 
 impl Peers {
-    /// Whether a membership would remove a node that may be about to return: others have just returned, or others still
-    /// reach it. A short link outage is awaited once; a dead node is soon lost to the others too.
+    /// Whether to delay the membership `view` because it removes a lost node that may be about to return: other nodes
+    /// have just returned, or still reach it. A short link outage gets one grace period; a dead node is soon lost to
+    /// the other nodes too.
     pub fn awaits_lost_member(
         &self,
         delayed_since: &mut Option<Moment>,
@@ -40,8 +41,8 @@ impl Peers {
         was_isolated || now.since(*delayed_since.get_or_insert(now)) < PARTIAL_CONNECTIVITY_GRACE
     }
 
-    /// Whether a membership would remove a reachable member that may soon reach the others again. It is awaited only
-    /// once, because a one-way link failure can persist.
+    /// Whether to delay the membership `view` because it removes a reachable member that may soon reach the others
+    /// again. The member gets only one grace period, because a one-way link failure can persist.
     pub fn awaits_reconnection(
         &self,
         delayed_since: &mut Option<Moment>,
@@ -58,8 +59,8 @@ impl Peers {
         now.since(*delayed_since.get_or_insert(now)) < grace
     }
 
-    /// Whether the group that excludes this leader may soon accept it again. After a stall or a short outage, the next
-    /// DC would otherwise remove it.
+    /// Whether to delay the leadership transfer, because the group that excludes this leader may soon accept it again.
+    /// After a stall or a short outage, the next DC would otherwise remove this node.
     pub fn delays_handover(&self, delayed_since: &mut Option<Moment>, now: Moment) -> bool {
         let was_stalled = self.stall_ended_at.is_some_and(|at| now.since(at) < NEW_PEER_GRACE);
         let grace = if was_stalled { NEW_PEER_GRACE } else { PARTIAL_CONNECTIVITY_GRACE };
@@ -80,7 +81,7 @@ impl Peers {
     ) -> Option<Duration> {
         let row = self.matrix.rows.get(node).filter(|row| row.incarnation == *incarnation)?;
         let was_stalled = self.stall_ended_at.is_some_and(|at| now.since(at) < NEW_PEER_GRACE);
-        // A node that has just resumed or returned is still a member if no majority could remove it.
+        // Count a just-returned node as new, even if it stayed a member because no majority could remove it.
         let came_late = |other: &NodeId| {
             let both = self.reachable_since.get(other).zip(self.reachable_since.get(node));
             both.is_some_and(|(at, known)| {

@@ -10,8 +10,8 @@ use crate::state::ClusterState;
 use super::{Peers, is_being_fenced};
 
 impl Peers {
-    /// Adds the nodes that only others reach to the matrix. The fault may be the leader's, and then it should hand over
-    /// instead of fencing one member after another.
+    /// Extends the reachability matrix with nodes that other nodes reach and this leader does not. If the fault is the
+    /// leader's, it should transfer leadership instead of fencing one member after another.
     pub(super) fn with_indirect_peers(
         &self,
         matrix: &Reachability,
@@ -35,7 +35,7 @@ impl Peers {
             let reaches = rows().filter(|(_, row)| row.hears.get(node) == Some(incarnation));
             let mut reaches: BTreeMap<_, _> =
                 reaches.map(|(other, row)| (*other, row.incarnation)).collect();
-            // Assume that these reach each other; the next leader will know.
+            // Assume that the indirectly reachable nodes reach each other; the next leader will know.
             reaches.extend(indirect.iter().filter(|(other, _)| *other != node));
             all.rows.insert(
                 *node,

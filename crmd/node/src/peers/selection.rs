@@ -9,12 +9,12 @@ use rota_replica::Members;
 use super::{Peers, is_being_fenced};
 use crate::state::ClusterState;
 
-/// What is to be done about the membership.
+/// The leader's decision about the next membership.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MembershipDecision {
-    /// Propose this view.
+    /// Propose this membership.
     Propose(View),
-    /// The best group excludes this node, so this member of it should lead.
+    /// Transfer leadership to the given node, because the best-connected group excludes the current leader.
     HandOver(NodeId),
 }
 
@@ -83,8 +83,8 @@ impl Peers {
         let mut matrix = self.matrix.clone();
         matrix.rows.retain(|node, row| {
             let is_member = present.contains(node);
-            // A just-lost member stays until reachability has settled: the next may be lost milliseconds later, and the
-            // fault may be local.
+            // Keep a just-lost member until reachability is stable: if the fault is local, the next member may be lost
+            // milliseconds later.
             let is_unsettled = is_member && !self.is_reachable(*node);
             let follows = *node == self.own_id || is_unsettled || keeps_up(*node, is_member);
             state.roster.contains_key(node)

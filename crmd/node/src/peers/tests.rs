@@ -109,7 +109,7 @@ fn a_witness_is_excluded_before_a_full_node() {
 
 /// Two of three nodes hang. Starting a copy of one does not prove that the original is off.
 #[test]
-fn a_copy_forms_no_majority_with_a_node_that_has_not_rebooted() {
+fn a_cloned_host_forms_no_majority_with_a_node_that_has_not_rebooted() {
     let (up, copy) = (on(1, 1), on(8, 5));
     assert!(!is_whole(up, copy, false));
     assert!(is_whole(up, copy, true), "somebody has vouched for it");

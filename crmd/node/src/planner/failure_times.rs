@@ -11,7 +11,7 @@ use rota_ids::{Text, WallTime};
 
 use crate::limits::CLOCK_TOLERANCE_S;
 
-/// By node and recorded time: when this DC first saw that time in the future.
+/// Maps a node and a future-dated failure time to the time at which this DC first saw that failure time.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct FailureTimes(BTreeMap<(Text, i64), i64>);
 

@@ -1,4 +1,4 @@
-//! The scheduler plans from the table as it will be once the actions in flight have succeeded.
+//! Projects the instance table to its state after all in-flight actions succeed, as input for the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +18,8 @@ use crate::cib;
 use crate::protocol::entry::DispatchRequest;
 use crate::table::{InstanceTable, Key};
 
-/// Replaces the histories in `cib`. Returns the facts that go with them, and the promoted instances
-/// that await their first monitor.
+/// Replaces the operation histories in `cib` with their state after the `expected` actions succeed. Returns the
+/// matching instance states, and the promoted instances that await their first monitor.
 pub(super) fn write_forecast(
     cib: &mut Cib,
     table: &InstanceTable,
@@ -85,7 +85,8 @@ pub(super) fn write_forecast(
     (observations, unconfirmed_promotions)
 }
 
-/// Shutdown locks are kept in the CIB, because they outlast a reboot.
+/// Builds a node's resource histories from the instance table. Shutdown locks are taken from `previous`: they are
+/// stored in the CIB because they outlast a reboot.
 fn resource_histories(
     table: &InstanceTable,
     (name, rows): (&NodeName, &[(&Key, &Instance)]),

@@ -1,4 +1,4 @@
-//! Keeps a move from being reverted because of its own first steps.
+//! Keeps the scheduler from reverting a resource move because of the move's own first steps.
 //!
 //! Dependents stop before a resource moves, and a stopped resource has no stickiness. If that stickiness caused the
 //! move, the next transition would undo it and the one after would repeat it. A dependent could also start elsewhere
@@ -19,7 +19,7 @@ pub(super) struct PlannedMoves {
 }
 
 impl PlannedMoves {
-    /// The moves of the next transition.
+    /// Returns the moves that `plan` intends, for comparison with the following transition.
     pub(super) fn updated_for(&self, plan: &Plan) -> Self {
         let is_moving = |placement: &&InstancePlacement| {
             placement.node.is_some() && !placement.from.is_empty() && !stays_on_node(placement)
@@ -51,7 +51,7 @@ impl PlannedMoves {
         plan.placements.iter().any(|placement| is_elsewhere(placement) && stays_on_node(placement))
     }
 
-    /// Whether a transition starts a staying resource on another node.
+    /// Whether a transition starts a resource on another node although the resource was meant to stay in place.
     pub(super) fn displaces_unmoved_resource(&self, plan: &Plan) -> bool {
         let places: BTreeMap<&Text, &NodeName> =
             self.unmoved_resources.iter().map(|(id, node)| (id, node)).collect();
@@ -59,7 +59,7 @@ impl PlannedMoves {
             .any(|(resource, node)| places.get(resource).is_some_and(|place| *place != node))
     }
 
-    /// The staying resources that are stopped at the start of this transition.
+    /// The resources that are meant to stay in place but are stopped at the start of this transition.
     pub(super) fn temporarily_stopped(&self, plan: &Plan) -> BTreeSet<(Text, NodeName)> {
         let stopped = plan.placements.iter().filter(|placement| placement.from.is_empty());
         let stopped: BTreeSet<&Text> = stopped.map(|placement| &placement.resource).collect();
@@ -71,7 +71,7 @@ impl PlannedMoves {
     }
 }
 
-/// The stopped resources that are to start, with their nodes.
+/// The stopped resources that the transition starts, with their nodes.
 fn planned_starts(plan: &Plan) -> impl Iterator<Item = (&Text, &NodeName)> {
     let stopped = plan.placements.iter().filter(|placement| placement.from.is_empty());
     stopped.filter_map(|placement| Some((&placement.resource, placement.node.as_ref()?)))

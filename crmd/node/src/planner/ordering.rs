@@ -18,7 +18,7 @@ use rota_transition::ResourceOp;
 pub struct NodeOperation {
     /// The resource, without an instance number.
     pub resource: Text,
-    /// The node.
+    /// The node that runs the operation.
     pub node: NodeName,
     /// The operation: start, stop, promote, post_notify_promote …
     pub operation: Text,
@@ -38,25 +38,25 @@ impl NodeOperation {
         OpKind::from_name(&self.operation)
     }
 
-    /// The operation that is still incomplete. That of a clone lasts until its post-notifications have ended.
+    /// The operation that is still in progress. A post-notification counts as the clone operation that it follows.
     fn incomplete_operation(&self) -> OpKind {
         OpKind::from_name(self.operation.strip_prefix("post_notify_").unwrap_or(&self.operation))
     }
 }
 
-/// How the members of a family wait for each other.
+/// How the members or instances of a top-level resource wait for each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MemberConcurrency {
     /// A single resource or a group, or a clone that wants notifications: one step at a time.
     OneAtATime,
     /// A promotable clone without notifications: no instance starts or is promoted while another changes its role.
     Promotable {
-        /// One instance after the other.
+        /// Whether the clone has `ordered` set, so that its instances act one after the other.
         ordered: bool,
     },
     /// A clone whose instances are independent, apart from the limit on their number.
     Independent {
-        /// One instance after the other.
+        /// Whether the clone has `ordered` set, so that its instances act one after the other.
         ordered: bool,
     },
 }
@@ -65,7 +65,7 @@ enum MemberConcurrency {
 struct TopLevelResource {
     id: Text,
     concurrency: MemberConcurrency,
-    /// Whether its members on one node wait for each other (a group).
+    /// Whether the resource is or contains a group, whose members on one node wait for each other.
     is_group: bool,
 }
 
@@ -83,7 +83,7 @@ struct OrderRule {
 pub struct OrderingRelations {
     top_level_resources: BTreeMap<Text, TopLevelResource>,
     rules: Vec<OrderRule>,
-    /// For each resource the rules in which it is first.
+    /// For each resource, the indexes of the ordering rules that have it on their `first` side.
     rules_by_first_resource: BTreeMap<Text, Vec<usize>>,
     /// Whether a stop frees capacity for starts on the same node.
     uses_utilization: bool,
@@ -92,7 +92,7 @@ pub struct OrderingRelations {
 }
 
 impl OrderingRelations {
-    /// The relations of a configuration.
+    /// Derives the ordering relations from the CIB's configuration.
     pub fn from_cib(cib: &Cib) -> Self {
         let config = &cib.config;
         let mut relations = Self { uses_utilization: uses_utilization(config), ..Self::default() };
@@ -153,7 +153,8 @@ impl OrderingRelations {
             .flat_map(|rule| &rule.then)
     }
 
-    /// A guest's parent, its connection and the actions inside it take turns.
+    /// Whether `candidate` must wait because operations on a guest node's parent resource, on its connection and inside
+    /// the guest must not overlap.
     fn waits_for_guest(&self, candidate: &NodeOperation, in_flight: &NodeOperation) -> bool {
         let is_beneath = |lower: &NodeOperation, upper: &NodeOperation| {
             let inside = self.guest_parents.get(&upper.node.0);
@@ -169,7 +170,7 @@ impl OrderingRelations {
             self.top_level_resources.get(&candidate.resource),
             self.top_level_resources.get(&in_flight.resource),
         ) else {
-            // An orphan, which is only ever stopped.
+            // An orphaned resource is only ever stopped, so it waits only for its own operations.
             return candidate.resource == in_flight.resource;
         };
         if own.id != other.id {
@@ -181,7 +182,7 @@ impl OrderingRelations {
             MemberConcurrency::Promotable { ordered } => {
                 !is_deactivation(candidate.kind()) || (ordered && same)
             }
-            // Instances that are still stopping count towards the limit.
+            // Starts wait for stops, because instances that are still stopping count towards the clone's limit.
             MemberConcurrency::Independent { ordered } => {
                 (is_activation(candidate.kind()) && is_deactivation(in_flight.kind()))
                     || (ordered && same)
@@ -216,7 +217,7 @@ impl OrderingRelations {
                 (kind, top.group().is_some())
             }
             Resource::Bundle(bundle) => {
-                // A container has to be stopped, as its guest's fencing, whatever the other replicas do.
+                // Bundle parts are independent: a container stop fences its guest and must not wait for other replicas.
                 for part in bundle_parts(bundle) {
                     let family = TopLevelResource {
                         id: part.clone(),
@@ -326,7 +327,7 @@ fn uses_utilization(config: &Config) -> bool {
     config.properties.iter().any(named)
 }
 
-/// The resources with a history that an id stands for: of a group, a clone, a tag, a template.
+/// Expands the ID of a resource, group, clone, tag or template to the resources that have an operation history.
 fn members_of(config: &Config, id: &str) -> Vec<Text> {
     if let Some(tag) = config.tags.iter().find(|tag| tag.id == id) {
         return tag.references.iter().flat_map(|id| members_of_resource(config, id)).collect();
@@ -353,7 +354,7 @@ fn members_of_resource(config: &Config, id: &str) -> Vec<Text> {
     members
 }
 
-/// The containers and addresses of a bundle.
+/// The resource IDs of a bundle's containers and virtual IPs.
 fn bundle_parts(bundle: &Bundle) -> impl Iterator<Item = Text> {
     remote::container_ids(bundle).chain(remote::ip_resource_ids(bundle))
 }

@@ -1,7 +1,7 @@
-//! When the checker rejects a transition, only the affected resources are blocked.
+//! Handles a transition that fails the safety check, by blocking only the affected resources.
 //!
-//! The checker shares no code with the scheduler. Where they disagree, doing nothing is safer than two primaries, but
-//! one resource must not block fencing or the recovery of all others.
+//! The transition checker shares no code with the scheduler. Where they disagree, doing nothing is safer than risking
+//! two primaries, but one resource must not block fencing or the recovery of all others.
 
 use std::collections::BTreeSet;
 
@@ -13,13 +13,13 @@ use rota_verifier::{Finding, check};
 
 use crate::cib;
 
-/// How often further resources are unmanaged before all are. Each round costs a scheduler run.
+/// How many scheduler reruns unmanage only the affected resources, before a last one unmanages all resources.
 const MAX_RESCHEDULE_ROUNDS: usize = 3;
 
-/// The checker's rejection of a transition.
+/// Describes a transition that failed the safety check.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TransitionRejection {
-    /// The first finding.
+    /// The first violation that the safety check found.
     pub why: Text,
     /// The primitives that the replacement transition leaves unmanaged; empty if there is no replacement.
     pub left_alone: BTreeSet<Text>,
@@ -51,8 +51,8 @@ impl TransitionRejection {
     }
 }
 
-/// Returns the first transition if the checker accepts it, else tries to compute one without the affected resources.
-/// `is_fencing_enabled` says whether fencing is enabled.
+/// Returns `first` if it passes the safety check. Otherwise tries to compute a transition with the affected resources
+/// unmanaged, and also returns the rejection.
 pub(super) fn verify_or_reschedule(
     first: Plan,
     cib: &mut Cib,

@@ -20,15 +20,15 @@ use crate::state::ClusterState;
 
 /// The stops and demotions of a node without quorum.
 pub(super) struct LocalTransition {
-    /// Whether all resources are stopped for a shutdown.
+    /// Whether this transition stops all resources because the node is shutting down.
     is_shutdown: bool,
     config_epochs: (u64, u64),
     executor: Executor,
     running: BTreeMap<RunId, Attempt>,
     due_steps: Vec<Step>,
-    /// The attempts to repeat, and when.
+    /// The stops and demotions to retry, each with its due time.
     retries: Vec<(Moment, Attempt)>,
-    /// These resources may arrive after their stop, so it is repeated.
+    /// Resources that are migrating to this node. Their stop is repeated, because they may arrive after it.
     incoming_migrations: BTreeSet<Text>,
     /// Resources that cannot be on this node, according to their agents.
     absent_resources: BTreeSet<Text>,
@@ -75,11 +75,11 @@ impl LocalTransition {
         cx: &mut Context<impl LogStore>,
         execution: &mut Execution,
     ) {
-        // The log can advance, and end maintenance for example, during a contact that is too short to count as quorum.
+        // The configuration can change (ending maintenance, say) during a contact too short to count as quorum.
         let is_outdated =
             is_shutdown && !self.is_shutdown || self.config_epochs != config_epochs(&cx.state);
         if is_outdated && self.is_idle() {
-            // Even after failures: the new transition covers everything that is still active.
+            // Replace the transition even after failures: the new one covers everything that is still active.
             *self = Self::new(is_shutdown, cx, execution);
             return;
         }
@@ -132,8 +132,8 @@ impl LocalTransition {
         self.running.is_empty() && self.due_steps.is_empty()
     }
 
-    /// Such a demotion is not retried: agents fail to demote a stopped resource, so the retries would block the
-    /// shutdown forever.
+    /// Whether `attempt` is a demote that a stop follows. Such a demote is not retried: agents fail to demote a stopped
+    /// resource, so the retries would block the shutdown forever.
     fn is_demote_before_stop(&self, attempt: &Attempt) -> bool {
         let (graph, resource) = (self.executor.graph(), &attempt.op.key.resource);
         let node = graph.action(attempt.action).and_then(|action| action.node.as_ref());
@@ -155,7 +155,7 @@ impl LocalTransition {
         if action.node.as_ref() != Some(&cx.config.name)
             || !cib::is_stop_or_demote(op)
             || self.absent_resources.contains(&op.key.resource)
-            // Agents fail to demote what is stopped.
+            // Skip the demote of a stopped resource, which agents would report as failed.
             || op.kind() == OpKind::Demote && execution.has_stopped(op)
         {
             return None;

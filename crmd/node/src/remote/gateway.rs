@@ -1,7 +1,7 @@
-//! The streams that remote nodes hold to this member.
+//! Manages the connections (streams) from remote nodes to this member, their gateway.
 //!
-//! Each stream commits a session before it gets any row. This member has then applied everything
-//! that an earlier gateway can have sent to the node.
+//! A stream's session is committed to the Raft log before the remote node gets any instance table row. By then, this
+//! member has applied everything that an earlier gateway can have sent to the node.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,7 +16,7 @@ use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
 
 use super::gateway_ranking::GatewayPreferences;
 use super::network_checks::NetworkChecks;
-use super::report_validation::{self, ReportVerdict};
+use super::report_validation::{self, ReportValidity};
 use super::settings::RemoteSettings;
 use crate::cib;
 use crate::event::{Effect, Now};
@@ -27,10 +27,10 @@ use crate::protocol::stream::{StreamEvent, StreamId};
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::Key;
 
-/// An executor has one uncommitted report per instance, so more than this is abuse.
+/// The maximum number of uncommitted reports per session. A well-behaved executor has one per resource instance.
 const REPORTS_MAX: usize = 4_096;
 
-/// Sessions per log entry.
+/// The maximum number of new remote sessions in one log entry.
 const BATCH_MAX: usize = 256;
 
 /// What the gateway reads, and where its output goes.
@@ -49,9 +49,9 @@ pub struct GatewayContext<'a> {
 
 enum Stage {
     Greeting,
-    /// Waits for the next batch.
+    /// The session request waits to be proposed with the next batch.
     Queued(Box<Hello>),
-    /// Its session, with this daemon and epoch, is being committed.
+    /// The session, with the given daemon incarnation and epoch, is being committed.
     Proposed(Incarnation, u64),
     Attached(Session),
 }
@@ -71,7 +71,7 @@ struct Stream {
     stage: Stage,
 }
 
-/// At most one stream per node.
+/// The streams from remote nodes to this member, at most one per node.
 #[derive(Default)]
 pub struct Gateway {
     streams: BTreeMap<NodeId, Stream>,
@@ -102,8 +102,8 @@ impl Gateway {
         }
     }
 
-    /// Pings the nodes, and drops the silent ones. Without quorum this member lets all of them go.
-    pub fn ping_round(
+    /// Pings the connected remote nodes and disconnects the silent ones, or all of them if this member lacks quorum.
+    pub fn ping_remote_nodes(
         &mut self,
         is_quorate: bool,
         is_reordered: bool,
@@ -129,7 +129,7 @@ impl Gateway {
         }
     }
 
-    /// The nodes that the log has connected to this member, and that have no stream.
+    /// The remote nodes that the Raft log records as connected to this member, but that have no stream.
     pub fn disconnected(&self, me: NodeId, state: &ClusterState) -> Vec<NodeId> {
         let own = state.remotes().filter(|it| it.gateway == Some(me)).map(|it| it.node.id);
         own.filter(|node| !self.streams.contains_key(node) && state.is_online(*node)).collect()
@@ -152,7 +152,7 @@ impl Gateway {
         events
     }
 
-    /// Answers the nodes of the committed batch.
+    /// Answers the remote nodes whose session requests were in the batch that has just been committed.
     pub fn batch_committed(&mut self, term: Term, context: &mut GatewayContext<'_>) {
         let current = (term, context.state.view.id);
         for (node, stream) in &mut self.streams {
@@ -205,7 +205,7 @@ impl Gateway {
         self.close(node, final_message, context);
     }
 
-    /// Sends the rows that an entry has changed, and acknowledges its report.
+    /// Sends each remote node the instance table rows that a log entry changed, and acknowledges the entry's report.
     pub fn forward_rows(
         &mut self,
         changed: &[Key],
@@ -249,7 +249,7 @@ impl Gateway {
         }
     }
 
-    /// For when this member has skipped entries by a snapshot.
+    /// Closes all streams. Call it when a snapshot has made this member skip log entries.
     pub fn close_all(&mut self, context: &mut GatewayContext<'_>) {
         while let Some(&node) = self.streams.keys().next() {
             self.close(node, DownstreamMessage::Close, context);
@@ -275,7 +275,7 @@ impl Gateway {
             (UpstreamMessage::Hello(hello), Stage::Greeting) => {
                 match session_refusal(remote, &hello, context) {
                     Some(final_message) => self.close(node, final_message, context),
-                    // A higher epoch means that this member is behind. The log decides.
+                    // Reject only a lower epoch. A higher one means that this member lags, so the Raft log decides.
                     None if hello.epoch < remote.epoch => {
                         send(stream.id, DownstreamMessage::Epoch(remote.epoch), context);
                     }
@@ -288,16 +288,16 @@ impl Gateway {
                     (remote, session.daemon),
                     context.state,
                 ) {
-                    ReportVerdict::Valid(report) if session.uncommitted < REPORTS_MAX => {
+                    ReportValidity::Valid(report) if session.uncommitted < REPORTS_MAX => {
                         session.uncommitted += 1;
                         context.entries.push(Entry::Report(report));
                     }
-                    ReportVerdict::Valid(_) => self.close_for_violation(
+                    ReportValidity::Valid(_) => self.close_for_violation(
                         remote,
                         "the remote node sent too many reports",
                         context,
                     ),
-                    ReportVerdict::Obsolete(report) => {
+                    ReportValidity::Obsolete(report) => {
                         let committed = Some((report.instance, report.sequence));
                         send(
                             stream.id,
@@ -305,7 +305,7 @@ impl Gateway {
                             context,
                         );
                     }
-                    ReportVerdict::Forbidden(reason) => {
+                    ReportValidity::Forbidden(reason) => {
                         self.close_for_violation(remote, reason, context)
                     }
                 }
@@ -339,7 +339,7 @@ fn send_directory(
     remote: &RemoteNode,
     context: &mut GatewayContext<'_>,
 ) {
-    // A replica can reach only the member that it runs on.
+    // A bundle replica needs no gateway list: it can reach only the member that it runs on.
     if matches!(remote.kind, Kind::Replica(_)) {
         return;
     }
@@ -359,7 +359,8 @@ fn is_session_current(
         && context.state.incarnation_of(remote.node.id) == Some(daemon)
 }
 
-/// The DC drains the node and shuts it down. It schedules no shutdown for a guest.
+/// Asks the DC to drain and shut down a remote node. An idle guest node is recorded as having left, because the DC
+/// schedules no shutdown for guests.
 fn request_shutdown(
     remote: &RemoteNode,
     incarnation: Incarnation,
@@ -394,7 +395,7 @@ fn session_refusal(
         |name: &str| name != MANAGEMENT_NETWORK && context.checks.is_failing(id, name);
     let reason = match definition {
         _ if !report_validation::is_well_formed(hello) => "the request contains invalid names",
-        // A node that still runs resources has to connect in order to stop them.
+        // Refuse an unconfigured node only if it is down: one that runs resources must connect to stop them.
         None if before.live().is_none() => "the node is no longer configured",
         Some(it) if it.is_disabled && before.live().is_none() => {
             "the remote node's connection resource is disabled"
@@ -407,7 +408,7 @@ fn session_refusal(
         {
             "the remote node is being fenced for a lost network"
         }
-        // It would get resources and be fenced again, after every reboot.
+        // If accepted, the node would get resources and be fenced again after every reboot.
         Some(it) if is_recovered && it.requires_fencing(is_unanswered) => {
             "the remote node still does not answer on a network that fence_when_lost requires"
         }

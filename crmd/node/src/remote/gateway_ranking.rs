@@ -1,7 +1,7 @@
 //! Which members a remote node should use as its gateway.
 //!
-//! Location constraints on its connection resource rank them. Any member will do if the better ones
-//! cannot be reached.
+//! Location constraints on the remote node's connection resource rank the members. The node uses any member if it
+//! cannot reach the preferred ones.
 
 use std::collections::BTreeMap;
 
@@ -30,8 +30,8 @@ pub struct GatewayPreferences {
 }
 
 impl GatewayPreferences {
-    /// Reads the members again, and the constraints if they or the members have changed. Returns
-    /// whether a directory may have changed.
+    /// Reloads the members, and the location scores if the configuration or the members have changed. Returns whether
+    /// any remote node's gateway list may have changed.
     pub fn refresh(
         &mut self,
         (state, settings): (&ClusterState, &RemoteSettings),
@@ -66,7 +66,7 @@ impl GatewayPreferences {
         true
     }
 
-    /// The directory that the member `me` sends to a node.
+    /// The ranked list of gateways that the member `me` sends to a remote node.
     pub fn directory(
         &self,
         remote: &RemoteNode,
@@ -79,7 +79,7 @@ impl GatewayPreferences {
             (self.members[at].1, score)
         };
         let mut order: Vec<usize> = (0..self.members.len()).collect();
-        // Nodes without constraints spread over the members.
+        // Rotate by node ID, so that remote nodes without constraints spread over the members.
         order.rotate_left(remote.node.id.0 as usize % self.members.len().max(1));
         order.sort_by_key(|at| std::cmp::Reverse(rank(*at)));
         let own = self.members.iter().position(|(member, _)| member.id == me);

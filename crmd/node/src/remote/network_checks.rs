@@ -16,21 +16,21 @@ use crate::state::ClusterState;
 pub struct NetworkChecks {
     targets: Arc<Vec<CheckTarget>>,
     results: Vec<UnansweredChecks>,
-    /// A round has begun, and has no result yet.
+    /// Whether a round of network checks has begun and has no result yet.
     is_running: bool,
-    /// The targets have to be listed again.
+    /// Whether the list of check targets must be rebuilt.
     is_outdated: bool,
-    /// The configuration of the round that is running, and of the latest results.
+    /// The configuration versions used by the running checks and by the latest results, in that order.
     config_versions: [Option<(u64, u64)>; 2],
 }
 
 impl NetworkChecks {
-    /// The nodes, their addresses or the configuration have changed.
+    /// Marks the check targets for rebuilding, after the nodes, their addresses or the configuration changed.
     pub const fn mark_outdated(&mut self) {
         self.is_outdated = true;
     }
 
-    /// The targets of the next round, unless one is still running.
+    /// Begins a round of network checks and returns its targets, or `None` if a round is still running.
     pub fn begin_round(
         &mut self,
         state: &ClusterState,
@@ -52,7 +52,7 @@ impl NetworkChecks {
         Some(Arc::clone(&self.targets))
     }
 
-    /// Takes the result of a round: whether each target has answered.
+    /// Records whether each target answered in the latest round of network checks.
     pub fn record_results(&mut self, answered: &[bool]) {
         (self.is_running, self.config_versions[1]) = (false, self.config_versions[0]);
         for (result, &is_answered) in self.results.iter_mut().zip(answered) {
@@ -61,7 +61,7 @@ impl NetworkChecks {
         }
     }
 
-    /// The configuration that the latest results follow.
+    /// The configuration version that the latest check results are based on.
     pub fn version(&self) -> (u64, u64) {
         self.config_versions[1].unwrap_or_default()
     }
@@ -88,7 +88,7 @@ impl NetworkChecks {
             .any(|(target, result)| target.network == network && result.rounds > 0)
     }
 
-    /// A node has a new session, so checks that failed before say nothing about it.
+    /// Caps a node's failed check counts at one, because failures before its new session say nothing about it.
     pub fn reset_failures(&mut self, node: NodeId) {
         let first = self.targets.partition_point(|target| target.node < node);
         let own = self.targets[first..].iter().take_while(|target| target.node == node);
@@ -96,7 +96,7 @@ impl NetworkChecks {
     }
 }
 
-/// In the order of the node ids. A node is checked from its first session on.
+/// Lists the addresses to check, ordered by node ID. A remote node is checked once it has had a session.
 fn targets(state: &ClusterState, configured: &RemoteSettings) -> Vec<CheckTarget> {
     let mut targets = Vec::new();
     for remote in state.remotes().filter(|remote| remote.epoch > 0) {

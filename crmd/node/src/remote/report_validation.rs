@@ -11,36 +11,37 @@ use crate::cib;
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::Key;
 
-/// What to do with a report.
-pub enum ReportVerdict {
-    /// Log it.
+/// The result of validating a remote node's report.
+pub enum ReportValidity {
+    /// The report is valid, and is proposed to the Raft log.
     Valid(Box<Report>),
-    /// Its intent has already ended, so it only needs an acknowledgement.
+    /// The operation request that the report answers has already ended, so the report is only acknowledged.
     Obsolete(Box<Report>),
-    /// Close the session, for this reason.
+    /// The report is not permitted, and the session is closed with the given reason.
     Forbidden(&'static str),
 }
 
-/// Checks a report against the intent that it answers, and replaces what could affect other nodes.
+/// Checks a report against the logged operation request that it answers, and overwrites the fields that could affect
+/// other nodes.
 pub fn validate_report(
     mut report: Box<Report>,
     (remote, daemon): (&RemoteNode, Incarnation),
     state: &ClusterState,
-) -> ReportVerdict {
+) -> ReportValidity {
     if report.node != remote.node.name || report.incarnation != daemon {
-        return ReportVerdict::Forbidden("the remote node reported for another node");
+        return ReportValidity::Forbidden("the remote node reported for another node");
     }
     let key = Key { node: remote.node.id, name: report.instance.clone() };
     let Some(row) = state.instance_table().and_then(|table| table.get(&key)) else {
-        return ReportVerdict::Obsolete(report);
+        return ReportValidity::Obsolete(report);
     };
     let intent = row.intent(report.order.into());
     if intent.is_none() && !report.order.is_local() {
-        return ReportVerdict::Obsolete(report);
+        return ReportValidity::Obsolete(report);
     }
     let (order, instance) = (report.order, report.instance.clone());
     let are_plain = report.definitions.iter().all(|it| has_valid_names(it));
-    let Some(result) = &mut report.result else { return ReportVerdict::Valid(report) };
+    let Some(result) = &mut report.result else { return ReportValidity::Valid(report) };
     let record = &result.record;
     let is_as_requested = match intent.and_then(|it| Some((it.op, it.payload.operation()?))) {
         Some((op, call)) => {
@@ -56,7 +57,7 @@ pub fn validate_report(
         || result.order.is_some_and(|answered| answered != order)
         || !is_as_requested
     {
-        return ReportVerdict::Forbidden(
+        return ReportValidity::Forbidden(
             "the remote node reported an action that was not requested of it",
         );
     }
@@ -66,13 +67,13 @@ pub fn validate_report(
     let mut scratch = Cib::default();
     let changes = cib::changes_for_result(&scratch, key.node, result);
     if are_plain && changes.iter().all(|it| change::apply(&mut scratch, it, WallTime(0)).is_ok()) {
-        ReportVerdict::Valid(report)
+        ReportValidity::Valid(report)
     } else {
-        ReportVerdict::Forbidden("the remote node's report contains text that the CIB cannot hold")
+        ReportValidity::Forbidden("the remote node's report contains text that the CIB cannot hold")
     }
 }
 
-/// Whether the names in a request for a session can stand in the CIB and in the status.
+/// Whether the names in a session request are valid for use in the CIB and in the status report.
 pub fn is_well_formed(hello: &Hello) -> bool {
     is_valid_name(&hello.version.replace([' ', '(', ')'], ""))
         && hello.running.iter().all(|(name, definitions)| {

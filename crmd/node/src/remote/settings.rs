@@ -15,19 +15,19 @@ use crate::state::{ClusterState, RemoteNode};
 
 #[derive(Default)]
 pub struct RemoteSettings {
-    /// Administrative epoch and last edit.
+    /// The version of the configuration that was read: its admin epoch, and the epoch of its last edit.
     pub version: Option<(u64, u64)>,
     pub definitions: BTreeMap<NodeName, Definition>,
-    /// `remote-timeout`, in rounds of one second.
+    /// The `remote-timeout` property, in seconds (one round of network checks each).
     pub timeout: u32,
-    /// `remote-max-lost`.
+    /// The `remote-max-lost` property: the percentage of lost remote nodes above which fencing pauses.
     pub max_lost_percent: usize,
-    /// `remote-fencing-rate`.
+    /// The `remote-fencing-rate` property: how many remote nodes may be fenced per minute.
     pub fencings_per_minute: usize,
 }
 
 impl RemoteSettings {
-    /// Reads the configuration if it was edited. Returns whether it was.
+    /// Reloads the settings if the configuration was edited, and returns whether they were reloaded.
     pub fn refresh(&mut self, state: &ClusterState, now: WallTime, zone: &Zone) -> bool {
         let header = &state.cib.header;
         let version = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));

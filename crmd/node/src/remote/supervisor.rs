@@ -1,6 +1,7 @@
 //! The DC's decisions about remote nodes: which exist, which are lost, and what is done about a loss.
 //!
-//! Time is counted in rounds with quorum, so a DC that has stalled or just begun loses no node.
+//! Time is counted in one-second rounds that run only with quorum, so that a stalled or newly elected DC declares no
+//! node lost by mistake.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -14,17 +15,18 @@ use crate::cib;
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteReachability, UnansweredChecks};
 use crate::state::{ClusterState, RemoteNode};
 
-/// A member's observation counts for this many rounds.
+/// How many one-second rounds a member's reachability report stays valid.
 const OBSERVATION_ROUNDS: u64 = 2;
 
-/// Fencing resumes this long after the lost share has fallen: the last nodes are probably about to
-/// return too.
+/// How many seconds fencing stays paused after the share of lost nodes has fallen to `remote-max-lost`. The remaining
+/// lost nodes are probably about to return too.
 const PAUSE_TAIL: u64 = 60;
 
-/// The window of `remote-fencing-rate`.
+/// The time window of `remote-fencing-rate`, in one-second rounds.
 const MINUTE: u64 = 60;
 
-/// A recovered node counts as lost for this many seconds, so that a spreading failure pauses too.
+/// How many seconds a recovered node counts towards `remote-max-lost`, so that a slowly spreading failure pauses
+/// fencing too.
 const RECENT_LOSS_S: u64 = 600;
 
 /// A guest whose daemon answers checks is restarted after this many timeouts without a session.
@@ -44,35 +46,35 @@ pub struct Supervisor {
     round: u64,
     /// The latest observation of each member, and the round in which it arrived.
     observations: BTreeMap<NodeId, (u64, RemoteReachability)>,
-    /// The nodes without a stream: their session's epoch, and for how many rounds.
+    /// For each remote node without a stream: its session's epoch, and how many seconds it has been disconnected.
     disconnected: BTreeMap<NodeId, (u64, u32)>,
-    /// The rounds in which nodes were given up.
+    /// The one-second rounds in which the recovery of a lost host began, for enforcing `remote-fencing-rate`.
     recovery_rounds: VecDeque<u64>,
-    /// The round until which fencing is paused, and the limit that was exceeded.
+    /// The one-second round until which fencing is paused, and the `remote-max-lost` value that was exceeded.
     pause: Option<(u64, usize)>,
-    /// The round since which each node has been checked in its present boot.
+    /// The one-second round in which the network checks of each node's current boot began.
     checked_since: BTreeMap<NodeId, u64>,
 }
 
-/// The members' checks of one network.
+/// The status of one network of a remote node, combined from all members' checks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NetworkStatus {
     Up,
-    /// No member had an answer in the latest round.
+    /// No member got an answer in its latest check.
     Failing,
-    /// That has lasted for the timeout, as two members confirm.
+    /// No member has got an answer for `remote-timeout`, as two members confirm.
     Down,
     Unknown,
 }
 
-/// One node in one round.
+/// The supervisor's current assessment of a remote node that may be lost.
 struct SuspectNode<'a> {
     remote: &'a RemoteNode,
-    /// It has had no stream for the timeout, or has stopped answering.
+    /// Whether the node has had no stream for `remote-timeout`, or has stopped answering checks.
     is_unreachable: bool,
-    /// Its networks call for fencing.
+    /// Whether the node's network failures require fencing.
     needs_fencing: bool,
-    /// Either may become true within the timeout.
+    /// Whether the node may become unreachable or need fencing within `remote-timeout`.
     is_suspect: bool,
 }
 
@@ -95,14 +97,14 @@ impl Supervisor {
         settings: &RemoteSettings,
     ) -> bool {
         let (id, mut names) = (remote.node.id, network_names(settings.definition_of(remote)));
-        let checks = self.checks_of(id, settings);
+        let checks = self.failing_checks_by_member(id, settings);
         let answers =
             |name| network_status(&checks, name, true, (state, settings)) == NetworkStatus::Up;
         state.is_online(id) && !self.disconnected.contains_key(&id)
             || state.node_state(id).live().is_some() && is_checked(remote) && names.any(answers)
     }
 
-    /// One round of one second. Returns the events to log.
+    /// Assesses all remote nodes; called once per second. Returns the events for the Raft log.
     pub fn run_round(&mut self, input: &SupervisorInput<'_>) -> Vec<RemoteEvent> {
         let SupervisorInput { state, settings, .. } = *input;
         self.round += 1;
@@ -154,8 +156,8 @@ impl Supervisor {
         }
     }
 
-    /// For each member that follows the present configuration, its failing checks of a node.
-    fn checks_of(&self, node: NodeId, settings: &RemoteSettings) -> Vec<Checks<'_>> {
+    /// The failing checks of `node`, from each member whose report uses the current configuration.
+    fn failing_checks_by_member(&self, node: NodeId, settings: &RemoteSettings) -> Vec<Checks<'_>> {
         let all = self.observations.values().map(|(_, observation)| observation);
         let current = all.filter(|it| Some(it.configuration) == settings.version);
         current.map(|it| it.unanswered.get(&node)).collect()
@@ -172,12 +174,12 @@ impl Supervisor {
         let silent_for = self.disconnected.get(&node).map(|(_, rounds)| *rounds);
         let is_lost = state.is_lost(node);
         let has_stream = !is_lost && silent_for.is_none();
-        // The members' reports lag, and the absence of a failure must not pass for an answer.
+        // Reports lag, so wait a few rounds before treating the absence of a failure as an answer.
         let is_settled = self
             .checked_since
             .get(&node)
             .is_some_and(|at| self.round - at > OBSERVATION_ROUNDS + 1);
-        let checks = self.checks_of(node, settings);
+        let checks = self.failing_checks_by_member(node, settings);
         let reach_of =
             |name: &str| match network_status(&checks, name, has_stream, (state, settings)) {
                 _ if name == MANAGEMENT_NETWORK && has_stream => NetworkStatus::Up,
@@ -241,11 +243,11 @@ impl Supervisor {
         if is_inherited || lost > 1 && lost * 100 > all * limit {
             self.pause = Some((self.round + PAUSE_TAIL, limit));
         }
-        // An operator who raises the limit does not wait.
+        // The pause ends when it expires, or at once when an operator raises `remote-max-lost`.
         self.pause.take_if(|(until, exceeded)| self.round >= *until || limit > *exceeded);
     }
 
-    /// None for a node that stays online.
+    /// Decides how to respond to the loss of a suspect node. Returns `None` if the node stays online.
     fn response_to_loss(
         &self,
         suspect: &SuspectNode<'_>,
@@ -272,7 +274,8 @@ impl Supervisor {
 
 type Checks<'a> = Option<&'a BTreeMap<rota_ids::Text, UnansweredChecks>>;
 
-/// While the node is `connected`, a member that never had an answer on a network cannot confirm its loss.
+/// Combines the members' checks of one network. While the node is `connected`, a member that never got an answer on
+/// that network cannot confirm its loss.
 fn network_status(
     checks: &[Checks<'_>],
     name: &str,
@@ -320,7 +323,7 @@ fn runs_nothing(remote: &RemoteNode, input: &SupervisorInput<'_>) -> bool {
     }
 }
 
-/// The nodes that the configuration defines and the log lacks.
+/// The remote nodes that the configuration defines and that are not yet registered in the Raft log.
 pub fn unenrolled_nodes(
     state: &ClusterState,
     settings: &RemoteSettings,

@@ -18,21 +18,21 @@ use crate::cib;
 use crate::state::ClusterState;
 use crate::status_snapshot::StatusSnapshot;
 
-/// Builds the status report from a node's view.
+/// Builds the status report from a snapshot of a node's state.
 pub fn status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> StatusReport {
     StatusDraft::new(snapshot, local_node, now).render().0
 }
 
 /// A status report whose warnings are not rendered yet.
 pub struct StatusDraft {
-    /// The report, without warnings and troubles.
+    /// The status report, with its `warnings` and `troubles` fields still empty.
     pub report: StatusReport,
     conditions: Conditions,
     warnings: Vec<Warning>,
 }
 
 impl StatusDraft {
-    /// Collects the status from a node's view.
+    /// Collects the status and its warnings from a snapshot of a node's state.
     pub fn new(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Self {
         let state = &snapshot.state;
         let cib = &*snapshot.cib();
@@ -180,7 +180,7 @@ fn resource_report(
     }
 }
 
-/// Adds to a reason, before its command, that the instance may be promoted.
+/// Adds the caveat that the instance may be promoted to `reason`, ahead of any suggested command.
 fn append_promotion_caveat(reason: Option<Text>) -> Text {
     const DOUBT: &str =
         "this instance may be promoted, which blocks the promotion of another instance";
@@ -261,7 +261,7 @@ fn is_attribute_true(state: &ClusterState, node: &NodeName, attribute: &str) -> 
         .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
 }
 
-/// Warnings for a standby that maintenance hides: ending the maintenance would move all resources away.
+/// Warnings for nodes in maintenance that are also in standby: ending the maintenance moves their resources away.
 fn hidden_standby_warnings(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Warning> {
     let hides = |node: &&NodeReport| {
         node.state == NodeCondition::Maintenance
@@ -276,7 +276,7 @@ fn hidden_standby_warnings(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Wa
 /// Warnings for nodes with a pending shutdown, which leave as soon as nothing blocks them.
 fn shutdown_warnings(snapshot: &StatusSnapshot) -> impl Iterator<Item = Warning> {
     let state = &snapshot.state;
-    // The request does not apply to a later incarnation.
+    // A shutdown request does not apply to a later incarnation of the node.
     let is_current = |(id, incarnation): &(&NodeId, &Incarnation)| {
         snapshot.hearing.rows.get(id).is_none_or(|row| row.incarnation == **incarnation)
     };
@@ -293,7 +293,7 @@ fn failure_reports(cib: &Cib) -> Vec<FailureReport> {
     let mut failures = Vec::new();
     for state in &cib.status.nodes {
         for history in &state.history {
-            // The failure slot may hold a result that is no failure, such as a probe that found the resource running.
+            // The `last_failure` record may hold a non-failure, such as a probe that found the resource running.
             let failed = history.operations.iter().filter(|op| {
                 op.id.ends_with("_last_failure_0")
                     && op.has_failed()
@@ -325,7 +325,7 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                 }
                 Outcome::TurnedOn => "powered on again".into(),
                 Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
-                // The `crm_mon` of release f44fe766 matches this prefix.
+                // Keep this prefix: the `crm_mon` of release f44fe766 matches it.
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
                 Outcome::Withdrawn => "cancelled".into(),
             };

@@ -5,7 +5,7 @@ use crate::consensus::lost_logs::newest_copy;
 use crate::consensus::stall::StalledDisk;
 use crate::status_snapshot::StatusSnapshot;
 
-/// Stalled, slow and repaired disks, on all reachable nodes.
+/// Warnings for stalled or slow disks and repaired Raft logs, on all reachable nodes.
 pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     let mut warnings = Vec::from_iter(
         snapshot.commit_stall.iter().map(|stall| Warning::CommitsStalled { stall: stall.clone() }),
@@ -25,7 +25,7 @@ pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     warnings
 }
 
-/// How to get the configuration back, if no reachable node has a Raft log.
+/// A warning that explains how to restore the configuration, if no reachable node has a Raft log.
 pub(super) fn all_logs_lost_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
     let (_, holder, saved) = newest_copy(&snapshot.replicas)?;
     let lost = snapshot.replicas.values().filter_map(|status| status.disk.lost_log.as_ref());

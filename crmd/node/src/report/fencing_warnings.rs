@@ -36,7 +36,7 @@ pub(super) fn missing_device_warning(
     let has_devices =
         state.cib.config.resources.iter().flat_map(|top| top.primitives()).any(is_device)
             || !devices.is_empty();
-    // An offline node reports its watchdog when it returns.
+    // An offline node may have a watchdog, which it reports only when it returns.
     let may_have_one = |id| {
         has_watchdogs && state.roster.contains_key(&id) && !state.view.members.contains_key(&id)
     };
@@ -47,7 +47,7 @@ pub(super) fn missing_device_warning(
         .then_some(Warning::NodesWithoutDevice { nodes: uncovered })
 }
 
-/// Levels and devices that match no node, and devices that were found to switch the wrong host.
+/// Warnings for fencing levels and devices that match no node, and for devices that control the wrong host.
 pub(super) fn misconfiguration_warnings(
     snapshot: &StatusSnapshot,
     now: WallTime,
@@ -77,7 +77,7 @@ pub(super) fn fenced_but_alive_warnings(
             return None;
         }
         match state.last_fencing_entry(name).map(|last| &last.outcome) {
-            // A node that has stopped everything feeds its watchdog until it learns of the verdict.
+            // This is expected: a node that runs nothing feeds its watchdog until it learns that it was fenced.
             Some(Outcome::Proven(Proof::Watchdog { .. })) => None,
             Some(Outcome::Proven(Proof::Administrator { who })) => {
                 Some(Warning::AliveAfterConfirmation { node: name.clone(), user: who.clone() })

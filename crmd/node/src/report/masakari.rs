@@ -11,7 +11,7 @@ pub(super) const NOTIFIER_UNIT: &str = "rota-masakari-notifier";
 /// The private attribute in which the notifier records the incarnation that it has reported.
 const NOTIFIED_ATTRIBUTE: &str = "masakari-notified";
 
-/// The fenced hosts that the notifier has yet to report, if the cluster has a notifier.
+/// A warning for fenced hosts not yet reported to Masakari, if the cluster has a Masakari notifier.
 pub(super) fn unreported_hosts_warning(
     state: &ClusterState,
     remotes: &[RemoteReport],

@@ -13,7 +13,7 @@ use crate::protocol::level::REMOTES;
 use crate::protocol::remote::LossResponse;
 use crate::state::{ClusterState, RemoteNode};
 
-/// All remote and guest nodes. `standby_after_failure` are in standby because of a failure.
+/// Reports all remote and guest nodes. `standby_after_failure` lists the nodes that a failure put in standby.
 pub(super) fn remote_reports(
     state: &ClusterState,
     is_fencing_enabled: bool,
@@ -111,7 +111,7 @@ const fn recovery_advice(response: LossResponse) -> &'static str {
     }
 }
 
-/// An imported configuration may define remote nodes before the cluster can run them.
+/// A warning if the configuration, perhaps imported, defines remote nodes before the feature level supports them.
 pub(super) fn unfinalized_upgrade_warning(state: &ClusterState) -> Option<Warning> {
     (state.reached < REMOTES && rota_cib::remote::has_remote_nodes(&state.cib.config))
         .then_some(Warning::RemotesNotFinalized)

@@ -3,7 +3,7 @@
 use super::warning::Warning;
 use crate::status_snapshot::StatusSnapshot;
 
-/// Diverged replicas, lost changes, and an unfinished upgrade.
+/// Warnings for diverged replicas, lost changes and an unfinished upgrade.
 pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (node, status) in &snapshot.replicas {

@@ -7,12 +7,13 @@ use rota_status::{SchedulerContext, SchedulerContextSource};
 use crate::status_snapshot::StatusSnapshot;
 
 impl SchedulerContextSource for StatusSnapshot {
-    /// The limits as any member derives them from the log. The DC also knows which nodes have just become unreachable.
+    /// Derives the restrictions on fencing from the Raft log, as any member can. Only the DC also knows which nodes
+    /// have just become unreachable.
     fn scheduler_context(&self) -> SchedulerContext {
         let (state, votes) = (&self.state, self.voters.len());
         let online_voters =
             || self.voters.iter().filter(|node| state.view.members.contains_key(node));
-        // One of two voters can continue alone.
+        // With exactly two voters, neither is needed for quorum, because one can continue alone.
         let is_tight = votes != 2 && online_voters().count() <= votes / 2 + 1;
         let needed = online_voters().filter(|_| is_tight).filter_map(|node| state.name_of(*node));
         let needed = needed.map(|name| name.0.clone()).collect();

@@ -20,7 +20,7 @@ pub fn are_stopped(snapshot: &StatusSnapshot, resources: &BTreeSet<Text>, now: W
     if may_be_active {
         return false;
     }
-    // An instance that was never probed has no row, and only the scheduler knows where probes are due.
+    // Run the scheduler to find due probes, because an unprobed instance is not in the instance table.
     let (ticket, dc) =
         (SchedulerRunId { term: Term(0), number: 0 }, snapshot.leader.unwrap_or(NodeId(0)));
     let plan = SchedulerJob::new(ticket, state, dc, now, snapshot.zone.clone()).run();

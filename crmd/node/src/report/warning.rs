@@ -232,7 +232,7 @@ pub(super) enum Warning {
     Degraded { resource: Text, node: Text, reason: Text },
 }
 
-/// How far the fencing of an unclean member is.
+/// The progress of an unclean member's fencing.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FencingProgress {
     #[error("it is being fenced")]
@@ -245,7 +245,7 @@ pub(super) enum FencingProgress {
     Suspended,
 }
 
-/// A problem of remote nodes, worst first.
+/// A problem of remote nodes. The variants are ordered from most to least severe.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub(super) enum RemoteProblem {
     #[error("unreachable, and not fenced: {reason}. {advice}")]
@@ -263,7 +263,7 @@ pub(super) enum RemoteProblem {
 }
 
 impl Warning {
-    /// Records the facts that clients act on.
+    /// Records this warning in the machine-readable `conditions` that clients act on.
     pub(super) fn record_in(&self, conditions: &mut Conditions) {
         match self {
             Self::MaintenanceMode => conditions.maintenance_mode = true,
@@ -294,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sentences_that_released_clients_match_are_unchanged() {
+    fn warning_texts_that_released_clients_match_are_unchanged() {
         assert!(Warning::MaintenanceMode.to_string().starts_with("maintenance mode:"));
         assert_eq!(
             Warning::NoFenceDevice.to_string(),

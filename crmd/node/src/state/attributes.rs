@@ -39,7 +39,7 @@ struct AttributeWrite {
     wants_private: bool,
 }
 
-/// An attribute with a delay.
+/// A node attribute whose writes are delayed (`attrd_updater --delay`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DampenedAttribute {
     /// How long changes are collected.
@@ -175,7 +175,7 @@ impl<'a> Attributes<'a> {
     /// Holds back a write to a dampened attribute. Returns whether it did.
     ///
     /// # Errors
-    /// When the CIB cannot hold the value.
+    /// Fails if the CIB cannot hold the value.
     fn defer_write(&mut self, entry: &Entry, at: WallTime) -> Result<bool, ApplyError> {
         let Some(write) = self.reader().parse_write(entry) else { return Ok(false) };
         let (node, name) = (write.node, write.name.clone());
@@ -219,7 +219,7 @@ impl<'a> AttributeReader<'a> {
         }
     }
 
-    /// Whether a write equals the private or pending value; none if the attribute has neither kind.
+    /// Whether a write equals the attribute's private value or pending dampened value; `None` if it has neither.
     pub fn is_noop(&self, entry: &Entry) -> Option<bool> {
         match self.as_private_write(entry) {
             Some((node, request)) => Some(self.equals_private(node, &request)),
@@ -305,7 +305,7 @@ impl<'a> AttributeReader<'a> {
         self.private.values().any(|known| known.contains_key(name))
     }
 
-    /// Whether a name is public. The cluster's own attributes always are, because the scheduler must see them.
+    /// Whether an attribute belongs in the CIB. Built-in attributes always do, because the scheduler must see them.
     fn is_public(&self, name: &Text) -> bool {
         let is_ours = name == "shutdown"
             || name.starts_with("fail-count-")
@@ -324,7 +324,7 @@ impl<'a> AttributeReader<'a> {
 /// The value after a write, computed by the CIB's rules on a scratch CIB.
 ///
 /// # Errors
-/// When the CIB cannot hold the new value.
+/// Fails if the CIB cannot hold the new value.
 fn value_after_write(
     request: &AttributeChange,
     value: Option<Text>,

@@ -52,7 +52,7 @@ impl<'a> CibStore<'a> {
         Ok(change::apply_with(Arc::make_mut(self.cib), change, at, self.rules)? != before)
     }
 
-    /// Corrects the nodes after an edit, which may have been written for another cluster.
+    /// Matches the CIB's node entries to the cluster's nodes after an edit, which may be from another cluster.
     pub fn reconcile_nodes(&mut self, before: &[NodeEntry]) -> Option<StateChange> {
         let remotes = self.remotes.iter().map(|it| (it.node.name.0.clone(), it.node.id)).collect();
         let cib = Arc::make_mut(self.cib);
@@ -74,7 +74,7 @@ impl<'a> CibStore<'a> {
     /// Puts witnesses back into standby after a change such as `--all` or a restored configuration.
     ///
     /// # Errors
-    /// When the change did nothing else; it is then reverted.
+    /// Fails, and reverts the change, if its only effect was to take a witness out of standby.
     pub fn restore_witness_standby(
         &mut self,
         change: &Change,
@@ -95,7 +95,7 @@ impl<'a> CibStore<'a> {
     }
 
     /// Writes a row of the instance table into the operation history.
-    pub fn project_row(&mut self, key: &Key, new_lock: Option<i64>, at: WallTime) {
+    pub fn write_row_to_cib_history(&mut self, key: &Key, new_lock: Option<i64>, at: WallTime) {
         let Some(table) = self.table else { return };
         let (operations, identity, node) =
             (table.history(key), table.empty_history(key), cib::node_uuid(key.node));
@@ -115,9 +115,9 @@ impl<'a> CibStore<'a> {
             (None, Some(record)) => {
                 let recorded =
                     RecordedOperation { node, record: record.clone(), resource: history };
-                // The change creates the history, which is then filled in.
+                // Create the resource history by recording one operation, then recurse to fill in the rest.
                 if self.apply(&Change::RecordOperation(Box::new(recorded)), at).is_ok() {
-                    self.project_row(key, new_lock, at);
+                    self.write_row_to_cib_history(key, new_lock, at);
                 }
                 return;
             }

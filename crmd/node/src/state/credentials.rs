@@ -10,7 +10,7 @@ use crate::protocol::entry::Roster;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
 use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
-/// The refusal of an invalid join token.
+/// The error message for an invalid join token.
 pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
      token' on a member";
 
@@ -41,7 +41,7 @@ impl<'a> Credentials<'a> {
         }
     }
 
-    /// Discards the expired tokens, and checks that this one remains.
+    /// Discards the expired join tokens, and checks that the token with this digest is still valid.
     pub fn check_token(&mut self, digest: &[u8; 32], at: WallTime) -> Result<(), ApplyError> {
         self.tokens.retain(|(_, expires)| *expires > at);
         self.token_index(digest).map(drop).ok_or(ApplyError::InvalidToken)
@@ -56,8 +56,8 @@ impl<'a> Credentials<'a> {
         self.tokens.iter().position(|(known, _)| known == digest)
     }
 
-    /// Starts a requested rotation. It may replace one that waits for an offline node, so that a removed node's keys
-    /// are not valid for that long.
+    /// Starts a requested key rotation. It may replace a rotation that waits for an offline node, so that a removed
+    /// node's keys do not stay valid throughout that wait.
     pub fn request_rotation(&mut self, keys: &KeySet) -> Result<(), ApplyError> {
         if self.feature_level >= CONFIRM_REPLACED_HOST {
             self.check_rotation_limit()?;
@@ -84,7 +84,7 @@ impl<'a> Credentials<'a> {
             Some(old) => (old.number + 1, old.in_use),
             None => (1, BTreeSet::from([0])),
         };
-        // Existing join tokens name the old certificate authority.
+        // Invalidate the existing join tokens, which name the old certificate authority.
         self.tokens.clear();
         *self.removed_key_holder = None;
         let (step, keys, done) = (RotationStep::Accept, keys.clone(), BTreeSet::new());
@@ -92,7 +92,7 @@ impl<'a> Credentials<'a> {
         *self.rotation = Some(KeyRotation { number, step, keys, in_use, done });
     }
 
-    /// A node has done a step.
+    /// Records that a node has completed a step of the key rotation.
     pub fn record_step(&mut self, node: NodeId, number: u64, step: RotationStep) {
         if let Some(change) = self.rotation.as_mut()
             && (change.number, change.step) == (number, step)
@@ -102,7 +102,7 @@ impl<'a> Credentials<'a> {
         self.advance_rotation();
     }
 
-    /// Begins the next step when all nodes have done the present one.
+    /// Begins the key rotation's next step once all nodes have completed the current one.
     fn advance_rotation(&mut self) {
         let Some(change) = self.rotation.as_mut() else { return };
         if !self.roster.keys().all(|node| change.done.contains(node)) {
@@ -122,7 +122,7 @@ impl<'a> Credentials<'a> {
         change.done.clear();
     }
 
-    /// A removed node keeps valid keys until a rotation to `new_keys` begins.
+    /// Records that a removed node holds valid keys, and starts a rotation to `new_keys` if they are given.
     pub fn on_node_removed(&mut self, name: NodeName, new_keys: Option<&KeySet>, at: WallTime) {
         self.removed_key_holder.get_or_insert((name, at));
         match new_keys {
@@ -131,13 +131,13 @@ impl<'a> Credentials<'a> {
         }
     }
 
-    /// Accepts that removed nodes have valid keys.
+    /// Clears the record that a removed node holds valid keys, without rotating them.
     pub fn waive_rotation(&mut self) {
         *self.removed_key_holder = None;
     }
 }
 
-/// The nodes that the rotation is waiting for.
+/// The nodes that the key rotation is waiting for.
 pub(super) fn pending_nodes(rotation: Option<&KeyRotation>, roster: &Roster) -> Vec<NodeName> {
     let Some(change) = rotation.filter(|change| change.is_in_progress()) else {
         return Vec::new();

@@ -11,7 +11,7 @@ use crate::protocol::message::StateDigest;
 pub struct DigestJob {
     /// The last applied Raft log index.
     pub index: u64,
-    /// The state at that index.
+    /// The cluster state after applying the Raft log up to `index`.
     pub state: ClusterState,
 }
 
@@ -19,7 +19,7 @@ impl DigestJob {
     /// Computes the digest.
     ///
     /// # Errors
-    /// None in practice: all fields can be encoded.
+    /// Does not fail in practice, because all fields can be encoded.
     pub fn run(&self) -> Result<StateDigest, CodecError> {
         Ok(StateDigest { index: self.index, value: Md5::digest(self.state.encode()?).into() })
     }

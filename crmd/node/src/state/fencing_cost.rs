@@ -1,5 +1,5 @@
 //! Limits fencing for failed stops. Once a resource has caused one fencing, the next node on which it fails to stop is
-//! spared. Otherwise one broken package would take down the cluster node by node.
+//! not fenced. Otherwise one broken package would take down the cluster node by node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,16 +14,18 @@ use serde::{Deserialize, Serialize};
 use super::roster::Directory;
 use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
-/// How long a resource causes no further fencing. A later failure is a separate incident, and is recovered again.
+/// How long after causing a fencing a resource causes no further fencing. A later failed stop is a separate incident,
+/// and is recovered by fencing again.
 const INCIDENT_WINDOW: Duration = Duration::from_secs(60 * 60);
 
-/// How many nodes may be fenced for one resource in that time if a replica is waiting to take over.
+/// How many nodes may be fenced for one resource within [`INCIDENT_WINDOW`] if a replica waits to take over.
 const TAKEOVER_FENCINGS_MAX: usize = 2;
 
 /// The fencing that a resource's failed stops have caused since its last cleanup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencingCost {
-    /// Nodes that were fenced for it and have not stopped it successfully since. They are not fenced for it again.
+    /// Nodes that were fenced for this resource and have not stopped it successfully since. They are not fenced for
+    /// this resource again.
     #[serde(rename = "nodes")]
     fenced_nodes: BTreeSet<NodeName>,
     /// The times of recent fencing; cleared by a successful stop on any node.
@@ -54,8 +56,8 @@ impl FencingCosts {
         self.by_resource.is_empty()
     }
 
-    /// The resources and nodes for which a failed stop causes no fencing. A node is still fenced if that lets a replica
-    /// take over, even one that has returned since.
+    /// The (resource, node) pairs for which a failed stop causes no fencing. A node is still fenced if that lets a
+    /// replica take over, even a replica that came back after the failure.
     pub fn exemptions(
         &self,
         blocks_takeover: impl Fn(&NodeName, &str) -> bool,
@@ -84,12 +86,12 @@ impl FencingCosts {
         for pair @ (resource, _) in failed.iter().filter(|(_, failed_node)| failed_node == node) {
             let cost = self.by_resource.entry(resource.clone()).or_default();
             cost.recent_fencing_times.retain(|cost| is_recent(*cost, at));
-            // A spared node was fenced for another reason.
+            // Do not count the fencing of an exempt node, which must have had another reason.
             if !exemptions.contains(pair) {
                 cost.recent_fencing_times.push(at);
             }
             cost.fenced_nodes.insert(node.clone());
-            // It may have failed everywhere at once.
+            // Exempt the other nodes where the stop has failed, because it may have failed everywhere at once.
             let same = failed
                 .iter()
                 .filter(|(other, failed_node)| other == resource && failed_node != node);
@@ -135,8 +137,8 @@ impl FencingCosts {
         }
     }
 
-    /// Updates a resource's record after a stop. A success resets it, except for other nodes with a failed stop. A
-    /// failure spares the node if the resource has recently caused a fencing.
+    /// Updates a resource's fencing record after a stop. A success resets it, except for other nodes with a failed
+    /// stop. A failure exempts the node from fencing if the resource has recently caused a fencing.
     pub fn record_stop_result(&mut self, result: &OperationResult, at: WallTime) {
         let (resource, node) = (strip_instance_suffix(&result.resource), &result.node);
         if result.record.kind() != OpKind::Stop {
@@ -159,7 +161,7 @@ impl FencingCosts {
         }
     }
 
-    /// Converts the format of older releases, which has only resource names. They spared every node with a failed stop.
+    /// Imports the format of older releases, which listed only resources and exempted every node with a failed stop.
     pub fn import_old_format(&mut self, resources: &BTreeSet<Text>, cib: &Cib) {
         for (resource, node) in failed_stops(cib) {
             if resources.contains(&resource) {

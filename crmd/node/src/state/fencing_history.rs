@@ -39,7 +39,7 @@ impl<'a> FencingHistory<'a> {
         self.history.push(at, entry);
     }
 
-    /// Records a verdict if it is a manual confirmation, which has no job.
+    /// Adds a history entry for a manual fencing confirmation, which has no fencing job. Ignores other results.
     pub fn record_confirmation(&mut self, verdict: &Verdict, at: WallTime) {
         debug_assert!(verdict.incarnation.is_some());
         let Proof::Administrator { who } = &verdict.proof else { return };

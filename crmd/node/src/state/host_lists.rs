@@ -11,7 +11,7 @@ use rota_ids::Text;
 use super::ClusterState;
 use crate::protocol::level::HOST_LIST_RESET;
 
-/// What the hosts of a device depend on: agents and parameters, its own and those of its template.
+/// The agents and parameters of a fence device and its template, which determine the device's host list.
 #[derive(PartialEq)]
 pub(crate) struct DeviceDefinition(Vec<(Option<Text>, Vec<NvSet>)>);
 
@@ -45,9 +45,9 @@ impl<'a> HostLists<'a> {
         self.by_device.extend(result.listed.clone().map(|hosts| (device.clone(), hosts)));
     }
 
-    /// The devices that have listed hosts, as they are configured.
+    /// The current definition of each fence device that has a dynamic host list.
     pub fn device_definitions(&self) -> Vec<(Text, Option<DeviceDefinition>)> {
-        // Replicas below this level would keep the lists, and their state would differ.
+        // Discard nothing below `HOST_LIST_RESET`: older replicas would keep the lists, and diverge.
         if self.by_device.is_empty() || self.feature_level < HOST_LIST_RESET {
             return Vec::new();
         }

@@ -70,7 +70,8 @@ impl<'a> Instances<'a> {
         );
     }
 
-    /// Admits an intent. `is_target_lost` is about the target of a migration.
+    /// Checks an operation request and queues it in the instance table. `is_target_lost` says whether a migration's
+    /// target node is lost.
     pub fn dispatch(
         &mut self,
         request: &DispatchRequest,
@@ -84,7 +85,7 @@ impl<'a> Instances<'a> {
         Ok(())
     }
 
-    /// Applies an executor's report. Returns the instance if it has accepted a result.
+    /// Applies an executor's report. Returns the instance's key if the table accepted a result.
     pub fn apply_report(
         &mut self,
         report: &Report,
@@ -116,13 +117,14 @@ impl<'a> Instances<'a> {
             self.suspect_migration_target(result);
             return Ok(None);
         }
-        // The transition may count on a monitor that a change of role has ended.
+        // Trigger rescheduling if a role change has ended a monitor, which the transition may rely on.
         state_changes
             .extend((monitors(table.get(&key)) < monitors_before).then_some(StateChange::Status));
         Ok(Some(key))
     }
 
-    /// Applies the result of an action that began before the table was activated. It can only add possible roles.
+    /// Applies the result of an action that began before the instance table was activated. Such a result can only widen
+    /// the set of roles that the instance may have.
     pub fn apply_late_result(
         &mut self,
         key: &Key,
@@ -148,7 +150,7 @@ impl<'a> Instances<'a> {
         Ok(())
     }
 
-    /// A `migrate_to` that the table did not wait for may have delivered its instance.
+    /// Marks an instance as possibly active on the target of a `migrate_to` that the instance table did not track.
     fn suspect_migration_target(&mut self, result: &OperationResult) {
         let target = result
             .record
@@ -187,14 +189,14 @@ impl<'a> Instances<'a> {
         self.table_mut().map(|table| table.abandon_intents(node))
     }
 
-    /// Deletes the records of an instance. Returns all rows of its resource.
+    /// Deletes an instance's operation records. Returns the keys of all instances of the same resource.
     pub fn delete_history(&mut self, key: &Key) -> Result<Vec<Key>, ApplyError> {
         let table = self.table_mut()?;
         table.reset(key, ProbeCause::Unknown);
         Ok(table.rows_of(&key.name).map(|(key, _)| key.clone()).collect())
     }
 
-    /// Lets a daemon run the node's intents, and suspects the instances that it reports as running.
+    /// Registers a daemon as the node's executor, and marks the instances in `running` as possibly active.
     pub fn register_executor(
         &mut self,
         node: NodeId,
@@ -216,14 +218,14 @@ impl<'a> Instances<'a> {
     pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
         table.apply_event(key, Event::Invalidated(cause));
-        // As after a departure that was committed.
+        // A refresh also resets the instance's records, as after a committed node shutdown.
         if cause == ProbeCause::Refresh {
             table.reset(key, cause);
         }
         Ok(())
     }
 
-    /// Clients clean up and refresh by editing the status section. Their edits become requests for probes.
+    /// Turns a client's edit of the CIB status section, such as a cleanup or refresh, into probe requests.
     pub fn apply_status_edit(
         &mut self,
         key: &Key,
@@ -240,14 +242,14 @@ impl<'a> Instances<'a> {
         Ok(())
     }
 
-    /// Takes the rows that the entry has changed.
+    /// Returns and clears the keys of the instance table rows that the current log entry has changed.
     pub fn take_changes(&mut self) -> Vec<Key> {
         self.table_mut().map(InstanceTable::take_changes).unwrap_or_default()
     }
 }
 
 fn edit_row(table: &mut InstanceTable, key: &Key, change: &Change) {
-    // The edit has touched the projection, which has to be written again in any case.
+    // Mark the row as changed, so that the CIB history that the edit touched is always rewritten.
     table.records_mut(key);
     match change {
         Change::RecordOperation(recorded) => {
@@ -255,7 +257,7 @@ fn edit_row(table: &mut InstanceTable, key: &Key, change: &Change) {
         }
         Change::ForgetOperations { filter, .. } => match filter {
             OperationFilter::All | OperationFilter::Failed => table.reset(key, ProbeCause::Refresh),
-            // This is how the scheduler expires failures, so no new definition is adopted.
+            // The scheduler expires failures with this filter, so the probe must not adopt a new definition.
             OperationFilter::Failures => table.clear_failures(key, ProbeCause::Unknown, |_| true),
             OperationFilter::FailuresOf { operation, interval_ms } => {
                 table.clear_failures(key, ProbeCause::Refresh, |record: &OperationRecord| {

@@ -1,7 +1,7 @@
 //! The lifecycle of each node: its membership, its power, and a manual fencing request.
 //!
-//! The records are projected into six public fields of the state. A node that has had no event at feature level 31 has
-//! no record yet, and is read from those fields.
+//! Six public fields of the cluster state are derived from the node records. A node that has had no event at feature
+//! level 31 has no record yet, and its state is read from those fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use super::roster::Directory;
 use super::{ClusterState, FIRST_REMOTE_ID};
 use crate::protocol::entry::Member;
 
-/// The membership, the node records and their projection.
+/// Write access to the membership, the node records, and the state fields that are derived from the records.
 pub(crate) struct Lifecycle<'a> {
     records: &'a mut NodeRecords,
     view: &'a mut View,
@@ -77,8 +77,8 @@ impl<'a> Lifecycle<'a> {
         self.records.remove(&node);
     }
 
-    /// Makes `survivor` the only member, and forgets which incarnations of members were lost or have ended. That includes
-    /// its own, which the others may have fenced.
+    /// Makes `survivor` the only member, and clears all members' lost and ended incarnations. That includes the
+    /// survivor's own, which the other nodes may have fenced.
     pub fn reset_to_survivor(&mut self, survivor: NodeId) {
         let member = self.view.members.get(&survivor).copied();
         let incarnation = member.or_else(|| self.reader().node_state(survivor).lost());
@@ -160,7 +160,7 @@ impl<'a> LifecycleReader<'a> {
         self.record_of(name).map_or_else(|| self.fence_requests.get(name), |it| it.request.as_ref())
     }
 
-    /// The remote nodes that have a manual fencing request, or whose power was changed.
+    /// The remote nodes that have a manual fencing request, or whose power state was changed by fencing.
     pub fn remotes_in_fencing(self) -> impl Iterator<Item = (&'a NodeName, &'a NodeRecord)> {
         let records = self.records.with_fencing_state(FIRST_REMOTE_ID);
         records.filter_map(move |(id, record)| Some((self.directory.name_of(*id)?, record)))
@@ -174,7 +174,7 @@ impl<'a> LifecycleReader<'a> {
         self.records.get(&self.directory.node_named(name)?.id)
     }
 
-    /// The record of a node that has had no event since the feature level was raised.
+    /// Builds a record from the older state fields, for a node with no event since the feature level was raised.
     fn projected_record(&self, node: NodeId) -> NodeRecord {
         let (state, name) = (self.projected_state(node), self.directory.name_of(node));
         NodeRecord {

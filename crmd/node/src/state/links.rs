@@ -81,8 +81,8 @@ impl<'a> Links<'a> {
         self.finish_if_agreed()
     }
 
-    /// Stops waiting for lost members. The change fails if one of them was to get a new address.
-    /// Returns the change if it has now passed.
+    /// Stops the link test from waiting for lost members, and fails it if one of them would get a new address. Returns
+    /// the link change if it has now passed.
     pub fn on_membership(&mut self) -> Option<LinkTrial> {
         let trial = self.trial.as_mut().filter(|trial| trial.outcome.is_none())?;
         if let Some(offline) = trial.addresses.keys().find(|it| !self.view.members.contains_key(it))
@@ -106,7 +106,7 @@ impl<'a> Links<'a> {
         }
         trial.outcome = Some(LinkOutcome::Done);
         if trial.addresses.is_empty() {
-            // The next link with this number is another network.
+            // Drop the removed link's priority, because a later link with this number is a different network.
             self.priorities.remove(&LinkId(trial.link));
         }
         Some(trial.clone())

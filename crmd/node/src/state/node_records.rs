@@ -1,4 +1,4 @@
-//! The node records, with an index for the questions that the event loop asks in every round.
+//! The nodes' lifecycle records, indexed for the queries that the event loop makes in every iteration.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 type RecordsById = BTreeMap<NodeId, NodeRecord>;
 
-/// Encoded as the map alone.
+/// The node records and an index of those with fencing state. Only the map of records is serialized.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(from = "RecordsById")]
 pub(super) struct NodeRecords {
@@ -32,7 +32,7 @@ impl NodeRecords {
         self.by_id.remove(node)
     }
 
-    /// The nodes from this id on that have a manual fencing request, or whose power was changed.
+    /// The nodes from `first_id` on that have a manual fencing request, or whose power state fencing has changed.
     pub fn with_fencing_state(
         &self,
         first_id: NodeId,

@@ -36,15 +36,15 @@ impl ClusterState {
         })
     }
 
-    /// Why an entry of this level is refused: an offline node may be unable to read it.
+    /// Refuses an entry that needs a feature level not yet reached while a node is offline and may not support it.
     pub(crate) fn feature_level_refusal(&self, level: u32) -> Option<ApplyError> {
         let mut nodes = self.roster.values();
         let offline = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
         (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: offline.clone() })
     }
 
-    /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
-    /// all of them had changed.
+    /// Refuses a link address update while a node is offline. That node knows only the old addresses, and could never
+    /// reach its peers once all of them had changed.
     pub(crate) fn link_update_refusal(&self, request: &LinkChangeRequest) -> Option<ApplyError> {
         let LinkChangeRequest::Update(_, addresses) = request else { return None };
         let is_offline = |member: &&Member| !self.view.members.contains_key(&member.id);
@@ -53,8 +53,7 @@ impl ClusterState {
         Some(LinkError::PeerOffline { peer: offline.clone(), moved }.into())
     }
 
-    /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
-    /// place.
+    /// Refuses a new node that has an existing node's address: it would be the same host, and be fenced in its place.
     pub(crate) fn join_address_refusal(
         &self,
         name: &NodeName,
@@ -86,7 +85,7 @@ impl ClusterState {
         })
     }
 
-    /// Why this daemon cannot have a session, whatever the configuration says.
+    /// Why a remote node's daemon cannot open a session, regardless of the configuration.
     pub(crate) fn session_refusal(
         &self,
         remote: &RemoteNode,
@@ -95,7 +94,7 @@ impl ClusterState {
         let id = remote.node.id;
         match self.node_state(id) {
             _ if self.is_fenced(id, daemon.boot) => Some(RemoteError::Fenced),
-            // Only after its session has failed is a new boot taken as proof that the old one is over.
+            // A new boot proves that the old boot has ended only after the old boot's session has failed.
             NodeState::Member(old) if old.boot != daemon.boot => {
                 Some(RemoteError::SessionOfEarlierBoot)
             }

@@ -20,7 +20,7 @@ use crate::protocol::level::{ATTRIBUTE, SHUTDOWN_LOCKS};
 use crate::protocol::watchdog::ArmedWatchdogRecord;
 use crate::table::InstanceTable;
 
-/// Nodes.
+/// Queries on nodes.
 impl ClusterState {
     pub(super) fn directory(&self) -> Directory<'_> {
         Directory::new(&self.roster, &self.remotes)
@@ -83,7 +83,7 @@ impl ClusterState {
         self.remotes.guest_of_resource(resource)
     }
 
-    /// Members first, then remote and guest nodes.
+    /// All nodes: full nodes first, then remote and guest nodes.
     pub fn all_nodes(&self) -> impl Iterator<Item = &Member> {
         self.roster.values().chain(self.remotes().map(|remote| &remote.node))
     }
@@ -103,7 +103,7 @@ impl ClusterState {
     }
 }
 
-/// Membership.
+/// Queries on the membership.
 impl ClusterState {
     /// The state of a node's latest incarnation.
     pub fn node_state(&self, node: NodeId) -> NodeState {
@@ -120,7 +120,7 @@ impl ClusterState {
         self.view.members.get(&node) == Some(&incarnation)
     }
 
-    /// The incarnation with which a node is in the membership, or has a session.
+    /// A member's incarnation in the current membership, or a remote node's incarnation in its current session.
     pub fn incarnation_of(&self, node: NodeId) -> Option<Incarnation> {
         match self.node_state(node) {
             _ if node < FIRST_REMOTE_ID => self.view.members.get(&node).copied(),
@@ -134,7 +134,7 @@ impl ClusterState {
         self.incarnation_of(node).is_some() && !self.is_lost(node)
     }
 
-    /// The incarnation with which a node is in the membership.
+    /// The current incarnation of the online node `target`; `None` below feature level `SHUTDOWN_LOCKS`.
     pub(crate) fn member_incarnation(&self, target: &NodeName) -> Option<Incarnation> {
         let node = self.node_named(target).filter(|_| self.feature_level() >= SHUTDOWN_LOCKS)?.id;
         self.incarnation_of(node)
@@ -161,15 +161,15 @@ impl ClusterState {
         lost.filter_map(|(id, incarnation)| Some((self.remote(id)?, incarnation)))
     }
 
-    /// Whether this incarnation runs on a different machine than the lost, unfenced one. It is then a copy, and the
-    /// original may resume with all its resources.
+    /// Whether `incarnation` runs on a different machine than the node's lost, unfenced incarnation. It is then a
+    /// cloned host, and the original may resume with all its resources.
     pub(crate) fn is_on_other_hardware(&self, node: NodeId, incarnation: Incarnation) -> bool {
         let lost = self.node_state(node).lost().or_else(|| self.departed_with_resources(node));
         lost.is_some_and(|lost| incarnation.boot.is_other_machine(lost.boot))
     }
 
-    /// The member incarnation that this one, from another machine, would replace. Without quorum its loss is not
-    /// recorded, and it may be frozen or partitioned.
+    /// The member incarnation that `incarnation`, running on another machine, would replace. The old incarnation may be
+    /// frozen or partitioned; without quorum its loss is not recorded.
     pub(crate) fn displaced_incarnation(
         &self,
         node: NodeId,
@@ -199,9 +199,9 @@ impl ClusterState {
     }
 }
 
-/// Fencing.
+/// Queries on fencing.
 impl ClusterState {
-    /// What fencing has done to a node's power.
+    /// A node's power state as a result of fencing.
     pub fn power_state(&self, name: &NodeName) -> PowerState {
         LifecycleReader::new(self).power(name)
     }
@@ -219,7 +219,7 @@ impl ClusterState {
         members.chain(remotes.filter_map(|(name, record)| Some((name, record.request.as_ref()?))))
     }
 
-    /// The nodes whose power is not as they left it.
+    /// The nodes whose power state was changed by fencing, with that state.
     pub fn power_changes(&self) -> impl Iterator<Item = (&NodeName, PowerState)> {
         let nodes = LifecycleReader::new(self);
         let members = self.roster.values().map(move |it| (&it.name, nodes.member_power(it)));
@@ -232,7 +232,8 @@ impl ClusterState {
         fencing_history::latest_entry(&self.fencing, target)
     }
 
-    /// Whether the DC fences this node, now or once it is lost. `is_fencing_enabled` says whether the scheduler does.
+    /// Whether the DC fences `target`, now or once it is lost. `is_fencing_enabled` says whether the scheduler fences
+    /// lost nodes.
     pub(crate) fn will_be_fenced(&self, target: &NodeName, is_fencing_enabled: bool) -> bool {
         let is_live = |id| self.is_lost(id) || self.incarnation_of(id).is_some();
         let is_planned = |id| is_fencing_enabled && is_live(id) && !self.is_idle_witness(id);
@@ -252,15 +253,15 @@ impl ClusterState {
             && !self.watchdogs.armed_in_boot(node, boot).is_some_and(|armed| armed.is_doomed)
     }
 
-    /// The resources and nodes for which a failed stop causes no fencing. A node is still fenced if that lets a replica
-    /// take over, even one that has returned since.
+    /// The (resource, node) pairs for which a failed stop causes no fencing. A node is still fenced if that lets a
+    /// replica take over, even a replica that came back after the failure.
     pub fn fencing_exemptions(&self) -> BTreeSet<(Text, NodeName)> {
         self.fencing_costs.exemptions(|node, resource| {
             self.node_named(node).is_some_and(|member| self.blocks_takeover(member.id, resource))
         })
     }
 
-    /// The lost nodes with a failed stop, to which their fencing will be attributed.
+    /// The lost nodes that have a failed stop. Their fencing will be attributed to the resource that failed to stop.
     pub(crate) fn lost_with_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
         self.lost_nodes().filter_map(|(node, _)| self.name_of(node)).filter(|name| {
             let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
@@ -271,7 +272,7 @@ impl ClusterState {
     }
 }
 
-/// Instances.
+/// Queries on resource instances.
 impl ClusterState {
     /// The instance table; none below feature level 31.
     pub fn instance_table(&self) -> Option<&InstanceTable> {
@@ -290,16 +291,15 @@ impl ClusterState {
     }
 }
 
-/// Feature level and settings.
+/// Queries on the feature level and cluster settings.
 impl ClusterState {
-    /// The level that a member has announced.
+    /// The feature level that a member has announced, or 0 if it has announced none.
     pub fn announced_level(&self, name: &NodeName) -> u32 {
         let announced = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
         announced.and_then(|level| level.parse().ok()).unwrap_or(0)
     }
 
-    /// The level in effect: the recorded one or, before level 9 is reached, the lowest that the members have
-    /// announced.
+    /// The feature level in effect: the recorded level or, below level 9, the lowest level that a member has announced.
     ///
     /// The recorded level never decreases. Otherwise a member that has not announced its level yet would drop the
     /// cluster to level 0, and a host that missed an upgrade would apply entries by older rules than its peers.
@@ -312,7 +312,7 @@ impl ClusterState {
         names.map(|name| self.announced_level(name)).min().unwrap_or(0)
     }
 
-    /// The members with a lower level.
+    /// The members that do not support feature level `level`.
     pub fn members_below_level(&self, level: u32) -> Vec<&NodeName> {
         if self.reached >= level {
             return Vec::new();
@@ -321,7 +321,7 @@ impl ClusterState {
         names.filter(|name| self.announced_level(name) < level).collect()
     }
 
-    /// The nodes that the rotation is waiting for.
+    /// The nodes that the key rotation is waiting for.
     pub fn nodes_pending_rotation(&self) -> Vec<NodeName> {
         credentials::pending_nodes(self.keys.as_ref(), &self.roster)
     }
@@ -331,7 +331,7 @@ impl ClusterState {
         links::link_numbers(&self.roster)
     }
 
-    /// How much the detection time exceeds the default, which all limits assume.
+    /// How much the configured failure detection time exceeds the default, on which all fixed timeouts are based.
     pub(crate) fn extra_detection_time(&self) -> Duration {
         self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
     }

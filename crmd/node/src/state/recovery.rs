@@ -19,17 +19,17 @@ use crate::protocol::entry::{CodecError, Member, Proposal};
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RemovedNode {
-    /// Its name and addresses.
+    /// The removed node's name and addresses.
     pub member: Member,
-    /// Its removed CIB entry.
+    /// The node's entry that was removed from the CIB.
     pub entry: Option<NodeEntry>,
 }
 
 impl ClusterState {
-    /// The state that a copy of the log leads to.
+    /// Rebuilds the cluster state from a Raft snapshot and the log entries after it.
     ///
     /// # Errors
-    /// When the copy cannot be read.
+    /// Fails if the snapshot or an entry cannot be decoded.
     pub fn replay_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
         let mut state = Self::decode(snapshot)?;
         for entry in entries {
@@ -38,11 +38,11 @@ impl ClusterState {
         Ok(state)
     }
 
-    /// The state from the log of `survivor`, with `survivor` as the only node, and the removed nodes. The configuration is kept,
-    /// and the other nodes' resources may start here.
+    /// Rebuilds the state from the Raft log of `survivor`, with `survivor` as the only node, and also returns the
+    /// removed nodes. The configuration is kept, and the removed nodes' resources may start on the survivor.
     ///
     /// # Errors
-    /// When the copy cannot be read.
+    /// Fails if the snapshot or an entry cannot be decoded.
     pub fn recover_single_node(
         snapshot: &[u8],
         entries: &[Vec<u8>],
@@ -64,10 +64,10 @@ impl ClusterState {
             // This fails only for online or unclean nodes.
             let _ = state.remove_node(node.member.id, at);
         }
-        // The removed nodes are a majority in their own logs. With the old keys this node can tell them that they were
-        // removed; after a rotation they would re-form the old cluster.
+        // Keep the old keys, so that this node can tell the removed nodes of their removal. They are a majority in
+        // their own logs, and would re-form the old cluster after a key rotation.
         Credentials::new(&mut state).waive_rotation();
-        operations::project_changes(&mut state, at, &mut Vec::new());
+        operations::write_changed_rows_to_cib(&mut state, at, &mut Vec::new());
         Ok((state, removed))
     }
 
@@ -104,7 +104,7 @@ impl ClusterState {
     /// cluster that has any therefore resumes in maintenance mode.
     ///
     /// # Errors
-    /// When the configuration contradicts the list of nodes.
+    /// Fails if the configuration contradicts the list of nodes.
     pub fn resume_with_members(
         mut self,
         members: BTreeMap<NodeId, Incarnation>,
@@ -122,7 +122,7 @@ impl ClusterState {
         }
         self.install_membership(&self.view.next(members, &BTreeMap::new()), at)
             .map_err(ResumeError)?;
-        operations::project_changes(&mut self, at, &mut Vec::new());
+        operations::write_changed_rows_to_cib(&mut self, at, &mut Vec::new());
         Ok(self)
     }
 }

@@ -1,7 +1,7 @@
 //! The remote and guest nodes, from feature level 32 on.
 //!
-//! They have node records and rows in the instance table as members do. A session takes the place of
-//! the membership view.
+//! Like members, remote and guest nodes have node records and rows in the instance table. They count as online by
+//! having a session, not by being in the membership.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -15,36 +15,36 @@ use super::{ApplyError, RemoteError};
 use crate::protocol::entry::Member;
 use crate::protocol::remote::{Digest, LossResponse, RemoteLoss};
 
-/// The ids of remote nodes begin here, so that those of members stay small and consecutive.
+/// The lowest ID of a remote node. It is high so that the IDs of full nodes stay small and consecutive.
 pub const FIRST_REMOTE_ID: NodeId = NodeId(1_000_001);
 
 /// A remote or guest node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RemoteNode {
-    /// Its id and name. It has no links.
+    /// The remote node's ID and name. Its list of links is empty.
     pub node: Member,
-    /// What it runs on.
+    /// Whether the node is a remote host, a guest or a bundle replica.
     pub kind: Kind,
-    /// The public key that speaks for it. A replica has none: its socket identifies it.
+    /// The public key that authenticates the node. A bundle replica has none: its socket identifies it.
     pub key: Option<Digest>,
     /// An unused join token, and when that expires.
     pub token: Option<(Digest, WallTime)>,
-    /// Counts its sessions.
+    /// The number of the node's latest session, incremented at each connection.
     pub epoch: u64,
-    /// The gateway of its latest session.
+    /// The member that the node connected to for its latest session.
     pub gateway: Option<NodeId>,
-    /// The address that it last connected from.
+    /// The address that the node last connected from.
     pub address: Option<IpAddr>,
-    /// The release of its daemon.
+    /// The release of the node's `rota-remoted` daemon.
     pub version: Text,
-    /// Set if its latest session has failed.
+    /// When the node was lost and how the DC responds, if its latest session has failed.
     pub loss: Option<RemoteLoss>,
-    /// Whether each of its checked networks is up.
+    /// Whether each of the node's checked networks is up, by network name.
     pub networks: BTreeMap<Text, bool>,
 }
 
 impl RemoteNode {
-    /// Whether the DC has decided to recover from its loss.
+    /// Whether the node is lost and the DC has decided to recover its resources.
     pub fn is_being_recovered(&self) -> bool {
         self.loss.is_some_and(|loss| loss.response == LossResponse::Recover)
     }
@@ -58,13 +58,13 @@ pub(super) struct RemoteNodes {
     /// The guests, by the resource that they run in.
     #[serde(rename = "guests")]
     guests_by_resource: BTreeMap<Text, NodeId>,
-    /// How many ids were given out. None is used twice, so a removal revokes the certificate.
+    /// The number of remote node IDs allocated. IDs are never reused, so removing a node revokes its certificate.
     #[serde(rename = "count")]
     allocated_ids: u32,
 }
 
 impl RemoteNodes {
-    /// The nodes and their keys. Those that have ever connected get this session number.
+    /// A copy with the nodes and their keys but no session state. Nodes that have ever connected get `epoch`.
     pub fn without_sessions(&self, epoch: u64) -> Self {
         let mut copy = self.clone();
         for remote in copy.by_id.values_mut() {
@@ -203,24 +203,24 @@ impl RemoteNodes {
 /// What an entry has changed about a remote node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RemoteChange {
-    /// It is known.
+    /// The remote node was added to the cluster.
     Added,
-    /// It is no longer known.
+    /// The remote node was removed from the cluster.
     Removed,
-    /// It has a new key.
+    /// The remote node has redeemed a join token, and has a new key.
     Admitted,
-    /// It was offline or unreachable, and has a session.
+    /// The remote node was offline or unreachable, and now has a session.
     Joined,
-    /// It has a session again, after the DC had given it up.
+    /// The remote node has a session again, after the DC had decided to recover its resources.
     Returned,
-    /// It has replaced a working session.
+    /// The remote node has replaced a working session with a new one.
     Reconnected,
-    /// It is lost, with this response.
+    /// The remote node is lost, and the DC has chosen the given response.
     Lost(LossResponse),
-    /// It has shut down gracefully.
+    /// The remote node has shut down gracefully.
     Left,
-    /// The resource that it ran in has stopped.
+    /// The resource that the guest node ran in has stopped.
     Stopped,
-    /// One of its networks has gone up or down.
+    /// One of the remote node's networks has gone up or down.
     Network,
 }

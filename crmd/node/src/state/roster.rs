@@ -60,7 +60,7 @@ impl<'a> Enrollment<'a> {
         }
         *self.highest_id += 1;
         let id = NodeId(*self.highest_id);
-        // In the same entry, or a clone instance would start there at once.
+        // Mark a witness in the entry that adds it, or a clone instance would start there at once.
         self.witnesses.extend(is_witness.then_some(id));
         Ok(id)
     }

@@ -1,6 +1,6 @@
 //! The rules of feature level 31 and above: which parts of the state a log entry changes, and in what order.
 //!
-//! The rules hold no data, and change the state only through its parts.
+//! The rules hold no data, and change the cluster state only through its components.
 
 pub(crate) mod changes;
 pub(crate) mod fencing;
@@ -20,7 +20,7 @@ use super::settings::Settings;
 use super::{ApplyError, ClusterState, OperationOutcome, StateChange};
 use crate::protocol::entry::{Entry, Member};
 
-/// Applies an entry. Returns the new member if it admits one.
+/// Applies a log entry. Returns the new member if the entry adds a node.
 pub(crate) fn apply(
     state: &mut ClusterState,
     entry: &Entry,
@@ -53,7 +53,7 @@ pub(crate) fn apply(
                 ended: OperationOutcome::Cancelled,
             });
         }
-        // The instance table learns of a migration from its intent.
+        // Nothing to do: the instance table learns of a migration from the logged operation request.
         Entry::Migrating { .. } => {}
         Entry::View(view) => membership::apply(state, view, at, state_changes)?,
         Entry::Verdict(verdict) => fencing::apply_verdict(state, verdict, at, state_changes)?,

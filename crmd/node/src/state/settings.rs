@@ -31,7 +31,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Call it once the CIB has accepted the [`rename_change`].
+    /// Sets the cluster's name. Call it once the CIB has accepted the [`rename_change`].
     pub fn set_cluster_name(&mut self, name: &Text) {
         debug_assert!(NodeName(name.clone()).validate().is_ok());
         self.cluster_name.clone_from(name);

@@ -15,9 +15,9 @@ use crate::protocol::watchdog::{ArmedWatchdogRecord, WatchdogReport};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Watchdogs {
-    /// Those that the cluster counts on.
+    /// The armed watchdogs, which the cluster relies on for fencing.
     pub armed: BTreeMap<NodeId, ArmedWatchdogRecord>,
-    /// Why those of members cannot be used.
+    /// For each member whose watchdog is unusable, the reason.
     pub unusable: BTreeMap<NodeId, Text>,
 }
 
@@ -84,7 +84,7 @@ impl Watchdogs {
         self.armed.remove(&node);
     }
 
-    /// Checks a watchdog verdict: the node must be lost, and must have had no lease during the whole wait.
+    /// Validates a watchdog fencing result: the node must be lost, and must have had no lease during the whole wait.
     pub(crate) fn check_verdict(
         &self,
         node: NodeId,

@@ -1,4 +1,4 @@
-//! A row of the table as the scheduler reads it.
+//! Converts a row of the instance table into scheduler input.
 
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::{Instance, record};
@@ -9,7 +9,7 @@ use rota_policy::observed::{ObservedInstance, ObservedRole, ProbeNeed, Unfinishe
 use super::InstanceTable;
 
 impl InstanceTable {
-    /// The facts about an instance. `online_name` gives the names of the reachable nodes.
+    /// An instance's state as the scheduler sees it. `online_name` returns a node's name if the node is online.
     pub(crate) fn observed_state(
         &self,
         key: &Key,
@@ -50,8 +50,8 @@ impl InstanceTable {
         ObservedInstance { role, probe, open_failures, unfinished }
     }
 
-    /// The records that go with [`Self::observed_state`]: the definition, the failures, and one for each
-    /// monitor that runs.
+    /// The operation history that accompanies [`Self::observed_state`]: one record for the instance's definition, its
+    /// failure records, and one record for each running monitor.
     pub(crate) fn scheduler_history(
         &self,
         key: &Key,

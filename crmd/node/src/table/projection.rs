@@ -1,4 +1,4 @@
-//! A row of the table as the operation history that clients know from Pacemaker.
+//! Converts a row of the instance table into the operation history that clients know from Pacemaker.
 
 use rota_cib::status::{self, OperationRecord, ResourceHistory, operation_key};
 use rota_executor::Instance;
@@ -37,8 +37,8 @@ impl InstanceTable {
         history
     }
 
-    /// The records for the CIB's status section. Where Pacemaker's slots would hide a role or a
-    /// recovery from a history reader, a record is added that shows it.
+    /// An instance's operation records for the CIB's status section. If the records that Pacemaker would keep hide a
+    /// role or a recovery, a synthetic record is added that shows it.
     pub(crate) fn history(&self, key: &Key) -> Vec<OperationRecord> {
         let Some(instance) = self.get(key) else { return Vec::new() };
         let (records, name) = (self.records(key), key.name.as_str());
@@ -62,7 +62,7 @@ impl InstanceTable {
 }
 
 impl InstanceRecords {
-    /// The established record. A reload stands for the operation that led to the role.
+    /// The record of the last successful non-recurring operation. A reload is shown as a start or promote.
     pub(super) fn definition_record(
         &self,
         name: &str,
@@ -82,7 +82,7 @@ impl InstanceRecords {
     }
 }
 
-/// A failed stop or reload says nothing about the role, so a probe before it does.
+/// A synthetic probe record that shows the role before a failed stop or reload, which does not reveal the role.
 fn role_record(
     name: &str,
     instance: &Instance,
@@ -98,7 +98,7 @@ fn role_record(
     })
 }
 
-/// The operation that recovered from the failure may have lost its slot.
+/// A synthetic record of the operation that recovered from the failure, if its own record has been overwritten.
 fn recovery_record(
     name: &str,
     instance: &Instance,

@@ -24,16 +24,16 @@ pub(crate) struct InstanceRecords {
     /// The latest successful operation that is not recurring. It has the digests of the definition.
     #[serde(rename = "established")]
     pub(super) last_success: Option<Arc<OperationRecord>>,
-    /// A later one that failed or was a `migrate_to`.
+    /// A non-recurring operation after `last_success` that failed or was a `migrate_to`.
     #[serde(rename = "attempt")]
     pub(super) later_attempt: Option<Arc<OperationRecord>>,
     /// The latest failure of any kind.
     pub(super) failure: Option<Failure>,
     /// The latest success of each monitor.
     pub(super) monitors: Vec<(IntentId, Arc<OperationRecord>)>,
-    /// It was promoted, and no monitor has reported since.
+    /// Whether the instance was promoted and no monitor has reported since.
     pub awaits_promoted_monitor: bool,
-    /// The number of the latest report.
+    /// The sequence number of the executor's latest report on this instance.
     #[serde(rename = "sequence")]
     pub last_report_number: i64,
 }
@@ -53,19 +53,20 @@ pub(super) struct Failure {
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum FailureState {
-    /// It ends with a stop, start, promotion or arrival, or with this remedy.
+    /// The failure is unresolved. A successful stop, start, promote or `migrate_from`, or the given remedy, resolves
+    /// it.
     Open(Remedy),
-    /// It ended with the call of this id.
+    /// The failure was resolved by the operation with the given call ID.
     Recovered(i64),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Remedy {
-    /// The same probe or monitor succeeds.
+    /// The failure is resolved when the failed probe or monitor succeeds.
     Retry,
-    /// That, or a demotion (`on-fail=demote`).
+    /// The failure is resolved by a demotion (`on-fail=demote`), or when the failed probe or monitor succeeds.
     Demotion,
-    /// Nothing less (`on-fail=fence`).
+    /// Neither a successful monitor nor a demotion resolves the failure (`on-fail=fence`).
     Restart,
 }
 
@@ -96,7 +97,7 @@ impl Failure {
 }
 
 impl InstanceRecords {
-    /// The records of an existing history. `failure` comes with the call that recovered from it.
+    /// Builds the records from a CIB history. `failure` includes the call ID of the operation that resolved it, if any.
     pub fn from_history(
         history: &ResourceHistory,
         last: Option<OperationRecord>,
@@ -117,7 +118,7 @@ impl InstanceRecords {
         }
     }
 
-    /// Adds a result that `instance` has already taken.
+    /// Stores the record of a result that was already applied to `instance`.
     pub(super) fn add_result(
         &mut self,
         instance: &Instance,
@@ -132,7 +133,7 @@ impl InstanceRecords {
         let mut record = result.record.clone();
         record.exit_reason =
             record.exit_reason.as_deref().map(rota_cib::change::sanitize_exit_reason);
-        // A call under an earlier definition may not know its other digests.
+        // Copy the known restart digest, which a call under an earlier definition may lack.
         if let Some(before) = self.last_success.as_ref().filter(|it| it.digest == record.digest)
             && record.restart_digest.is_none()
         {
@@ -162,7 +163,7 @@ impl InstanceRecords {
                     .iter_mut()
                     .for_each(|it| copy_digests(Arc::make_mut(it), &record));
             }
-            // After a refresh, clients take any record for the result of the probe.
+            // Store no record while a refresh probe is due: clients would mistake it for the probe's result.
             (_, false) if instance.probe_due == Some(ProbeCause::Refresh) => {
                 self.later_attempt = None
             }
@@ -174,7 +175,7 @@ impl InstanceRecords {
         }
     }
 
-    /// A monitor has found the instance running under another definition.
+    /// Updates the recorded digest after a monitor has found the instance running under another definition.
     pub(super) fn adopt_definition(&mut self, definition: &Definition) {
         let digest = Some(definition.digest.clone());
         if let Some(record) = self.last_success.as_mut().filter(|it| it.digest != digest) {
@@ -222,7 +223,7 @@ impl InstanceRecords {
         attempt.into_iter().chain(self.open_failure())
     }
 
-    /// The failure without which the instance has to be probed: a failed action, or a monitor that
+    /// The failure that requires a probe of the instance once it is cleared: a failed action, or a failed monitor that
     /// could not rule out a higher role than it expected.
     pub(super) fn failure_needing_probe(&self, instance: &Instance) -> Option<&OperationRecord> {
         let found_more = |record: &&OperationRecord| {

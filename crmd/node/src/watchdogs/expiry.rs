@@ -18,7 +18,8 @@ use crate::protocol::watchdog::{self, ArmedWatchdogRecord, WatchdogReport};
 /// The watchdog timers of other nodes. Every node tracks them, so that a new DC need not restart them.
 #[derive(Default)]
 pub(crate) struct WatchdogExpiry {
-    /// For each node without leases: the membership that ended them, and when this node applied it.
+    /// For each node that gets no watchdog leases: the membership that ended its leases, and when this node applied
+    /// that membership.
     leases_ended: BTreeMap<NodeId, (ViewId, Moment)>,
     /// `stonith-watchdog-timeout`, as last read.
     fencing_timeout: Duration,
@@ -51,7 +52,7 @@ impl WatchdogExpiry {
         }
     }
 
-    /// The progress of a job that waits for its target's watchdog.
+    /// The progress of a fencing job that waits for its target's watchdog.
     pub fn progress(
         &self,
         job: &JobView<'_>,
@@ -88,7 +89,7 @@ impl WatchdogExpiry {
         if armed.starves_since.is_some() {
             return self.verdict(job.target, node, armed, cx).map(Entry::Verdict);
         }
-        // A node that has just returned remains a fencing target until the next transition.
+        // Require a current transition: a node that has just returned stays a fencing target until the next.
         let is_last_resort = matches!(job.phase, Phase::Exhausted { .. })
             && (cx.state.fence_request(job.target).is_some() || controller.is_transition_current());
         is_last_resort.then_some(Entry::Watchdog {
@@ -98,8 +99,9 @@ impl WatchdogExpiry {
         })
     }
 
-    /// The verdict on a lost node whose watchdog timeout has passed. If its heartbeats arrive, it may have stopped
-    /// everything, unless its loop is stalled: then it has neither stopped anything nor been reset.
+    /// Confirms the fencing of a lost node once its watchdog timeout has passed. A node that still sends heartbeats may
+    /// have stopped all its resources, but one with a stalled event loop has neither done that nor been reset, and is
+    /// not confirmed.
     fn verdict(
         &self,
         name: &NodeName,

@@ -252,7 +252,7 @@ fn a_restarted_daemon_resumes_its_monitors_and_open_requests() {
 }
 
 #[test]
-fn a_result_is_kept_until_the_log_has_it() {
+fn an_operation_result_is_kept_until_it_is_committed() {
     let mut host = ExecutorFixture::new();
     host.submit_request(at_millis(0), action_request(1, token(5, 1), resource_op("start", 0)));
     let run = host.take_started_runs()[0].0;
@@ -303,7 +303,7 @@ fn only_the_start_of_a_fence_device_runs_its_agent_and_not_its_probe_or_stop() {
 
 /// Each incarnation replays the log, and one that has lost its runtime state reuses call IDs.
 #[test]
-fn a_result_of_another_incarnation_does_not_settle_one_with_the_same_number() {
+fn a_result_of_another_incarnation_does_not_acknowledge_a_local_result_with_the_same_number() {
     let mut host = ExecutorFixture::new();
     host.submit_request(at_millis(0), action_request(1, token(5, 1), resource_op("start", 0)));
     let start = host.take_started_runs()[0].0;

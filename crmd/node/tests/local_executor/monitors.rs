@@ -133,7 +133,7 @@ fn monitors_wait_also_for_an_action_that_an_earlier_daemon_began() {
 /// The stop without quorum dies with the daemon, and the earlier start completes in the next daemon. Refusing the
 /// monitor would cause a transition loop.
 #[test]
-fn a_monitor_is_taken_when_the_start_outlived_the_stop_of_a_minority() {
+fn a_monitor_is_accepted_when_a_start_completes_after_a_no_quorum_stop() {
     let device = |operation: &str, interval| ResourceOp {
         class: "stonith".into(),
         ..resource_op(operation, interval)

@@ -238,7 +238,7 @@ fn no_failure_policy_leads_to_two_primaries() {
 
 /// Checks that the search finds the known bugs.
 #[test]
-fn the_search_finds_two_primaries_at_an_older_level() {
+fn the_state_search_finds_two_primaries_at_an_older_feature_level() {
     let found = double_promotion_paths(UNKNOWN_ROLE_MARKS, "", 2);
     for way in [
         &[PrimaryEvent::FailsToReload][..],

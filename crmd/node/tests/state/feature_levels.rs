@@ -5,7 +5,7 @@ use rota_node::level::{LATEST, SHUTDOWN_LOCKS};
 use super::fixture::{TestCluster, new_incarnation};
 
 #[test]
-fn the_level_is_kept_while_a_new_incarnation_has_not_announced_its_own() {
+fn the_feature_level_is_kept_while_a_new_incarnation_has_not_announced_its_level() {
     let mut log = TestCluster::new();
     log.announce_level(LATEST);
     log.install_membership(
@@ -17,7 +17,7 @@ fn the_level_is_kept_while_a_new_incarnation_has_not_announced_its_own() {
 }
 
 #[test]
-fn the_level_is_not_recorded_while_a_node_is_offline() {
+fn the_feature_level_is_not_recorded_while_a_node_is_offline() {
     let mut log = TestCluster::new();
     log.announce_level(SHUTDOWN_LOCKS);
     log.install_membership(&[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1))], &[]);

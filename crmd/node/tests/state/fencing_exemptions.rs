@@ -61,7 +61,7 @@ fn advance_time(log: &mut TestCluster, time: Duration) {
 }
 
 #[test]
-fn nodes_are_spared_until_a_manual_cleanup() {
+fn nodes_stay_exempt_from_fencing_until_a_manual_cleanup() {
     let mut log = TestCluster::new();
     fail_stop_and_fence(&mut log, "n2");
     fail_stop(&mut log, "n3");
@@ -90,7 +90,7 @@ fn a_cleanup_on_one_node_causes_no_fencing_of_another() {
 }
 
 #[test]
-fn a_successful_stop_ends_the_sparing() {
+fn a_successful_stop_ends_the_fencing_exemption() {
     let mut log = TestCluster::new();
     fail_stop_and_fence(&mut log, "n2");
     record_result(&mut log, "n3", "stop", 0, 1);
@@ -99,7 +99,7 @@ fn a_successful_stop_ends_the_sparing() {
 }
 
 #[test]
-fn fencing_without_a_failed_stop_spares_no_node() {
+fn fencing_without_a_failed_stop_creates_no_fencing_exemption() {
     let mut log = TestCluster::new();
     log.record_stopped_probe("n2", "web");
     fence_and_rejoin(&mut log, "n2");
@@ -204,7 +204,7 @@ fn a_second_node_is_fenced_if_a_replica_can_take_over() {
 
 /// The replica is still booting when the primary hangs.
 #[test]
-fn a_replica_that_comes_later_takes_over_as_well() {
+fn a_replica_that_becomes_available_later_ends_the_fencing_exemption() {
     let mut log = promotable_cluster();
     fail_stop_and_fence(&mut log, "n1");
     record_result(&mut log, "n2", "promote", 0, 2);
@@ -226,7 +226,7 @@ fn a_failed_stop_fences_no_second_node_while_a_primary_is_running() {
 }
 
 #[test]
-fn the_spared_resources_of_older_releases_are_converted() {
+fn fencing_exemptions_of_older_releases_are_converted() {
     #[derive(serde::Serialize)]
     struct OldSnapshot<'a> {
         #[serde(flatten)]

@@ -76,7 +76,7 @@ fn a_boot_on_another_machine_joins_only_after_the_original_is_fenced() {
 }
 
 #[test]
-fn a_verdict_on_an_old_incarnation_does_not_affect_the_new_one() {
+fn fencing_an_old_incarnation_does_not_affect_the_new_incarnation() {
     let mut log = TestCluster::new();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
     log.install_membership(
@@ -144,7 +144,7 @@ fn a_fencing_request_applies_only_to_the_incarnation_that_it_names() {
 }
 
 #[test]
-fn a_verdict_without_an_incarnation_does_not_end_a_later_one() {
+fn a_fencing_result_without_an_incarnation_does_not_end_a_later_incarnation() {
     let mut log = TestCluster::new();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
     log.confirm_fencing("n2", new_incarnation(2, 1));
@@ -167,7 +167,7 @@ fn a_verdict_without_an_incarnation_does_not_end_a_later_one() {
 }
 
 #[test]
-fn a_daemon_restarted_in_its_boot_is_no_loss() {
+fn a_daemon_restart_without_a_reboot_is_not_a_node_loss() {
     let mut log = TestCluster::new();
     let news = log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 2)), (3, new_incarnation(3, 1))],
@@ -220,7 +220,7 @@ fn an_outdated_membership_does_not_revive_a_fenced_incarnation() {
 
 /// A partition delays the first incarnation's verdict until the second is lost.
 #[test]
-fn a_late_verdict_does_not_end_a_later_lost_incarnation() {
+fn a_late_fencing_result_does_not_end_a_later_lost_incarnation() {
     let verdict = |life| {
         let proof = Proof::PoweredOff { devices: Vec::new() };
         Entry::Verdict(Verdict::new("n2".into(), Some(life), proof))

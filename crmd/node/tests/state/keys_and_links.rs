@@ -26,7 +26,7 @@ fn complete_rotation_step(log: &mut TestCluster) {
 }
 
 #[test]
-fn keys_are_used_when_all_accept_them_and_others_forgotten_when_all_use_them() {
+fn a_key_rotation_advances_only_when_all_nodes_complete_each_step() {
     let mut log = TestCluster::new();
     log.propose(Entry::KeysMade(new_keys(1)));
     let is_at = |log: &TestCluster, step| {

@@ -213,7 +213,7 @@ fn start_failure_is_fatal_follows_the_rules_of_property_sets() {
 
 /// A partition delays the verdict until the next incarnation has left.
 #[test]
-fn a_late_verdict_releases_nothing_that_a_newer_incarnation_left_running() {
+fn a_late_fencing_result_releases_no_resource_that_a_newer_incarnation_left_running() {
     let mut log = TestCluster::new();
     log.announce_level(rota_node::level::LATEST);
     log.propose(start_result("n2"));

@@ -8,7 +8,7 @@ use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
 use super::fixture::{NOW, TestCluster, new_incarnation};
 
 #[test]
-fn an_older_view_is_refused() {
+fn an_outdated_membership_entry_is_refused() {
     let mut log = TestCluster::new();
     let old = log.state.view.clone();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
@@ -16,7 +16,7 @@ fn an_older_view_is_refused() {
 }
 
 #[test]
-fn a_proposal_that_comes_twice_is_applied_once() {
+fn a_duplicate_proposal_is_applied_once() {
     let mut log = TestCluster::new();
     let id = ProposalId { node: NodeId(2), life: new_incarnation(2, 1), number: 7 };
     let entry = Entry::TokenMade { digest: [9; 32], expires: WallTime(NOW.0 + 60) };

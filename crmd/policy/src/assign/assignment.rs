@@ -16,11 +16,11 @@ use crate::score::{INF, sum};
 /// The progress of a resource's assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AssignPhase {
-    /// Not started.
+    /// The resource's assignment has not started.
     NotStarted,
-    /// In progress. Reaching the resource again means a dependency cycle.
+    /// The assignment is in progress. Reaching the resource again means a dependency cycle.
     InProgress,
-    /// Final, with or without a node.
+    /// The assignment is final, with or without a node.
     Done,
 }
 
@@ -35,9 +35,9 @@ pub(crate) struct ResourcePlacement {
     pub next_role: Option<Role>,
     /// Whether `assigned` is final.
     pub phase: AssignPhase,
-    /// Assignment priority; raised for an instance that is to be promoted.
+    /// The assignment priority, which is raised for an instance that is likely to be promoted.
     pub priority: i32,
-    /// Promotion score; none when it cannot be promoted.
+    /// The instance's promotion score; `None` if the instance cannot be promoted.
     pub promotion_score: Option<i32>,
     /// Whether the resource is probed and placed only on nodes with `resource-discovery=exclusive`.
     pub exclusive_discover: bool,
@@ -49,13 +49,13 @@ impl ResourcePlacement {
         self.phase != AssignPhase::Done
     }
 
-    /// Whether it is to be active, in whatever role.
+    /// Whether the resource will be active, in any role.
     pub fn will_run(&self) -> bool {
         self.next_role.is_some_and(|role| role > Role::Stopped)
     }
 }
 
-/// The placement of all resources. Dereferences to the read-only facts that it is based on.
+/// The placement of all resources. Dereferences to the read-only working set that it is based on.
 pub(crate) struct Assignment<'a> {
     /// The current cluster state.
     pub input: &'a SchedulerInput<'a>,
@@ -65,13 +65,13 @@ pub(crate) struct Assignment<'a> {
     pub presence: Table<NodeIdx, NodeAvailability>,
     /// Remote and guest nodes that are down, and whose connections will be started.
     pub connecting_nodes: FxHashSet<NodeIdx>,
-    /// How many primitives each node has been given: ties go to the emptier one.
+    /// The number of primitives assigned to each node. A tie goes to the node with fewer.
     pub resource_counts: Table<NodeIdx, u32>,
     /// Top-level resources in assignment order, which all output follows.
     pub assign_order: Vec<ResourceIdx>,
     /// The instances of each clone in promotion order: those to be promoted come first.
     pub promotion_order: FxHashMap<ResourceIdx, Vec<ResourceIdx>>,
-    /// Instances that must not be promoted (tickets).
+    /// Instances that must not be promoted because a ticket is not granted.
     pub promotion_banned: FxHashSet<ResourceIdx>,
     /// The contributions to each score, if an explanation was requested.
     pub score_log: Option<ScoreLog>,
@@ -152,7 +152,7 @@ impl<'a> Assignment<'a> {
         OpCall { host: call.host.or_else(assigned_host), ..call }
     }
 
-    /// The node that a bundle's replica is on; any other node is its own host.
+    /// The node that hosts a bundle replica's node; any other node is its own host.
     pub(crate) fn host_of(&self, nid: NodeIdx) -> NodeIdx {
         match self.nodes[nid].container {
             Some(container) if self.in_bundle(container) => self.placement[container]
@@ -243,7 +243,7 @@ pub(crate) fn finalize_assignment(
 }
 
 impl Assignment<'_> {
-    /// Records a resource's score changes in the ledger, if there is one.
+    /// Records a resource's score changes in the score log, if an explanation was requested.
     pub(crate) fn record_scores(&mut self, rid: ResourceIdx, source: ScoreSource) {
         if let Some(ledger) = &mut self.score_log {
             ledger.record_changes(rid, &self.placement[rid].scores, source);

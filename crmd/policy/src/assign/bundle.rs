@@ -7,7 +7,7 @@ use crate::assign::{self, AssignState, Assignment};
 use crate::model::{Discovery, NodeIdx, NodeScore, NodeType, Replica, ResourceIdx};
 use crate::score::INF;
 
-/// Assigns a bundle's replicas: containers like the instances of a clone, the rest with them.
+/// Assigns a bundle's replicas: the containers like clone instances, and the other parts with their containers.
 pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut AssignState, rid: ResourceIdx) {
     if world.placement[rid].phase != AssignPhase::NotStarted {
         return;
@@ -48,7 +48,7 @@ pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut AssignState, rid: R
     world.placement[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
-/// Assigns a replica's other parts after its container.
+/// Assigns a replica's virtual IP and connection, after its container.
 fn assign_replica_parts(world: &mut Assignment<'_>, state: &mut AssignState, r: &Replica) {
     if let Some(ip) = r.ip {
         assign::assign_resource(world, state, ip, None);
@@ -77,8 +77,8 @@ pub(crate) fn report_scores(world: &Assignment<'_>, state: &mut AssignState, rid
     }
 }
 
-/// Places the connection to a replica on a remote or guest node with that node's own connection, because no other
-/// member can reach it.
+/// Pins the connection of a replica hosted on a remote or guest node to the member that holds that host's own
+/// connection, because no other member can reach the replica.
 fn pin_to_host_connection(world: &mut Assignment<'_>, remote: ResourceIdx, host: NodeIdx) {
     let node = &world.nodes[host];
     let (NodeType::Remote | NodeType::Guest, Some(connection)) = (node.kind, node.connection)

@@ -128,7 +128,7 @@ fn ban_tree(world: &mut Assignment<'_>, rid: ResourceIdx) {
     }
 }
 
-/// Where an instance runs, if it may stay there.
+/// The node that an instance runs on, if the instance may stay there.
 fn allowed_current_node(
     world: &Assignment<'_>,
     state: &AssignState,
@@ -149,8 +149,8 @@ fn allowed_current_node(
 
 /// Tries to keep an instance on its current node.
 ///
-/// If another node scores higher, it is reserved for a later instance and this one is tried again, as long as instances
-/// remain.
+/// If another node scores higher, that node is reserved for a later instance and the assignment is retried, as long as
+/// instances remain.
 fn try_keep_current_node(
     world: &mut Assignment<'_>,
     state: &mut AssignState,
@@ -179,7 +179,7 @@ fn try_keep_current_node(
             world.placement[*r].scores.clone_from(allowed);
             world.record_scores(*r, ScoreSource::Reverted);
         }
-        // The count of the chosen node stays raised for the next try.
+        // Reserve the chosen node by leaving its instance count raised for the next attempt.
         match chosen {
             Some(nid) => reserved.push(nid),
             None => break,
@@ -209,7 +209,7 @@ fn assign_instance(
     }
     let in_bundle = world.in_bundle(owner);
     let is_free = |nid: NodeIdx| {
-        // A bundled instance belongs to its replica's node, even if that will not run.
+        // A bundled instance belongs to its replica's node, even if the replica will not run.
         let is_available = match in_bundle && world.nodes[nid].container.is_some() {
             true => world.placement[owner].scores[nid].effective() >= 0,
             false => is_allowed_on(world, owner, nid),
@@ -238,8 +238,8 @@ fn assign_instance(
     chosen
 }
 
-/// The failed and blocked instances, with their nodes. Starting another instance on such a node would
-/// disturb the one that waits for an administrator. (`crm_simulate` starts it.)
+/// The failed and blocked instances, with their nodes. Starting another instance on such a node, as `crm_simulate`
+/// does, would disturb the instance that waits for an administrator.
 fn blocked_instances(world: &Assignment<'_>, owner: ResourceIdx) -> Vec<(ResourceIdx, NodeIdx)> {
     let mut all = Vec::new();
     for &other in &world.rscs[owner].children {
@@ -276,12 +276,12 @@ struct InstanceSortKey {
     current_node: Option<NodeIdx>,
     /// The number of nodes on which the instance is active.
     active_node_count: usize,
-    /// Whether its scores allow it to stay on its current node.
+    /// Whether the instance's scores allow it to stay on its current node.
     may_stay: bool,
-    /// Whether that node is usable, and whether it is online and not shutting down.
+    /// Whether the instance's current node is usable, and whether it is online and not shutting down.
     node_usable_and_online: (bool, bool),
     failed: bool,
-    /// The colocation score of that node.
+    /// The colocation score of the instance's current node.
     colocation_score: i32,
 }
 
@@ -300,7 +300,8 @@ fn sort_key(
     let state = |n: NodeIdx| {
         (super::is_node_usable(world, n), world.presence[n].online && !world.presence[n].shutdown)
     };
-    // If colocations outweigh a negative score, an inactive instance would replace this one in every transition.
+    // Let an instance stay if colocations outweigh its negative score; otherwise an inactive instance would replace it
+    // in every transition.
     let may_stay = |n: NodeIdx| {
         let own = world.placement[rid].scores[n].effective();
         own >= 0 || (own > -INF && world.placement[owner].scores[n].effective() >= INF)
@@ -341,7 +342,7 @@ fn sort_instances(
         if !both {
             return first;
         }
-        // If neither may stay, only the instance number decides.
+        // If neither instance may stay on its node, only the instance number breaks the tie.
         let by_colocation = if x.node_usable_and_online.0 {
             y.colocation_score.cmp(&x.colocation_score)
         } else {
@@ -355,7 +356,7 @@ fn sort_instances(
         };
         first.then_with(|| if x.may_stay { better() } else { Ordering::Equal }).then_with(number)
     };
-    // This is not a total order: inactive instances skip some of the comparisons.
+    // `compare` is not a total order, because inactive instances skip some of the comparisons.
     merge_sort(list, &compare);
 }
 

@@ -16,7 +16,7 @@ pub(super) fn violating_node(
     let (coloc, dependent) = (&world.constraints.colocations[unapplied.coloc], unapplied.dependent);
     let node =
         world.placement[dependent].assigned.filter(|_| world.rscs[dependent].is_managed())?;
-    // Clone instances have several nodes and roles, which are uncertain until all are placed.
+    // Skip clones, whose nodes and roles are uncertain until all instances are placed.
     let is_single =
         |rid: ResourceIdx| world.max_per_node(rid).is_none() && world.instance_owner(rid).is_none();
     if !is_single(dependent) || !is_single(coloc.primary) || has_opposite_colocation(world, coloc) {

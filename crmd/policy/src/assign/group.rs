@@ -7,7 +7,7 @@ use super::assignment::AssignPhase;
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx};
 
-/// Assigns all members.
+/// Assigns all members of a group, and returns the node of the first assigned member.
 pub(super) fn assign(
     world: &mut Assignment<'_>,
     state: &mut AssignState,

@@ -6,7 +6,7 @@ use crate::model::{
 };
 use crate::score::{INF, sum};
 
-/// Gives every resource its scores as far as they do not depend on other resources.
+/// Computes the part of each resource's scores that does not depend on other resources.
 pub(crate) fn init_scores(world: &mut Assignment<'_>) {
     apply_shutdown_locks(world);
     world.record_all_scores(ScoreSource::ShutdownLock);
@@ -61,7 +61,7 @@ fn apply_exclusive_discovery(world: &mut Assignment<'_>) {
         others.for_each(|cand| cand.score = -INF);
     });
     for rid in world.rscs.ids() {
-        // On a single group member it limits only the probes.
+        // On a single group member, `resource-discovery=exclusive` limits only probes, not placement.
         let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
         let probes_only = group.is_some_and(|group| !world.placement[group].exclusive_discover);
         if world.placement[rid].exclusive_discover && !probes_only {
@@ -155,14 +155,14 @@ pub(crate) fn apply_scores(
         let children = world.rscs[rid].children.iter().copied();
         match &world.rscs[rid].kind {
             ResourceKind::Primitive => {}
-            // The first member takes the score; the others may go where it goes.
+            // Only a group's first member gets the score; the other members are just allowed on those nodes.
             ResourceKind::Group { colocated: true, .. } => {
                 open.extend(children.enumerate().map(|(i, child)| (child, adds_score && i == 0)));
             }
             ResourceKind::Group { .. } | ResourceKind::Clone(_) => {
                 open.extend(children.map(|it| (it, adds_score)))
             }
-            // Addresses go with their containers; connections may be anywhere.
+            // The scores apply to a bundle's containers and virtual IPs; its connections may run anywhere.
             ResourceKind::Bundle(bundle) => {
                 let parts = bundle.replicas.iter().flat_map(|r| [Some(r.container), r.ip]);
                 open.extend(parts.flatten().map(|part| (part, adds_score)));
@@ -287,7 +287,7 @@ fn ban_from_remote_nodes(world: &mut Assignment<'_>) {
     if remotes.is_empty() {
         return;
     }
-    // Connections run on full members only; fence devices too.
+    // Remote connections and fence devices run only on full cluster nodes.
     let needs_member = |&rid: &ResourceIdx| {
         world.rscs[rid].is_primitive()
             && (world.rscs[rid].remote_node.is_some() || world.is_fence_device(rid))
@@ -295,8 +295,8 @@ fn ban_from_remote_nodes(world: &mut Assignment<'_>) {
     let resources = world.rscs.ids().filter(needs_member).collect();
     ban(world, resources, &remotes);
     for rid in world.rscs.ids() {
-        // A virtual machine that is a guest node lives on full members only; the container of a
-        // replica may be in such a guest, but in no other replica.
+        // A virtual machine that is a guest node runs only on full cluster nodes. A replica's container may run in such
+        // a guest, but not in another replica.
         let hosts_guest = world.rscs[rid].contained.iter().any(|&f| {
             world.rscs[f].remote_node.is_some_and(|n| world.nodes[n].container.is_some())
         });
@@ -305,7 +305,7 @@ fn ban_from_remote_nodes(world: &mut Assignment<'_>) {
         }
         let bundled = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_bundle());
         for nid in world.nodes.ids() {
-            // In a Rota cluster a replica connects to the member that it runs on.
+            // A replica cannot run on a Rota remote node, because it connects to the member that hosts it.
             let may_nest = bundled && !world.nodes[nid].is_native_remote;
             let nested =
                 if may_nest { world.is_replica_node(nid) } else { world.nodes[nid].is_remote() };

@@ -33,7 +33,7 @@ pub(crate) use state::AssignState;
 /// Assigns all resources. Also returns the score table, if it was requested.
 pub(crate) fn assign_all<'a>(facts: &'a SchedulerInput<'a>) -> (Assignment<'a>, Vec<String>) {
     let mut banned: Vec<(UnappliedColocation, NodeIdx)> = Vec::new();
-    // Each round bans another node. The checker reports any violation that remains.
+    // Each pass bans another node. The transition checker reports any colocation violation that remains.
     let mut rounds_left = facts.nodes.iter().len();
     loop {
         let mut assignment = Assignment::new(facts);
@@ -82,7 +82,7 @@ fn freeze_promotions(world: &mut Assignment<'_>) {
     }
 }
 
-/// Whether an instance is to be demoted for no other reason than that another one is better.
+/// Whether an instance will be demoted only because another instance ranks higher for promotion.
 fn is_outranked(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
     let (rsc, choice) = (&world.rscs[rid], &world.placement[rid]);
     rsc.role == Role::Promoted

@@ -154,13 +154,13 @@ fn best_node(
         {
             Some(here)
         }
-        // An absent guest is closed to the instances of a clone.
+        // Clone instances, which use the shortlist, never fall back to an unavailable guest node.
         _ if state.shortlist.is_some() => best,
         _ => best.or_else(|| unavailable_guest(world, rid, current)),
     }
 }
 
-/// The nodes to compare.
+/// The nodes that placement compares: the current shortlist if there is one, otherwise all nodes.
 pub(super) fn candidate_nodes<'s>(
     world: &Assignment<'_>,
     state: &'s AssignState,
@@ -215,7 +215,7 @@ fn unavailable_guest(
         rank(a).cmp(&rank(b)).then_with(names)
     })?;
     let node = &world.nodes[first];
-    // The guest's free capacity is unknown.
+    // Choose the guest only if capacity does not matter, because its free capacity is unknown.
     let fits = world.props.placement == PlacementStrategy::Default
         || !utilization::needs_capacity(world, rid);
     let absent = fits
@@ -238,7 +238,7 @@ fn commit_assignment(
     if let Some(remote_node) = world.rscs[rid].remote_node {
         // A remote or guest node is usable only if its connection will run.
         let up = chosen.is_some() && world.placement[rid].will_run();
-        // A bundled resource has no other node. The blocked start of the connection keeps it stopped.
+        // Keep a bundle's node usable, since its resource has no other; the blocked connection start keeps it stopped.
         let inside = world.in_bundle(rid);
         let unseen = world.nodes[remote_node].unseen;
         let presence = &mut world.presence[remote_node];

@@ -40,7 +40,7 @@ pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: ResourceIdx) {
 fn promotion_score(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> Option<i32> {
     let rsc = &world.rscs[rid];
     if rsc.is_group() {
-        // A plain sum, so one member's -INFINITY can be outweighed.
+        // Add the members' scores as plain integers, so one member's -INFINITY can be outweighed.
         let scores = rsc.children.iter().filter_map(|&m| promotion_score(world, m, nid));
         return scores.reduce(i32::saturating_add);
     }
@@ -57,8 +57,8 @@ fn promotion_score(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> Op
 
 /// Whether a node's promotion score applies to an instance.
 ///
-/// It applies to the instance that runs there, or to all if the node was probed and runs none. An instance whose state
-/// is unknown everywhere uses the scores of all nodes.
+/// The score applies to the instance that runs on the node, or to all instances if the node was probed and runs none.
+/// An instance whose state is unknown everywhere uses the scores of all nodes.
 fn score_applies_on(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
     let rsc = &world.rscs[rid];
     if rsc.running_on.contains(&nid) || (rsc.running_on.is_empty() && rsc.known_on.is_empty()) {
@@ -109,11 +109,15 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut AssignState, clo
         state.push_score_line(|| line);
     }
     world.promotion_order.insert(clone, order.iter().map(|&(_, child)| child).collect());
-    promote_best(world, clone, &order);
+    promote_top_ranked_instances(world, clone, &order);
 }
 
 /// Promotes instances in the given order up to the limits, and leaves the rest unpromoted.
-fn promote_best(world: &mut Assignment<'_>, clone: ResourceIdx, order: &[(i32, ResourceIdx)]) {
+fn promote_top_ranked_instances(
+    world: &mut Assignment<'_>,
+    clone: ResourceIdx,
+    order: &[(i32, ResourceIdx)],
+) {
     let (max, node_max) =
         world.rscs[clone].clone_conf().map_or((0, 0), |c| (c.promoted_max, c.promoted_node_max));
     let mut promoted =
@@ -318,7 +322,7 @@ fn init_promotion_score(world: &mut Assignment<'_>, child: ResourceIdx) {
     world.placement[child].promotion_score = Some(score);
 }
 
-/// Location and colocation constraints about the promoted role.
+/// Applies the location and colocation constraints on the promoted role to an instance's promotion score.
 fn apply_role_constraints(
     world: &mut Assignment<'_>,
     state: &mut AssignState,
@@ -326,7 +330,7 @@ fn apply_role_constraints(
     child: ResourceIdx,
 ) {
     let Some(inside) = world.placement[child].assigned else { return };
-    // An instance in a container is where the container is.
+    // For an instance in a bundle container, constraints refer to the container's host.
     let nid = world.host_of(inside);
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());
     if world.placement[child].promotion_score.is_none_or(|p| p <= -INF) {

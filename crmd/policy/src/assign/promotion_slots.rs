@@ -9,7 +9,7 @@ use crate::options::LiveRule;
 
 /// The promotion slots of one clone, updated as its instances are visited in rank order.
 pub(super) struct PromotionSlots {
-    /// `promoted-max`.
+    /// The clone's `promoted-max`.
     max: usize,
     /// Slots reserved for instances that have not been counted as promoted yet.
     reserved: usize,

@@ -5,20 +5,20 @@ use std::cmp::Reverse;
 use super::{AssignState, Assignment, colocs_as_dependent, colocs_as_primary, is_allowed_on};
 use crate::model::{NodeIdx, PlacementStrategy, ResourceIdx, Scores};
 
-/// Up to this many instances, every node is compared.
+/// The largest number of instances for which placement compares every node instead of using a ranking.
 const FULL_SCAN_INSTANCES_MAX: usize = 16;
 
-/// The nodes that are open to a clone, best first by the scores that its instances share.
+/// The nodes that are available to a clone, sorted best first by the scores that its instances share.
 pub(super) struct NodeRanking {
     scores: Scores,
     nodes: Vec<NodeIdx>,
-    /// All nodes before this position are closed.
+    /// The index in `nodes` before which every node is full or unavailable.
     first_available: usize,
 }
 
 impl NodeRanking {
-    /// None if placing one instance can change the order of the other nodes, or if every score is
-    /// to be printed.
+    /// Ranks the nodes for a large clone. Returns `None` if placing one instance can reorder the other nodes, or if all
+    /// scores must be printed.
     pub fn for_clone(
         world: &Assignment<'_>,
         state: &AssignState,
@@ -49,8 +49,8 @@ impl NodeRanking {
         Some(Self { scores, nodes, first_available: 0 })
     }
 
-    /// The only nodes that an instance can choose: those that are special to it, and the best of
-    /// the others. None if it does not share the scores.
+    /// The only nodes worth comparing for an instance: those where it runs or has its own score, and the best other
+    /// node. Returns `None` if the instance does not share the clone's score table.
     pub fn shortlist(
         &mut self,
         world: &Assignment<'_>,
@@ -68,7 +68,7 @@ impl NodeRanking {
         Some(list)
     }
 
-    /// Restarts the search after a closed node has reopened.
+    /// Restarts the search from the best node, after a full node has become available again.
     pub const fn rewind(&mut self) {
         self.first_available = 0;
     }

@@ -1,7 +1,7 @@
-//! A ledger of the changes to each resource's score on each node.
+//! A log of the changes to each resource's score on each node, used to explain placement.
 //!
-//! Each scheduler step only names itself, and the ledger finds the changes by comparing with the previous scores. The
-//! entries therefore always add up to the score, however a step computes it.
+//! Each scheduler step passes only its name, and the score log finds the changes by comparing with the previous scores.
+//! The entries therefore always add up to the score, however a step computes it.
 
 use std::rc::Rc;
 
@@ -20,11 +20,11 @@ pub(crate) enum ScoreSource {
     Health,
     /// A location constraint, by index.
     Location(usize),
-    /// Kept off a node by a failure.
+    /// A failure has banned the resource from the node.
     Ban,
     /// The migration threshold was reached.
     MigrationThreshold,
-    /// Nodes that were not named (`resource-discovery=exclusive`).
+    /// The resource has `resource-discovery=exclusive` constraints, and none of them names the node.
     Discovery,
     /// Resource stickiness.
     Stickiness,
@@ -36,9 +36,9 @@ pub(crate) enum ScoreSource {
     Colocation(usize),
     /// A colocation in which the resource is the primary, by index.
     DependentPreference(usize),
-    /// The resource is to be stopped.
+    /// The resource must be stopped.
     Stopped,
-    /// Not enough capacity left.
+    /// The node has too little free capacity for the resource.
     Utilization,
     /// The promotion score on the node.
     Promotion,
@@ -53,27 +53,27 @@ pub(crate) enum ScoreSource {
 /// A change of one score.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScoreChange {
-    /// The node.
+    /// The node on which the score changed.
     pub nid: NodeIdx,
     /// What changed the score.
     pub source: ScoreSource,
-    /// The score before.
+    /// The score before the change.
     pub before: NodeScore,
-    /// The score after.
+    /// The score after the change.
     pub after: NodeScore,
 }
 
-/// The changes of one step, in the order of their nodes.
+/// The score changes of one scheduler step, sorted by node.
 type ChangeBatch = Rc<Vec<ScoreChange>>;
 
-/// All changes, by resource.
+/// All score changes of a scheduler run, by resource.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ScoreLog {
-    /// The scores at the last comparison.
+    /// Each resource's scores when its changes were last recorded.
     previous_scores: Table<ResourceIdx, Scores>,
     /// The score changes of each resource, by step.
     entries: Table<ResourceIdx, Vec<ChangeBatch>>,
-    /// The last comparison of whole tables. The instances of a clone repeat it.
+    /// The last diff of two whole score tables, cached because all instances of a clone need the same diff.
     cached_diff: Option<(Scores, Scores, ScoreSource, ChangeBatch)>,
     /// The location constraints of each resource, by index.
     locations: FxHashMap<ResourceIdx, Vec<usize>>,
@@ -82,7 +82,7 @@ pub(crate) struct ScoreLog {
 }
 
 impl ScoreLog {
-    /// Creates an empty ledger from the initial scores.
+    /// Creates an empty score log that starts from the initial scores.
     pub fn new(world: &WorkingSet<'_>) -> Self {
         let mut locations: FxHashMap<ResourceIdx, Vec<usize>> = FxHashMap::default();
         for (i, location) in world.constraints.locations.iter().enumerate() {
@@ -97,7 +97,7 @@ impl ScoreLog {
         }
     }
 
-    /// The changes of a resource on a node, in order.
+    /// The changes to a resource's score on a node, in order.
     pub fn changes_on(&self, rid: ResourceIdx, nid: NodeIdx) -> impl Iterator<Item = &ScoreChange> {
         self.entries[rid].iter().filter_map(move |batch| Some(&batch[index_of_node(batch, nid)?]))
     }
@@ -117,7 +117,7 @@ impl ScoreLog {
         self.promotion_scores.get(&instance).copied()
     }
 
-    /// Records what has changed since the last comparison.
+    /// Records how a resource's scores have changed since they were last recorded.
     pub(super) fn record_changes(
         &mut self,
         rid: ResourceIdx,
@@ -159,7 +159,7 @@ impl ScoreLog {
         batch
     }
 
-    /// Removes the entries of a node that follow the one which produced the restored score.
+    /// Removes a node's score changes back to the change that produced the restored score.
     fn revert(&mut self, rid: ResourceIdx, restored: &ScoreChange) {
         for batch in self.entries[rid].iter_mut().rev() {
             match index_of_node(batch, restored.nid) {

@@ -17,9 +17,9 @@ pub(crate) enum ColocationDirection {
 pub(crate) struct MergeBudget {
     /// How many more resources may be visited.
     pub steps_left: u32,
-    /// The current depth.
+    /// The number of colocations followed on the current merge path.
     pub depth: u32,
-    /// The maximum depth.
+    /// The maximum number of colocations to follow on one merge path.
     pub depth_max: u32,
 }
 
@@ -28,7 +28,7 @@ pub(crate) struct MergeBudget {
 pub(crate) struct AssignState {
     /// Lines of the score table, if wanted.
     pub score_lines: Option<Vec<String>>,
-    /// Instances counted per clone and node.
+    /// The number of assigned instances of each clone on each node.
     pub instance_counts: rustc_hash::FxHashMap<(ResourceIdx, NodeIdx), usize>,
     /// The only nodes that the instance being placed can choose; none means all.
     pub shortlist: Option<Vec<NodeIdx>>,
@@ -43,9 +43,9 @@ pub(crate) struct AssignState {
     /// Cached colocations by resource and direction.
     pub colocation_cache:
         rustc_hash::FxHashMap<(ResourceIdx, ColocationDirection), std::sync::Arc<[usize]>>,
-    /// What is left of each node's capacity (index as in the node table).
+    /// Each node's remaining capacity, by utilization attribute.
     pub free_capacity: Table<NodeIdx, Vec<(rota_cib::Text, i64)>>,
-    /// All nodes, in the order in which their capacities are compared; see `sort::line_up`.
+    /// All nodes, in the order in which their capacities are compared; see `sort::nodes_in_hash_order`.
     pub node_order: Vec<NodeIdx>,
 }
 
@@ -80,7 +80,7 @@ impl AssignState {
 /// A mandatory colocation that a primitive could not follow, since its primary had no node yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UnappliedColocation {
-    /// The primitive.
+    /// The dependent primitive that was placed without the colocation.
     pub dependent: ResourceIdx,
     /// The colocation, by index.
     pub coloc: usize,

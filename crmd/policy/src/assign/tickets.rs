@@ -48,7 +48,7 @@ fn apply_loss_policy(
                 world.ban_all(rid);
             }
         }
-        // An unpromoted instance did not need the ticket.
+        // `loss-policy=fence` does not affect an unpromoted instance if only the promoted role needs the ticket.
         LossPolicy::Fence if promoted_only && world.rscs[rid].role != Role::Promoted => {}
         LossPolicy::Fence => world.ban_all(rid),
         LossPolicy::Freeze => {}

@@ -33,7 +33,7 @@ pub(super) fn assignment_order(
     order
 }
 
-/// Where a resource, or the first of its members that runs, is now.
+/// The node on which a resource, or its first active member, currently runs.
 fn current_node(world: &Assignment<'_>, rid: ResourceIdx) -> Option<NodeIdx> {
     let own = world.rscs[rid].running_on.first().copied();
     own.or_else(|| {
@@ -63,7 +63,7 @@ fn nodes_by_capacity(world: &Assignment<'_>, state: &AssignState) -> Vec<NodeIdx
     nodes
 }
 
-/// The utilization of a primitive. That of a bundled resource is charged to its container.
+/// The capacity that a primitive requires. A bundled resource's utilization is charged to its container.
 fn required_capacity(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<(Text, i64)> {
     let rsc = &world.rscs[rid];
     if rsc.container.is_some_and(|c| world.in_bundle(c)) {
@@ -112,8 +112,9 @@ pub(super) fn compare_capacity(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering
     balance.cmp(&0)
 }
 
-/// Bans the nodes that lack capacity for the resource and its mandatory colocations. If no node fits them all, checks
-/// the resource alone and returns the node with the most free capacity, so that as many as possible fit.
+/// Bans the nodes that lack capacity for the resource together with its mandatorily colocated resources. If no node
+/// fits them all, checks the resource alone and returns the node with the most free capacity, so that as many of them
+/// as possible fit.
 pub(super) fn ban_insufficient_capacity(
     world: &mut Assignment<'_>,
     state: &AssignState,

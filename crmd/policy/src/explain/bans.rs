@@ -18,7 +18,7 @@ impl CauseTracer<'_, '_> {
         node: NodeIdx,
         depth: usize,
     ) -> Option<RootCause> {
-        let facts = score_factors::factors_on(self.world, rid, node);
+        let facts = score_factors::score_factors_on_node(self.world, rid, node);
         // Prefer the resource's own reasons to those that come from colocations.
         let distance = |f: &&PlacementFactor| match f.reason {
             Reason::WantedBy { .. } => 2,
@@ -45,7 +45,7 @@ impl CauseTracer<'_, '_> {
             );
             return Some(RootCause { causal_chain: vec![step], reason: root.reason.clone() });
         }
-        // If the primary moves, its cause is also the dependent's.
+        // If the primary moves, the cause of that move is also the dependent's root cause.
         let mut origin = RootCause::direct(fact.reason.clone());
         let first = match (&fact.reason, self.world.rscs[rid].parent) {
             (Reason::GroupMember { .. }, Some(group)) => {
@@ -86,7 +86,7 @@ impl CauseTracer<'_, '_> {
             let with = matches!(f.reason, Reason::Colocation { .. } | Reason::GroupMember { .. });
             with || matches!(f.reason, Reason::WantedBy { .. })
         };
-        let facts = score_factors::factors_on(self.world, leaf, node);
+        let facts = score_factors::score_factors_on_node(self.world, leaf, node);
         if let Some(fact) = facts.into_iter().find(|f| score_factors::is_ban(f) && !mutual(f)) {
             let id = &self.world.rscs[other].id;
             let step = format_smolstr!("{id}, which is colocated with it, cannot run there");

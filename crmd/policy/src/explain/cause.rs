@@ -12,10 +12,10 @@ use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, ActionReason, Actions};
 
-/// How many steps back are followed.
+/// The maximum number of actions that are traced back to find a root cause.
 const TRACE_STEPS_MAX: usize = 24;
 
-/// How many colocations are followed. They may form a cycle.
+/// The maximum number of colocations followed to find a root cause, because colocations may form a cycle.
 pub(super) const COLOCATION_DEPTH_MAX: usize = 8;
 
 /// The root cause of an action and the path to it.
@@ -33,7 +33,7 @@ impl RootCause {
     }
 }
 
-/// Finds causes in a finished plan.
+/// Traces the actions of a computed transition back to their root causes.
 pub(crate) struct CauseTracer<'w, 'a> {
     /// The final assignment.
     pub world: &'w Assignment<'a>,
@@ -85,7 +85,7 @@ impl CauseTracer<'_, '_> {
         self.fallback_cause(aid)
     }
 
-    /// The action that made this one required or, for a collective action, a required member.
+    /// The action that made `aid` required or, if `aid` is a collective action, a required member action.
     fn causing_action(&self, aid: ActionIdx, seen: &[ActionIdx]) -> Option<ActionIdx> {
         let act = &self.acts.acts[aid];
         let blamed = self.acts.caused_by.get(&(aid, false)).copied();
@@ -150,7 +150,7 @@ impl CauseTracer<'_, '_> {
         })
     }
 
-    /// A recurring monitor is scheduled because its resource changes state, or because it is not running as configured.
+    /// Why a recurring monitor is scheduled: its resource changes state, or it is configured but not running.
     fn monitor_cause(&self, aid: ActionIdx) -> Option<Reason> {
         let act = &self.acts.acts[aid];
         let rid = act.rid?;
@@ -172,7 +172,7 @@ impl CauseTracer<'_, '_> {
         Some(Reason::Recurring { why: why.into() })
     }
 
-    /// Causes that lie in the resource itself.
+    /// The cause of an action, if it lies in the resource's own state or placement and not in another action.
     pub(super) fn resource_cause(
         &self,
         rid: ResourceIdx,
@@ -260,7 +260,7 @@ impl CauseTracer<'_, '_> {
         if rsc.has_failed() {
             return RootCause::direct(self.failure_cause(rid, current));
         }
-        // Another node was chosen, but it is stopped because it may not be started on any.
+        // Without quorum the resource cannot start on its assigned node, so the lost quorum is the cause.
         let no_quorum = |f: &PlacementFactor| matches!(f.reason, Reason::NoQuorum { .. });
         if self.why_start_blocked(rid).is_some()
             && let Some(fact) = resource_wide::factors(self.world, rid).into_iter().find(no_quorum)
@@ -289,7 +289,7 @@ impl CauseTracer<'_, '_> {
             return None;
         }
         let assigned = self.world.placement[rid].assigned?;
-        // A recurring monitor found it stopped on this node.
+        // Check whether a recurring monitor found the resource stopped on its assigned node.
         let failure = failure::latest_on_node(self.world, rid, assigned).filter(|f| {
             OpKind::from_name(&f.operation) == OpKind::Monitor && f.rc == 7 && f.interval_ms > 0
         });

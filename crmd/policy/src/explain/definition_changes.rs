@@ -13,7 +13,7 @@ use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx};
 use crate::nvset_resolver::NvPairs;
 
-/// The changes, such as `ip 10.0.0.1 -> 10.0.0.2`; secrets without their values.
+/// Describes a resource's definition changes, such as `ip 10.0.0.1 -> 10.0.0.2`. Secret values are omitted.
 pub(super) fn describe_changes(
     world: &Assignment<'_>,
     previous_config: Option<&Config>,
@@ -134,7 +134,7 @@ fn changes_from_digests(
     Vec::new()
 }
 
-/// Names and values as written.
+/// A primitive's parameter names and values, as written in the configuration.
 fn parameter_pairs(primitive: &Primitive) -> impl Iterator<Item = (&Text, &Text)> {
     let all = primitive.parameters.iter().flat_map(|set| &set.pairs);
     all.filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)))

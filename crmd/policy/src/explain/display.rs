@@ -160,7 +160,7 @@ fn write_factor(f: &mut fmt::Formatter<'_>, indent: usize, fact: &PlacementFacto
     write_causes(f, indent + 4, fact)
 }
 
-/// Prints the causes of a fact, indenting each level.
+/// Prints the causes of a placement factor, indenting each level.
 fn write_causes(f: &mut fmt::Formatter<'_>, indent: usize, fact: &PlacementFactor) -> fmt::Result {
     for cause in &fact.because {
         write!(f, "{:indent$}because {}", "", cause.text)?;

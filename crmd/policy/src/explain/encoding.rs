@@ -4,7 +4,7 @@
 use rota_cib::Text;
 use smol_str::format_smolstr;
 
-/// The `by` of `Reason::Unmanaged`.
+/// The setting that makes a resource unmanaged; encoded into the `by` field of `Reason::Unmanaged`.
 #[derive(Clone, Copy)]
 pub(crate) enum UnmanagedBy<'a> {
     ClusterMaintenance,
@@ -24,7 +24,7 @@ impl UnmanagedBy<'_> {
     }
 }
 
-/// The `constraint` of `Reason::WantedBy`.
+/// The group or constraint behind a colocation; encoded into the `constraint` field of `Reason::WantedBy`.
 #[derive(Clone, Copy)]
 pub(crate) enum ColocationSource<'a> {
     Group(&'a str),

@@ -10,13 +10,13 @@ use crate::model::{NodeIdx, ResourceIdx};
 /// A failed operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Failure {
-    /// The resource as its history names it.
+    /// The resource's ID in the operation history.
     pub resource: Text,
-    /// The node.
+    /// The node on which the operation failed.
     pub node: Text,
     /// The operation, such as `monitor`.
     pub operation: Text,
-    /// Its interval in milliseconds.
+    /// The operation's interval in milliseconds.
     pub interval_ms: u32,
     /// Exit code of the agent.
     pub rc: i32,
@@ -26,7 +26,7 @@ pub struct Failure {
     pub pending: bool,
     /// The agent's exit reason.
     pub exit_reason: Option<Text>,
-    /// Seconds since 1970.
+    /// The time of the failure, in seconds since the Unix epoch.
     pub at: Option<i64>,
 }
 
@@ -75,7 +75,7 @@ fn exit_code_name(rc: i32) -> &'static str {
     }
 }
 
-/// The latest failure of a resource on a node that its history holds.
+/// The latest failure in a resource's operation history on a node.
 pub(super) fn latest_on_node(
     world: &Assignment<'_>,
     rid: ResourceIdx,

@@ -1,8 +1,8 @@
 //! Explanations: the contributions to each score, and the root cause of each action.
 //!
-//! The scheduler records what changed each score (`assign/score_log.rs`) and which action required or blocked each other
-//! action (`Actions::blame`). Everything else is read from the final tables, so an explanation contains only what the
-//! scheduler took into account.
+//! The scheduler records what changed each score (`assign/score_log.rs`) and which action required or blocked each
+//! other action (`Actions::caused_by`). Everything else is read from the scheduler's final state, so an explanation
+//! contains only what the scheduler took into account.
 //!
 //! Reasons are data ([`Reason`]). The `render` module renders their text and suggested commands.
 

@@ -1,4 +1,4 @@
-//! Why a node can run nothing.
+//! Explains why a node cannot run resources.
 
 use rota_cib::Text;
 
@@ -6,7 +6,7 @@ use super::reason::{NodeState, Reason};
 use crate::assign::{Assignment, is_node_usable};
 use crate::model::NodeIdx;
 
-/// The fencing reason. Mentions a missing fence device, or recovery would seem imminent.
+/// Describes why a node must be fenced, and notes a missing fence device so that recovery does not seem imminent.
 pub(super) fn describe_fence_reason(world: &Assignment<'_>, reason: &str) -> Text {
     match world.lacks_fencer() {
         true => format!(
@@ -17,7 +17,7 @@ pub(super) fn describe_fence_reason(world: &Assignment<'_>, reason: &str) -> Tex
     }
 }
 
-/// Why a node can run nothing, all that applies.
+/// All reasons why a node cannot run resources.
 pub(super) fn unavailable_reasons(world: &Assignment<'_>, nid: NodeIdx) -> Vec<Reason> {
     let node = &world.nodes[nid];
     let mut entries = world.cib.config.nodes.iter();

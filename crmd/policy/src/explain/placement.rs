@@ -23,28 +23,28 @@ use crate::{assign, blocked_moves, schedule};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PlacementVerdict {
-    /// It runs here and stays.
+    /// The resource runs on this node and stays.
     Stays,
-    /// It will run here.
+    /// The resource is not on this node yet, and will run there.
     Chosen,
-    /// It runs here and will stop here.
+    /// The resource runs on this node and will stop there.
     Leaves,
-    /// It might run here; another node is better.
+    /// The resource could run on this node, but another node is preferred.
     Possible,
-    /// It cannot run here.
+    /// The resource cannot run on this node.
     Barred,
 }
 
-/// The explanation for one node.
+/// Explains a resource's score and placement on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NodeExplanation {
-    /// The node.
+    /// The node's name.
     pub node: Text,
     /// The placement outcome.
     pub verdict: PlacementVerdict,
     /// The total score; `None` if the node is not a candidate.
     pub score: Option<i32>,
-    /// Its role here after the plan.
+    /// The resource's role on this node after the transition.
     pub next_role: String,
     /// The contributions to the score, the strongest first.
     pub facts: Vec<PlacementFactor>,
@@ -62,25 +62,25 @@ pub struct PromotionExplanation {
     pub facts: Vec<PlacementFactor>,
 }
 
-/// One resource (for anonymous clones all its instances together).
+/// Explains the placement of one resource, or of all instances of an anonymous clone together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ResourceExplanation {
-    /// Its id.
+    /// The resource's ID.
     pub resource: Text,
-    /// Where it is active, with its role.
+    /// The nodes on which the resource is active, each with its role there.
     pub active: Vec<(Text, String)>,
-    /// Where it will be, with its role.
+    /// The nodes on which the resource will run after the transition, each with its role there.
     pub next: Vec<(Text, String)>,
     /// Pending operations, as a node and a state such as `starting`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub under_way: Vec<(Text, String)>,
     /// Whether a required start, promote or stop is blocked.
     pub blocked: bool,
-    /// The facts that apply on every node.
+    /// The placement factors that apply on every node.
     pub facts: Vec<PlacementFactor>,
     /// The scheduled actions with their causes.
     pub actions: Vec<super::ActionExplanation>,
-    /// The nodes, the best first.
+    /// The explanation for each node, best node first.
     pub nodes: Vec<NodeExplanation>,
 }
 
@@ -89,7 +89,7 @@ pub struct ResourceExplanation {
 pub struct PlacementExplanation {
     /// The requested resource id.
     pub resource: Text,
-    /// Its parts: members of a group, replicas of a bundle; else itself.
+    /// One explanation per part of the resource: a group's members, a bundle's replicas, or the resource itself.
     pub subjects: Vec<ResourceExplanation>,
 }
 
@@ -104,10 +104,10 @@ pub enum Error {
     NoNode(Text, Vec<Text>),
 }
 
-/// Why a resource runs where it does, or does not; on one node or on all.
+/// Explains why a resource runs or does not run on `node`, or on every node if `node` is `None`.
 ///
 /// # Errors
-/// When the resource or the node does not exist.
+/// Fails if the resource or the node does not exist.
 pub fn explain_placement(
     cib: &Cib,
     now: WallTime,
@@ -238,13 +238,13 @@ fn explain_node(
     let chosen = world.placement[leaf].assigned == Some(nid) && next_role > Role::Stopped;
     let active = rsc.running_on.contains(&nid);
     let cand = world.placement[leaf].scores[nid];
-    let mut facts = score_factors::factors_on(world, leaf, nid);
+    let mut facts = score_factors::score_factors_on_node(world, leaf, nid);
     if let Some(clone) = target.clone_or_bundle {
         add_clone_factors(world, target, clone, leaf, nid, &mut facts);
     }
     let score = cand.is_candidate.then_some(cand.score);
     if score.is_some_and(|s| s < 0) && !facts.iter().any(score_factors::is_ban) {
-        // No single fact bans the node, but the negative scores outweigh the rest.
+        // No single factor bans the node, so mark all negative factors as decisive.
         for fact in facts.iter_mut().filter(|fact| fact.score.is_some_and(|s| s < 0)) {
             fact.decisive = true;
         }
@@ -264,7 +264,7 @@ fn explain_node(
     NodeExplanation { node, verdict, score, next_role, facts, promoted }
 }
 
-/// Adds the facts that come from an instance's clone or bundle.
+/// Adds the placement factors that come from an instance's clone or bundle.
 fn add_clone_factors(
     world: &Assignment<'_>,
     target: &target::ExplainTarget,
@@ -279,8 +279,9 @@ fn add_clone_factors(
         (None, None) => return,
     };
     // The clone's own scores only allow or ban nodes, so take just its bans.
-    for fact in
-        score_factors::factors_on(world, clone, nid).into_iter().filter(score_factors::is_ban)
+    for fact in score_factors::score_factors_on_node(world, clone, nid)
+        .into_iter()
+        .filter(score_factors::is_ban)
     {
         let same = |f: &PlacementFactor| f.reason == fact.reason;
         if !facts.iter().any(same) {
@@ -341,7 +342,7 @@ fn explain_promotion(
     Some(PromotionExplanation { score: promotion::final_score(world, clone, leaf), facts })
 }
 
-/// Marks the strongest positive facts on the chosen node as decisive, or adds the tie-breaker.
+/// Marks the strongest positive factors on the chosen node as decisive, or adds the tie-breaker.
 fn mark_decisive(
     world: &Assignment<'_>,
     target: &target::ExplainTarget,

@@ -9,7 +9,7 @@ use super::score_factors::{location_reason, primary_node, role_of_primary};
 use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
 use crate::model::{NodeIdx, ResourceIdx};
 
-/// The instance of a clone that a primitive is, or is in.
+/// The instance of `clone` that is, or contains, the primitive `leaf`.
 pub(super) fn instance_of(
     world: &Assignment<'_>,
     clone: ResourceIdx,

@@ -5,25 +5,25 @@ use serde::Serialize;
 
 use super::failure::Failure;
 
-/// Why a node runs nothing, or nothing new.
+/// A node state that keeps resources from running or starting on the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeState {
     /// The node's state is unknown and it must be fenced.
     Unclean,
-    /// Put in standby by an administrator.
+    /// An administrator has put the node in standby.
     Standby,
-    /// In standby since an operation failed there (`on-fail=standby`).
+    /// The node is in standby because an operation failed there (`on-fail=standby`).
     StandbyByFailure,
-    /// A witness, which only votes.
+    /// The node is a witness, which votes and runs no resources.
     Witness,
-    /// In maintenance: what runs stays untouched, nothing new begins.
+    /// The node is in maintenance: its resources are left as they are, and none are started.
     Maintenance,
-    /// Reachable, but not yet a member.
+    /// The node is reachable, but not yet a member.
     Joining,
-    /// Shutting down.
+    /// The node is shutting down.
     Leaving,
-    /// Offline.
+    /// The node is offline.
     Offline,
     /// A remote or guest node whose connection will not run.
     Unconnected,
@@ -33,22 +33,22 @@ pub enum NodeState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Reason {
-    /// The state of a node.
+    /// A node's state keeps it from running resources.
     Node {
-        /// The node.
+        /// The unavailable node.
         node: Text,
-        /// Its state.
+        /// Why the node is unavailable.
         state: NodeState,
         /// The fencing reason, if the node is unclean.
         why: Option<Text>,
     },
     /// A location constraint.
     Location {
-        /// The constraint.
+        /// The location constraint's ID.
         constraint: Text,
-        /// The resource that it names (a group or clone around the one in question).
+        /// The resource that the constraint names, which may be a group or clone around the explained resource.
         resource: Text,
-        /// Left behind by `resource move` or `ban`.
+        /// Whether `rota resource move` or `rota resource ban` created the constraint.
         manual: bool,
         /// The rule that applies, in command-line syntax.
         rule: Option<Text>,
@@ -59,9 +59,9 @@ pub enum Reason {
     Held,
     /// A colocation in which the resource is the dependent.
     Colocation {
-        /// The constraint.
+        /// The colocation constraint's ID.
         constraint: Text,
-        /// The primary.
+        /// The colocation's primary resource (`with-rsc`).
         with: Text,
         /// The required role, if the primary is a promotable clone.
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -73,67 +73,66 @@ pub enum Reason {
     },
     /// Members of a group stay together.
     GroupMember {
-        /// The group.
+        /// The group's ID.
         group: Text,
-        /// The previous member.
+        /// The preceding member of the group.
         with: Text,
-        /// That member's assigned node.
+        /// The node assigned to the preceding group member.
         with_node: Option<Text>,
     },
     /// The preference of a colocated dependent.
     WantedBy {
-        /// The constraint (or group).
+        /// The colocation constraint's ID, or `group ID` for the implicit colocation of group members.
         constraint: Text,
-        /// The dependent.
+        /// The colocated dependent resource that has the preference.
         by: Text,
     },
     /// The resource has reached its migration threshold on the node.
     Threshold {
         /// The fail count.
         count: i32,
-        /// `migration-threshold`.
+        /// The resource's `migration-threshold`.
         limit: i32,
-        /// The failure.
+        /// The latest failed operation on the node, if it is known.
         failure: Option<Failure>,
         /// When the failure expires (`failure-timeout`), in Unix time.
         expires: Option<i64>,
     },
     /// A failure that bans the resource from a node or requires recovery.
     Failed {
-        /// The failure.
+        /// The failed operation, if it is recorded.
         failure: Option<Failure>,
         /// The effect of the failure, as text.
         consequence: Text,
     },
-    /// Node health.
+    /// The node's health attributes affect the score.
     Health {
-        /// The attributes that count, such as `#health-cpu=red`.
+        /// The health attributes that affect the score, such as `#health-cpu=red`.
         attributes: Vec<Text>,
-        /// `node-health-strategy`.
+        /// The value of `node-health-strategy`.
         strategy: Text,
     },
     /// The node's base score, which applies to all resources.
     NodeScore,
-    /// Another location constraint names the only nodes it may be on
-    /// (`resource-discovery=exclusive`).
+    /// The resource may run only on nodes with `resource-discovery=exclusive`, and this node is not one of them.
     Exclusive,
     /// The cluster is opt-in (`symmetric-cluster=false`) and nothing allows this node.
     OptIn,
-    /// The kind of resource cannot be on this kind of node.
+    /// This kind of resource cannot run on this kind of node, such as a fence device on a remote node.
     Unsuitable,
     /// The resource is locked to a node until it starts there again (`shutdown-lock`).
     Locked {
-        /// The node.
+        /// The node that the resource is locked to.
         node: Text,
     },
     /// A ticket is missing, or on standby.
     Ticket {
-        /// The constraint.
+        /// The ticket constraint's ID.
         constraint: Text,
-        /// The ticket.
+        /// The name of the required ticket.
         ticket: Text,
     },
-    /// Not enough capacity is left.
+    /// The node has too little free capacity for the resource.
     Utilization {
         /// The resource's utilization, such as `cpu=2`.
         needs: Vec<Text>,
@@ -142,15 +141,15 @@ pub enum Reason {
     },
     /// The resource is disabled (`target-role=Stopped`).
     Disabled {
-        /// The resource that sets the meta attribute.
+        /// The resource or ancestor that sets `target-role=Stopped`.
         by: Text,
     },
-    /// It may not be promoted (`target-role=Unpromoted`).
+    /// The resource must not be promoted (`target-role=Unpromoted`).
     NotToPromote {
-        /// The resource that sets the meta attribute.
+        /// The resource or ancestor that sets `target-role=Unpromoted`.
         by: Text,
     },
-    /// Everything is to be stopped (`stop-all-resources`).
+    /// All resources must stop (`stop-all-resources`).
     StopAll,
     /// The resource is no longer configured.
     Removed,
@@ -161,33 +160,33 @@ pub enum Reason {
     },
     /// A failure blocks the resource until an administrator intervenes.
     Blocked {
-        /// The failure.
+        /// The failed operation that blocks the resource, if it is recorded.
         failure: Option<Failure>,
         /// Why the node is not fenced instead; empty if that does not apply.
         why: Text,
     },
-    /// It is active on several nodes at once.
+    /// The resource is active on several nodes at once.
     MultiplyActive {
-        /// The nodes on which it is active.
+        /// The nodes on which the resource is active.
         nodes: Vec<Text>,
     },
     /// There is no quorum.
     NoQuorum {
-        /// `no-quorum-policy`.
+        /// The value of `no-quorum-policy`.
         policy: Text,
     },
     /// The node already has the maximum number of instances.
     CloneNode {
-        /// The clone.
+        /// The clone's ID.
         clone: Text,
-        /// `clone-node-max`.
+        /// The clone's `clone-node-max`.
         limit: usize,
     },
-    /// All instances have a node.
+    /// The clone already has `clone-max` instances assigned to other nodes.
     CloneEnough {
-        /// The clone.
+        /// The clone's ID.
         clone: Text,
-        /// `clone-max`.
+        /// The clone's `clone-max`.
         limit: usize,
     },
     /// The promotion score that the agent set on the node.
@@ -197,22 +196,22 @@ pub enum Reason {
     },
     /// The agent has set no promotion score on the node.
     NoPromotionScore {
-        /// The clone.
+        /// The promotable clone's ID.
         clone: Text,
     },
     /// Another instance has the higher promotion score.
     BetterPromoted {
-        /// The clone.
+        /// The promotable clone's ID.
         clone: Text,
-        /// `promoted-max`.
+        /// The clone's `promoted-max`.
         limit: usize,
         /// The node of the unpromoted instance.
         from: Text,
-        /// Its promotion score.
+        /// The unpromoted instance's promotion score.
         score_from: i32,
         /// The node of the promoted instance.
         to: Text,
-        /// Its promotion score.
+        /// The promoted instance's promotion score.
         score_to: i32,
     },
     /// The scores are equal, and a tie-breaker decided.
@@ -222,15 +221,15 @@ pub enum Reason {
     },
     /// Another node has the higher score.
     Better {
-        /// The current node.
+        /// The node that the resource currently runs on.
         from: Text,
-        /// Its score there.
+        /// The resource's score on its current node.
         score_from: i32,
-        /// The assigned node.
+        /// The node that the resource is assigned to.
         to: Text,
-        /// Its score there.
+        /// The resource's score on the assigned node.
         score_to: i32,
-        /// The contributions that differ, as text.
+        /// The score contributions that differ between the two nodes, as text.
         by: Vec<Text>,
     },
     /// No node can run the resource.
@@ -244,9 +243,9 @@ pub enum Reason {
     NotPromoted,
     /// The resource has not been probed on the node.
     Unknown,
-    /// The definition changed.
+    /// The resource's definition has changed.
     Definition {
-        /// The resource.
+        /// The resource whose definition changed.
         resource: Text,
         /// The changes as text; empty if only the digest is known to differ.
         changes: Vec<Text>,
@@ -255,45 +254,45 @@ pub enum Reason {
     Dangling,
     /// A recurring operation is started or cancelled.
     Recurring {
-        /// The reason as text.
+        /// Why the recurring operation is started or cancelled, as text.
         why: Text,
     },
-    /// A node is to be fenced.
+    /// A node must be fenced.
     Fence {
-        /// The node.
+        /// The node to fence.
         node: Text,
         /// The fencing reason.
         why: Text,
     },
     /// The resource's container has failed.
     Container {
-        /// The container.
+        /// The ID of the failed container resource.
         container: Text,
     },
     /// Any other reason.
     Other {
-        /// The scheduler's text.
+        /// The scheduler's description of the reason.
         words: Text,
     },
 }
 
-/// A reason with its score and a suggested command.
+/// One factor in a resource's placement: a reason, with its score and a suggested command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PlacementFactor {
-    /// The reason.
+    /// The reason as structured data.
     #[serde(flatten)]
     pub reason: Reason,
-    /// What it adds to the score; plus or minus 1,000,000 is infinity.
+    /// The amount that this factor adds to the score; plus or minus 1,000,000 is infinity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub score: Option<i32>,
-    /// Whether the outcome would differ without this fact.
+    /// Whether the placement would differ without this factor.
     pub decisive: bool,
     /// The reason as text.
     pub text: String,
-    /// The command that would change it.
+    /// A suggested command that would change this factor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// The underlying facts, which explain another resource's placement.
+    /// The underlying factors, which explain the placement of another resource that this factor refers to.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub because: Vec<PlacementFactor>,
 }

@@ -22,7 +22,7 @@ pub(super) struct RenderContext<'a> {
 }
 
 impl PlacementFactor {
-    /// Creates a fact, rendering its text and suggested command.
+    /// Creates a placement factor, rendering its text and suggested command.
     pub(super) fn new(reason: Reason, score: Option<i32>, context: RenderContext<'_>) -> Self {
         let text = render_reason(&reason, score, context);
         let command = suggested_command(&reason, score, context);
@@ -169,7 +169,7 @@ fn join_or_none(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
 
-/// The command after which the cluster acts on an unmanaged resource again.
+/// The command that makes the cluster manage an unmanaged resource again.
 fn manage_command(source: &str) -> String {
     match UnmanagedBy::decode(source) {
         UnmanagedBy::NodeMaintenance(node) => format!("rota node unmaintenance {node}"),
@@ -193,8 +193,8 @@ fn node_command(node: &str, state: NodeState) -> Option<String> {
     })
 }
 
-/// The command that would change it, if there is one. Never a higher `promoted-max`: most services lose data with
-/// two masters.
+/// A command that would change `reason`, if there is one. It never suggests a higher `promoted-max`, because most
+/// services lose data with two primaries.
 pub(super) fn suggested_command(
     reason: &Reason,
     score: Option<i32>,

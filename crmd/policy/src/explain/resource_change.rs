@@ -11,7 +11,7 @@ use crate::schedule::actions::ActionKind;
 use crate::schedule::notify::any_member_scheduled;
 
 impl CauseTracer<'_, '_> {
-    /// What a resource does in this plan: `web moves from n1 to n2`.
+    /// Describes what the transition does to a resource, such as `web moves from n1 to n2`.
     pub fn describe_change(&self, rid: ResourceIdx) -> Text {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
         let id = &rsc.id;

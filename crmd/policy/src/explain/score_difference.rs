@@ -11,7 +11,7 @@ use crate::model::{NodeIdx, ResourceIdx};
 /// The maximum number of differences reported per node.
 const DIFFERENCES_MAX: usize = 4;
 
-/// Whether two facts, on two nodes, are about the same thing.
+/// Whether two placement factors on different nodes come from the same constraint or setting.
 fn has_same_source(a: &PlacementFactor, b: &PlacementFactor) -> bool {
     match (&a.reason, &b.reason) {
         (Reason::Colocation { constraint: x, .. }, Reason::Colocation { constraint: y, .. }) => {

@@ -21,8 +21,8 @@ use crate::score::INF;
 /// How many colocations an explanation follows.
 const COLOCATION_DEPTH_MAX: usize = 4;
 
-/// All contributions, the strongest first.
-pub(super) fn factors_on(
+/// All contributions to a resource's score on a node, the strongest first.
+pub(super) fn score_factors_on_node(
     world: &Assignment<'_>,
     rid: ResourceIdx,
     nid: NodeIdx,
@@ -48,8 +48,8 @@ pub(super) fn explain_better_node(
     })
 }
 
-/// The location constraint behind a dependent's preference. Without it, each resource would be said to move because of
-/// the other.
+/// Finds the location constraint behind a dependent's preference. Otherwise the explanation would say that each of two
+/// colocated resources moves because of the other.
 fn preference_origin(
     world: &Assignment<'_>,
     preference: &PlacementFactor,
@@ -99,7 +99,7 @@ fn factors_to_depth(
     facts
 }
 
-/// Whether a fact alone keeps the resource off the node.
+/// Whether a placement factor alone keeps the resource off the node.
 pub(super) fn is_ban(fact: &PlacementFactor) -> bool {
     match fact.reason {
         Reason::Node { .. } | Reason::OptIn | Reason::Unsuitable => true,
@@ -113,7 +113,7 @@ pub(super) fn role_of_primary(world: &Assignment<'_>, coloc: &Coloc) -> Option<T
     (role > Role::Started).then(|| role.as_str().to_lowercase().into())
 }
 
-/// The assigned node of a colocation's primary. For a clone, `preferred` is preferred if it has an instance in the
+/// The assigned node of a colocation's primary. For a clone, returns `preferred` if that node has an instance in the
 /// required role.
 pub(super) fn primary_node(
     world: &Assignment<'_>,
@@ -136,7 +136,7 @@ pub(super) fn primary_node(
     }
 }
 
-/// Whether the constraints of `ancestor` apply to `rid`. Those of a group apply to its first member.
+/// Whether the constraints of `ancestor` apply to `rid`. A group's constraints apply only to its first member.
 pub(super) fn constraints_apply_to(
     world: &Assignment<'_>,
     ancestor: ResourceIdx,
@@ -171,7 +171,7 @@ pub(super) fn location_reason(
         Constraint::Location(l) if l.id == location.id => Some(l),
         _ => None,
     });
-    // The resource as the constraint names it, not the clone around it.
+    // Report the resource that the constraint names, not the clone that contains it.
     let named = configured.and_then(|l| l.rsc.clone());
     let resource = named.unwrap_or_else(|| world.rscs[location.rid].id.clone());
     let rules = configured.map_or(&[][..], |l| &l.rules);
@@ -181,7 +181,7 @@ pub(super) fn location_reason(
     Reason::Location { constraint, resource, manual, rule }
 }
 
-/// The amount that a ledger entry added to the score.
+/// The amount that a recorded score change added to the score.
 fn score_delta(entry: &ScoreChange) -> i32 {
     match (entry.before.is_candidate, entry.after.score) {
         (_, after) if after <= -INF => -INF,
@@ -207,7 +207,7 @@ impl FactorCollector<'_, '_> {
         }
     }
 
-    /// The sum of one source's ledger entries on this node.
+    /// The sum of the score changes that `source` made on this node.
     fn logged_score(&self, source: ScoreSource) -> Option<i32> {
         let score_log = self.world.score_log.as_ref()?;
         let entries = score_log.changes_on(self.rid, self.nid).filter(|e| e.source == source);
@@ -353,14 +353,14 @@ impl FactorCollector<'_, '_> {
                 fact.because = match place {
                     // The primary is on this node, but has failed and is blocked.
                     Some(p) if p == self.nid => why_blocked_on(world, coloc.primary, p),
-                    Some(_) | None => why_not_on(world, coloc.primary, self.nid, depth - 1),
+                    Some(_) | None => why_not_on_node(world, coloc.primary, self.nid, depth - 1),
                 };
             }
             self.factors.push(fact);
         }
     }
 
-    /// Adds the contributions that only the ledger records.
+    /// Adds the score contributions that are known only from the score log.
     fn add_logged_changes(&mut self) {
         let world = self.world;
         let rsc = &world.rscs[self.rid];
@@ -432,7 +432,7 @@ fn why_blocked_on(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> Vec
 }
 
 /// The decisive reasons why a resource is not on a node.
-fn why_not_on(
+fn why_not_on_node(
     world: &Assignment<'_>,
     rid: ResourceIdx,
     nid: NodeIdx,
@@ -441,7 +441,7 @@ fn why_not_on(
     let is_here = |leaf: &ResourceIdx| {
         world.placement[*leaf].assigned == Some(nid) && world.placement[*leaf].will_run()
     };
-    // An instance is here in another role, which the scores of other instances do not explain.
+    // An instance runs on this node in another role, so the other instances' scores explain nothing.
     if matches!(world.rscs[rid].kind, ResourceKind::Clone(_))
         && world.leaves(rid).iter().any(is_here)
     {

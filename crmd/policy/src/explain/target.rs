@@ -7,14 +7,14 @@ use super::ActionExplanation;
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx, ResourceKind};
 
-/// Something to be explained: a primitive, or all instances of one in an anonymous clone.
+/// The subject of an explanation: a primitive, or all instances of a primitive in an anonymous clone.
 #[derive(Clone, Debug)]
 pub(super) struct ExplainTarget {
-    /// The name that was asked about.
+    /// The resource name shown in the explanation.
     pub name: Text,
-    /// The primitives that it stands for.
+    /// The primitive, or the clone instances, that this target represents.
     pub primitives: Vec<ResourceIdx>,
-    /// The clone or bundle whose instances the leaves are.
+    /// The clone or bundle that the primitives are instances of, if any.
     pub clone_or_bundle: Option<ResourceIdx>,
 }
 
@@ -40,7 +40,7 @@ impl ExplainTarget {
             .unwrap_or_default()
     }
 
-    /// Whether an action is one of this resource.
+    /// Whether an explained action belongs to one of this target's primitives.
     pub fn owns_action(&self, world: &Assignment<'_>, explained: &ActionExplanation) -> bool {
         explained.resource.as_ref().is_some_and(|id| {
             self.primitives
@@ -54,12 +54,12 @@ fn instance_owner(world: &Assignment<'_>, rid: ResourceIdx) -> Option<ResourceId
     world.instance_owner(rid)
 }
 
-/// The targets for an id; `None` if no resource has it.
+/// Resolves a resource ID to the targets to explain; `None` if no resource has that ID.
 pub(super) fn find(world: &Assignment<'_>, id: &str) -> Option<Vec<ExplainTarget>> {
     if let Some(&rid) = world.rsc_by_id.get(id) {
         return Some(targets_of(world, rid));
     }
-    // A primitive or group inside a clone, by its configured name.
+    // Fall back to the configured ID of a primitive or group inside a clone.
     let inside: Vec<ResourceIdx> =
         world.rscs.ids().filter(|&r| world.rscs[r].conf_id == id).collect();
     let &first = inside.first()?;
@@ -116,7 +116,7 @@ fn instance_targets(world: &Assignment<'_>, leaves: &[ResourceIdx]) -> Vec<Expla
     }
 }
 
-/// All ids that may be asked about.
+/// All resource IDs for which an explanation can be requested.
 pub(super) fn resource_ids(world: &Assignment<'_>) -> Vec<Text> {
     let mut names: Vec<Text> = Vec::new();
     for rsc in world.rscs.iter() {

@@ -14,22 +14,22 @@ use super::unassigned::why_unassigned;
 use crate::model::ResourceIdx;
 use crate::schedule::actions::{ActionIdx, ActionKind};
 
-/// An action and why it is in the plan.
+/// An action, and why it is in the transition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ActionExplanation {
-    /// Its number in the graph.
+    /// The action's ID in the transition graph.
     pub action: u32,
-    /// What is done: `start`, `stop`, `monitor`, `reboot` …
+    /// The action's name, such as `start`, `stop`, `monitor` or `reboot`.
     pub task: Text,
-    /// The resource or instance.
+    /// The resource or clone instance that the action applies to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<Text>,
-    /// The node.
+    /// The node that the action runs on or targets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<Text>,
     /// Whether the action disrupts a healthy resource only because of another resource or a better node.
     pub needless: bool,
-    /// From the action back to the cause.
+    /// The causal chain as text, from the action back to its root cause.
     pub path: Vec<Text>,
     /// The root cause.
     pub cause: Reason,
@@ -42,7 +42,7 @@ pub struct ActionExplanation {
 pub struct StuckResource {
     /// The resource or instance.
     pub resource: Text,
-    /// The reason as text.
+    /// Why the resource is stopped, blocked or unmanaged.
     pub text: String,
     /// A command that would remove the cause.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -15,14 +15,14 @@ pub(super) fn why_unassigned(world: &Assignment<'_>, rid: ResourceIdx) -> Reason
         if node.kind == NodeType::Ping || open {
             return None;
         }
-        let facts = score_factors::factors_on(world, rid, nid);
+        let facts = score_factors::score_factors_on_node(world, rid, nid);
         let against = |f: &&PlacementFactor| f.score.is_some_and(|s| s < 0);
         let fact = facts
             .iter()
             .find(|f| score_factors::is_ban(f))
             .or_else(|| facts.iter().find(against))?;
         match fact.reason {
-            // Its text names the node.
+            // The text of a node state reason already names the node.
             Reason::Node { .. } => Some(fact.text.as_str().into()),
             _ => Some(format_smolstr!("{}: {}", node.name, fact.text)),
         }

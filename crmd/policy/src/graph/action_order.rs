@@ -1,7 +1,8 @@
 //! The order of actions in the graph.
 //!
-//! A graph is executed in passes over its actions, so this is also the order of the report. It matches Pacemaker's
-//! recorded graphs: by resource, the latest created action first, and finally the actions without a resource.
+//! A graph is executed in passes over its actions, so reports list actions in this order too. The order matches
+//! Pacemaker's recorded graphs: by resource, the latest created action first, and finally the actions without a
+//! resource.
 
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx, ResourceKind, Table};
@@ -70,7 +71,7 @@ impl ActionListBuilder<'_, '_> {
         }
     }
 
-    /// The actions of a resource itself, the latest first.
+    /// Lists a resource's own actions, without its descendants', the latest created first.
     fn add_own_actions(&mut self, rid: ResourceIdx) {
         let mut own = self.acts.by_resource[rid].clone();
         own.sort_by_key(|&aid| std::cmp::Reverse((self.creation_stage(rid, aid), aid)));
@@ -143,14 +144,15 @@ impl ActionListBuilder<'_, '_> {
 /// The stages of action creation, in Pacemaker's order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum CreationStage {
-    /// While the history is read.
+    /// Actions that are created while the operation history is read.
     History,
-    /// While the history is compared with the configuration: monitors, then restarts, then clean-ups.
+    /// Actions on running monitors. Comparing the history with the configuration creates these first, then restarts,
+    /// then cleanups.
     ExistingMonitor,
     Definition,
     Cleanup,
     Probe,
-    /// Role changes begin here.
+    /// Demotions, the first of the stages that change a resource's role.
     Demote,
     Stop,
     Start,

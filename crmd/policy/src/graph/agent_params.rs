@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_recorded_with_blanks_around_each() {
+    fn recorded_parameter_names_are_surrounded_by_spaces() {
         let listed = |names: &[Text]| {
             AgentParams { fixed: None, secret: names.to_vec() }.digests(&[], 0, false).secure_params
         };

@@ -1,4 +1,4 @@
-//! Groups actions into units, which a transition completes once they have begun.
+//! Groups actions into atomic units, such as a live migration, which a transition completes once they have begun.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use crate::assign::Assignment;
 use crate::model::ResourceIdx;
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions};
 
-/// Numbers units in order of first use.
+/// Assigns IDs to atomic units of actions, in order of first use.
 pub(crate) struct UnitAllocator {
-    /// The number of each step of a resource.
+    /// The unit ID for each resource and kind of action.
     ids: BTreeMap<(ResourceIdx, ActionKind), UnitId>,
 }
 
@@ -19,7 +19,7 @@ impl UnitAllocator {
         Self { ids: BTreeMap::new() }
     }
 
-    /// An action's unit and its part in it; `None` for an independent action.
+    /// The atomic unit that an action belongs to, and its phase in that unit; `None` for an independent action.
     pub fn unit_of(
         &mut self,
         world: &Assignment<'_>,
@@ -34,7 +34,7 @@ impl UnitAllocator {
     }
 }
 
-/// The unit of a live migration: `migrate_to`, `migrate_from`, the stop on the source and the pseudo-start.
+/// The atomic unit of a live migration: `migrate_to`, `migrate_from`, the stop on the source and the pseudo-start.
 fn migration_unit(
     acts: &Actions,
     aid: ActionIdx,
@@ -54,7 +54,7 @@ fn migration_unit(
     is_part.then_some(((rid, ActionKind::MigrateTo), UnitPhase::Main))
 }
 
-/// The unit of a clone action together with its notifications.
+/// The atomic unit that consists of a clone action and its notifications.
 fn notification_unit(
     world: &Assignment<'_>,
     acts: &Actions,

@@ -69,7 +69,7 @@ pub(crate) fn break_cycles(inputs: &mut [Vec<ActionId>], weights: &mut [Vec<Edge
 
 const NO_INDEX: usize = usize::MAX;
 
-/// An action that loses inputs from its cycle.
+/// A way to break a cycle: an action whose inputs from within the cycle are removed.
 #[derive(Clone, Copy)]
 struct CycleCut {
     action: usize,
@@ -79,8 +79,8 @@ struct CycleCut {
     cost: (Option<EdgeWeight>, EdgeWeight),
 }
 
-/// Picks the action in each cycle that is cheapest to detach from it. If every action has a `Mandatory` input, picks one
-/// that can lose a lighter input.
+/// Picks the action in each cycle that is cheapest to detach from the cycle. If every action has a `Mandatory` input,
+/// picks an action that also has a lighter input to remove.
 fn cheapest_cuts(
     inputs: &[Vec<ActionId>],
     weights: &[Vec<EdgeWeight>],

@@ -234,7 +234,7 @@ fn add_clone_meta(world: &Assignment<'_>, rid: ResourceIdx, meta: &mut Vec<(Text
     }
 }
 
-/// Everything that is needed to run an agent.
+/// Builds a resource operation with everything that is needed to run its agent.
 fn build_resource_op(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> ResourceOp {
     let act = &acts.acts[aid];
     let Some(rid) = act.rid else { return ResourceOp::default() };
@@ -295,7 +295,7 @@ fn meta_variables(
     ];
     if act.interval_ms > 0 {
         meta.push(("CRM_meta_interval".into(), act.interval_ms.to_smolstr()));
-        // Lets whatever else supervises an unmanaged resource keep doing so.
+        // Tell the monitor that the resource is unmanaged, so that another supervisor can keep control of it.
         if !world.rscs[rid].is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));
         }

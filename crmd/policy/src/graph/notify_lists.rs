@@ -15,7 +15,7 @@ use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx};
 use crate::nvset_resolver::get;
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions};
 
-/// Hands the lists to the operations of clones that asked for notifications.
+/// Adds the `CRM_meta_notify_*` variables to the operations of clones that have `notify` enabled.
 pub(crate) fn add_notify_variables(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -49,7 +49,7 @@ pub(crate) fn add_notify_variables(
     }
 }
 
-/// The lists for the operations of one clone.
+/// The `CRM_meta_notify_*` variables for the operations of one clone.
 fn clone_variables(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -129,7 +129,7 @@ fn is_candidate(world: &Assignment<'_>, clone: ResourceIdx, nid: NodeIdx) -> boo
         && (!world.placement[clone].exclusive_discover || cand.discovery == Discovery::Exclusive)
 }
 
-/// Where a guest is at present; any other node is its own host.
+/// The name of the node that currently hosts a guest node; any other node is its own host.
 fn host_name<'w>(world: &'w Assignment<'_>, nid: NodeIdx) -> &'w Text {
     let container = world.nodes[nid].container;
     let host = container.and_then(|c| world.rscs[c].running_on.first().copied());

@@ -1,8 +1,8 @@
 //! Tracks the in-place recovery of failed promoted instances across transitions.
 //!
-//! PostgreSQL's agent recognizes such a recovery from the notification lists, and promotes without an election. If the
-//! transition is replaced halfway, the next one would list the instance as a replica. Having just started, it would
-//! lose the election and its latest changes.
+//! PostgreSQL's agent recognizes an in-place recovery from the notification lists, and promotes without an election. If
+//! the transition is replaced halfway, the next one would list the instance as a replica. The newly started instance
+//! would then lose the election, and its latest changes.
 
 use std::collections::BTreeSet;
 

@@ -31,7 +31,7 @@ pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
     for &rid in &world.assign_order {
         add_resource_lines(world, acts, rid, &mut lines);
     }
-    // Columns fit the widest entry; names grow in steps.
+    // Widen each column to its longest entry; the name column gains two extra spaces whenever it grows.
     for line in &lines {
         if line.name.len() > widths.name {
             widths.name = line.name.len() + 2;
@@ -157,7 +157,7 @@ impl PrimitiveSummary<'_, '_> {
         aid.is_none_or(|a| self.acts.acts[a].runnable)
     }
 
-    /// A line with the reason of an action.
+    /// Builds a summary line that takes its reason and blocked state from the action `source`.
     fn line(&self, action: &'static str, detail: String, source: Option<ActionIdx>) -> SummaryLine {
         let act = source.map(|a| &self.acts.acts[a]);
         SummaryLine {
@@ -169,7 +169,8 @@ impl PrimitiveSummary<'_, '_> {
         }
     }
 
-    /// The current node to report. Of several, the first is used unless the resource stays on one of them.
+    /// The current node to report. If the resource is active on several nodes, uses the one it stays on, else the
+    /// first.
     fn current_node(&self, destination: Option<NodeIdx>) -> Option<NodeIdx> {
         let rsc = self.rsc;
         let source = rsc.migration_source.filter(|s| {
@@ -208,7 +209,7 @@ impl PrimitiveSummary<'_, '_> {
         }
     }
 
-    /// "Promoted node1", "node1".
+    /// Formats a node with the role of a promotable instance, such as "Promoted node1", or as just "node1".
     fn role_and_node(&self, nid: NodeIdx) -> String {
         match self.role() {
             role @ (Role::Promoted | Role::Unpromoted) => {

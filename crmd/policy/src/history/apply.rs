@@ -81,7 +81,7 @@ fn handle_active_on_offline(world: &mut WorkingSet<'_>, nid: NodeIdx, rid: Resou
     world.mark_for_fencing(nid, &reason);
 }
 
-/// Whether another member may reach a remote node: it is fenced only if none will.
+/// Whether another member may still connect to a remote node. The node is fenced only if no member does.
 fn node_is_reachable_elsewhere(world: &WorkingSet<'_>, nid: NodeIdx) -> bool {
     let node = &world.nodes[nid];
     node.kind == NodeType::Remote && node.connection.is_some_and(|c| !world.rscs[c].has_failed())
@@ -105,7 +105,7 @@ fn effective_on_fail(
         on_fail = if stays { OnFail::Block } else { OnFail::Ignore };
     }
     if world.nodes[nid].maintenance && role > Role::Stopped {
-        // Nothing is done to anything on this node.
+        // The node is in maintenance, so the resource is unmanaged and its failure is not recovered.
         world.rscs[rid].management.unmanage();
         if summary.on_fail >= OnFail::Recover {
             world.rscs[rid].condition.escalate(ResourceHealth::Failed);
@@ -269,7 +269,7 @@ impl WorkingSet<'_> {
         self.constraints.bans.push(crate::model::Ban { rid, nid, reason });
     }
 
-    /// For anonymous instances the whole clone, else the resource itself.
+    /// The resource that a failure bans: the whole clone for an anonymous instance, else the resource itself.
     pub(crate) fn ban_target(&self, rid: ResourceIdx) -> ResourceIdx {
         if self.rscs[rid].anonymous { self.instance_owner(rid).unwrap_or(rid) } else { rid }
     }

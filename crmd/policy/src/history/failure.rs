@@ -13,9 +13,9 @@ use crate::nvset_resolver::get;
 
 /// Fail counts of one node.
 pub(super) struct FailCounts {
-    /// By the name that the failed resource had.
+    /// The fail counts by the resource name in the attribute, which may include an instance number.
     by_name: FxHashMap<Text, FailCount>,
-    /// By that name without the number of an instance, all instances together.
+    /// The fail counts by resource name without the instance number, summed over all instances.
     by_base_name: FxHashMap<Text, FailCount>,
 }
 
@@ -52,7 +52,7 @@ impl FailCounts {
     }
 }
 
-/// A name without the number of an instance.
+/// Removes a clone instance suffix such as `:1` from a resource name.
 fn strip_instance_number(name: &str) -> &str {
     match name.rsplit_once(':') {
         Some((base, n)) if !n.is_empty() && n.bytes().all(|b| b.is_ascii_digit()) => base,
@@ -64,11 +64,9 @@ pub(super) fn resource_id_in_attribute(rest: &str) -> Text {
     rest.split('#').next().unwrap_or(rest).into()
 }
 
-/// Whether a record is a failure older than `failure-timeout`; a fail count whose last failure
-/// is that old is cleared.
+/// Whether a record is a failure older than `failure-timeout`. Also schedules the clearing of an expired fail count.
 ///
-/// A probe that found out what state the resource is in is a fact rather than a failure, so
-/// it never expires.
+/// A probe that determined the resource's state is not a failure, so its record never expires.
 pub(super) fn failure_expired(
     world: &mut WorkingSet<'_>,
     nid: NodeIdx,
@@ -113,7 +111,7 @@ pub(super) fn failure_expired(
     }
     let is_conclusive_probe =
         op.interval_ms == 0 && op.kind() == OpKind::Monitor && matches!(rc, 0 | 7 | 8 | 9);
-    // A lost connection counts until the remote node has been fenced.
+    // With `reconnect_interval`, a connection failure does not expire until the remote node is fenced.
     let waits = world.rscs[rid].reconnect_interval_s > 0
         && op.kind() == OpKind::Monitor
         && op.interval_ms > 0
@@ -191,7 +189,7 @@ pub(super) fn is_recovery_pending(
     })
 }
 
-/// Fail counts on nodes that have no history of the resource, and those of orphans.
+/// Reads the fail counts on nodes that have no history of the resource, and clears the fail counts of orphans.
 pub(super) fn read_counts_without_history(world: &mut WorkingSet<'_>) {
     for nid in world.nodes.ids() {
         let counts = FailCounts::from_attributes(&world.nodes[nid].transient_attributes);

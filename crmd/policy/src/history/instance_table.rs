@@ -1,5 +1,4 @@
-//! Reads an instance from the instance table. The table says what the state is; this decides what its
-//! failures call for.
+//! Reads a resource instance's state from the instance table, and decides the response to its failures.
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, normalize_degraded_rc, operation_key};
@@ -56,15 +55,15 @@ pub(super) fn unpack_instance(
             summary.role = Role::Stopped;
         }
     }
-    // The history of a stopped orphan is deleted instead.
+    // A stopped orphan needs no probe, because its history is deleted instead.
     let rsc = &world.rscs[rid];
     needs_probe &= !(rsc.orphan && rsc.parent.is_none() && observed.role == ObservedRole::Stopped);
     if needs_probe && world.nodes[nid].status.online {
         if observed.role != ObservedRole::Stopped {
             world.options.doubted.insert((name.clone(), NodeName(world.nodes[nid].name.clone())));
         }
-        // The probe expects nothing there, and aborts the transition otherwise. An instance of a
-        // formerly unique clone is probed under its old name only while it counts as active.
+        // Assume that the instance is stopped; the probe aborts the transition if it is not. An instance of a formerly
+        // unique clone stays active, because only then is it probed under its old name.
         if !(world.rscs[rid].anonymous && name.contains(':')) {
             summary.role = Role::Stopped;
         }
@@ -73,7 +72,7 @@ pub(super) fn unpack_instance(
     if !needs_probe && !world.rscs[rid].known_on.contains(&nid) {
         world.rscs[rid].known_on.push(nid);
     }
-    resume_unfinished(world, summary, observed.unfinished.as_ref());
+    apply_unfinished_work(world, summary, observed.unfinished.as_ref());
     true
 }
 
@@ -85,8 +84,8 @@ fn handle_failure(
     is_unresolved: bool,
 ) {
     let (rid, nid) = (summary.rid, summary.nid);
-    // A missing agent cannot be ignored, and a failed probe leaves no state to continue with.
-    // The table adopts the parameters of a failed reload only if that operation is configured.
+    // `on-fail=ignore` does not cover a missing agent, a failed probe (no known state), or an unconfigured reload (the
+    // instance table adopts a failed reload's parameters only if that operation is configured).
     let is_default =
         op.kind() == OpKind::ReloadAgent && world.op_conf(rid, &op.operation, 0).is_none();
     let may_ignore = op.op_status != status::NOT_INSTALLED && !op.is_probe() && !is_default;
@@ -107,7 +106,7 @@ fn handle_failure(
     }
     restrict_after_failure(world, op, summary);
     if op.kind() == OpKind::Demote && summary.role == Role::Promoted {
-        // Demoting it again would fail again, so it is stopped, if anything can be done at all.
+        // Another demote would fail too, so stop the instance unless it is blocked or unmanaged.
         summary.demotion_failed = true;
         if severity == OnFail::Block {
             summary.max_role_after_failure = Some(Role::Stopped);
@@ -117,7 +116,7 @@ fn handle_failure(
     }
 }
 
-fn resume_unfinished(
+fn apply_unfinished_work(
     world: &mut WorkingSet<'_>,
     summary: &mut HistorySummary,
     unfinished: Option<&UnfinishedWork>,

@@ -12,7 +12,7 @@ use crate::unpack::resources::{self, CloneFlags, NewResource};
 pub(super) struct InstanceSearchCache {
     /// For each clone, the number of leading instances that have a node. It never decreases.
     first_free_instance: FxHashMap<ResourceIdx, usize>,
-    /// The clones and nodes that had a history so far.
+    /// The (clone, node) pairs for which a history has already been matched.
     visited: FxHashSet<(ResourceIdx, NodeIdx)>,
 }
 
@@ -42,11 +42,12 @@ pub(super) fn resource_for_history(
             return pick_anonymous_instance(world, cache, clone, &base, nid);
         }
     }
-    // This includes a unique clone's history with a removed instance number, or from when the clone was anonymous.
+    // Anything else is an orphan, including a unique clone's history with a removed instance number or from when the
+    // clone was anonymous.
     find_or_add_orphan(world, history, id)
 }
 
-/// Member (or instance itself) with this configured name.
+/// Finds the resource with the configured ID `base`: the instance `rid` itself or one of its group members.
 pub(super) fn find_member(
     world: &WorkingSet<'_>,
     rid: ResourceIdx,
@@ -95,7 +96,7 @@ fn pick_anonymous_instance(
     };
     let node = &world.nodes[nid];
     let members = || world.nodes.iter().filter(|n| n.kind != NodeType::Ping).count();
-    // With one instance per node, the number is not needed elsewhere.
+    // If the clone has an instance for every node, the lost instance's number is not needed elsewhere.
     let everywhere = || world.rscs[clone].clone_conf().is_some_and(|c| c.max >= members());
     let lost = (node.status.unclean || !node.status.online) && node.kind != NodeType::Guest;
     if let Some(free) =
@@ -161,7 +162,7 @@ pub(super) fn find_or_add_orphan(
     history: &ResourceHistory,
     id: &Text,
 ) -> ResourceIdx {
-    // The name may have become that of a clone or group since.
+    // The orphan's name may now belong to a clone or group.
     let renamed = world.rsc_by_id.get(id).copied();
     if let Some(rid) = renamed {
         if world.rscs[rid].is_primitive() {

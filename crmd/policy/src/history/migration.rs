@@ -38,7 +38,7 @@ fn parse_transition_key(op: &OperationRecord) -> Option<(i64, &str)> {
     Some((number, parts.next()?))
 }
 
-/// Whether an operation came after one on another node.
+/// Whether the operation `op` ran after `other`, which was recorded on another node.
 fn is_newer(op: &OperationRecord, other: &OperationRecord) -> bool {
     match (op.last_rc_change, other.last_rc_change) {
         (Some(a), Some(b)) if a != b => return a > b,
@@ -98,7 +98,7 @@ fn target_has_newer_state(
     })
 }
 
-/// Whether a node's state is known; where it is not, it is probed, so nothing is presumed.
+/// Whether the resource's state on a migration target is known. If not, the target is probed and nothing is assumed.
 fn is_state_known(target_history: Option<&ResourceHistory>) -> bool {
     target_history
         .is_some_and(|h| h.operations.iter().any(|o| o.op_status != status::PENDING && o.rc != 193))
@@ -117,7 +117,7 @@ pub(super) fn unpack_migrate_to(
         return;
     }
     let Some(target) = &op.migrate_target else { return };
-    // Newer operations here outweigh the migration.
+    // A newer start, stop or `migrate_from` on the source supersedes the migration.
     let newer_on_source = history.operations.iter().any(|o| {
         o.call_id > op.call_id
             && matches!(o.kind(), OpKind::Start | OpKind::Stop | OpKind::MigrateFrom)
@@ -140,7 +140,7 @@ pub(super) fn unpack_migrate_to(
     let newer_on_target = target_has_newer_state(target_history, op, from);
     match from {
         Some(from) if from.op_status == status::DONE && from.rc == 0 => {
-            // Complete but for the stop on the source, which does no harm.
+            // The migration is complete except for the stop on the source (a dangling migration).
             summary.role = Role::Stopped;
             if !newer_on_target && !world.rscs[rid].dangling_migrations.contains(&nid) {
                 world.rscs[rid].dangling_migrations.push(nid);
@@ -153,13 +153,13 @@ pub(super) fn unpack_migrate_to(
         // The state on the target is unknown and will be probed.
         None if !known && world.nodes[t].status.online => {
             summary.role = active_role(world, rid);
-            // A monitor on the source would report a failure in the meantime.
+            // Stop the resource on the source, where a monitor would otherwise report a failure meanwhile.
             if world.options.applies(LiveRule::CompleteRecovery) {
                 world.rscs[rid].condition.escalate(ResourceHealth::FailedMustStop);
             }
         }
         None if world.nodes[t].status.online && !newer_on_target => {
-            // Still under way.
+            // The migration is still in progress.
             world.add_running(rid, t);
             if world.nodes[nid].status.online {
                 world.rscs[rid].migration_target = Some(t);
@@ -178,7 +178,7 @@ pub(super) fn unpack_migrate_to(
     }
 }
 
-/// A migration away failed on its source: the target may hold the resource all the same.
+/// Handles a failed `migrate_to`, after which the resource may nevertheless be active on the target.
 pub(super) fn unpack_failed_migrate_to(
     world: &mut WorkingSet<'_>,
     rid: ResourceIdx,
@@ -194,7 +194,7 @@ pub(super) fn unpack_failed_migrate_to(
     }
 }
 
-/// A migration failed on its target: the source may still hold the resource.
+/// Handles a failed `migrate_from`, after which the resource may still be active on the source.
 pub(super) fn unpack_failed_migrate_from(
     world: &mut WorkingSet<'_>,
     rid: ResourceIdx,

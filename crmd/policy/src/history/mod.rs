@@ -120,7 +120,7 @@ fn update_remote_state(world: &mut WorkingSet<'_>, nid: NodeIdx) {
         let hosts = rsc.running_on.clone();
         let maintained = (rsc.maintenance && !world.in_bundle(connection))
             || (role == Role::Started && !managed);
-        // The flag is part of the node state, which is not read for an offline node if fencing is disabled.
+        // The maintenance flag is part of `node_state`, which is ignored for an offline node without fencing.
         let maintained = maintained
             && (role == Role::Started || world.props.fencing_enabled)
             && migration::state_of(world, nid).is_some();
@@ -188,7 +188,8 @@ fn unpack_node_history<'a>(
     bind_containers(world, state);
 }
 
-/// Whether the instance is active; none if its records are void until it is probed.
+/// Unpacks one resource's history on a node. Returns whether the instance is active, or `None` if its records are
+/// invalid until it is probed.
 fn unpack_resource_history(
     world: &mut WorkingSet<'_>,
     (nid, rid): (NodeIdx, ResourceIdx),

@@ -28,7 +28,7 @@ pub(crate) fn on_fail(
     }
 }
 
-/// See [`crate::Options::needed`].
+/// Whether fencing this node would cost the cluster its quorum; see [`crate::Options::needed`].
 fn is_needed_for_quorum(world: &WorkingSet<'_>, nid: NodeIdx) -> bool {
     world.options.needed.contains(world.nodes[nid].name.as_str())
 }
@@ -56,9 +56,10 @@ pub(super) fn fencing_exemption(
 /// Whether the system refused to execute the agent. This is a failure of the cluster manager rather than the service,
 /// and would recur on every node.
 ///
-/// Such a stop is recorded as "not installed". Earlier releases recorded only the system's error text.
+/// A stop that could not be executed is recorded as "not installed". Earlier releases recorded only the system's error
+/// text.
 fn was_not_executed(op: &OperationRecord) -> bool {
-    // This includes a package that was removed while its service was running.
+    // "Not installed" also covers a package that was removed while its service was running.
     op.op_status == status::NOT_INSTALLED
         || op.op_status == status::ERROR
             && op.exit_reason.as_deref().is_some_and(crate::compat::reports_exec_failure)
@@ -188,7 +189,7 @@ pub(super) fn unpack_failure(
     }
 }
 
-/// The consequences of a failed stop or promotion for placement.
+/// Restricts placement after a failure: a failed stop bans the node, and a failed promote is recorded for ranking.
 pub(super) fn restrict_after_failure(
     world: &mut WorkingSet<'_>,
     op: &OperationRecord,

@@ -103,8 +103,8 @@ pub(super) fn unpack_record(
     }
 }
 
-/// Whether this is a role change and all other records are monitors. Their results may predate it, and trusting an old
-/// "unpromoted" would allow a second promotion.
+/// Whether `op` is a promote or demote and all other records are monitors. The monitor results may predate `op`, and
+/// trusting an old "unpromoted" result would allow a second promotion.
 fn leaves_role_unknown(op: &OperationRecord, history: &ResourceHistory) -> bool {
     matches!(op.kind(), OpKind::Promote | OpKind::Demote)
         && history
@@ -148,7 +148,7 @@ fn apply_result(
     }
 }
 
-/// A hard error bans the resource from the node, a fatal one from all nodes.
+/// Bans the resource from the node after a hard error, and from all nodes after a fatal error.
 pub(super) fn ban_for_error(world: &mut WorkingSet<'_>, summary: &HistorySummary, result: i32) {
     let target = world.ban_target(summary.rid);
     match result {
@@ -157,7 +157,7 @@ pub(super) fn ban_for_error(world: &mut WorkingSet<'_>, summary: &HistorySummary
                 world.ban(target, nid, BanReason::HardError);
             }
         }
-        // The content of a bundle replica has no other node: its fail count decides.
+        // Do not ban a resource inside a bundle replica, which has no other node; its fail count decides.
         status::NOT_INSTALLED | status::ERROR_HARD if !world.runs_inside_replica(summary.rid) => {
             world.ban(target, summary.nid, BanReason::HardError);
         }
@@ -174,7 +174,7 @@ fn unpack_pending(world: &mut WorkingSet<'_>, op: &OperationRecord, summary: &mu
     if may_be_old && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
         return;
     }
-    // Only these pending operations imply the resulting state.
+    // Only a pending start or promote implies the resource's resulting state.
     if matches!(op.kind(), OpKind::Start | OpKind::Promote) {
         mark_state_known(world, nid, rid);
     }
@@ -269,7 +269,7 @@ pub(super) fn apply_pending(
                         })
                     });
                 if !done && world.nodes[t].status.online {
-                    // It counts as active there, and is stopped before it starts anywhere.
+                    // Count the resource as active on the target, and stop it before it starts anywhere.
                     world.add_running(rid, t);
                     let active = active_role(world, rid);
                     let rsc = &mut world.rscs[rid];
@@ -369,7 +369,7 @@ pub(super) fn clear_on_fail(
         OnFail::ResetRemote if super::on_fail::reconnect_interval_s(world, rid) > 0 => {}
         OnFail::Fence if !world.options.applies(LiveRule::NoLateFencing) => {}
         OnFail::Stop | OnFail::Ban | OnFail::Standby => {}
-        // A node that was spared for quorum must not be fenced later for a failure that has been recovered.
+        // A node that quorum protected from fencing must not be fenced later for a recovered failure.
         OnFail::Fence
         | OnFail::Ignore
         | OnFail::Demote

@@ -12,7 +12,7 @@ pub(crate) fn update_locks(world: &mut WorkingSet<'_>) {
             lock_if_shutting_down(world, rid);
             continue;
         };
-        // The record of a start there clears the lock.
+        // A start on the lock's node clears the lock; a resource that runs elsewhere needs a cleanup action.
         let running_on = &world.rscs[rid].running_on;
         let elsewhere = !running_on.is_empty() && !running_on.contains(&nid);
         if !running_on.is_empty() || world.nodes[nid].status.unclean {

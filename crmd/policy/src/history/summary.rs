@@ -35,9 +35,9 @@ pub(crate) enum OnFail {
 
 /// The state of one resource on one node while its history is read.
 pub(super) struct HistorySummary {
-    /// The resource.
+    /// The resource whose history is being read.
     pub rid: ResourceIdx,
-    /// The node.
+    /// The node whose history is being read.
     pub nid: NodeIdx,
     /// The role according to the records read so far.
     pub role: Role,

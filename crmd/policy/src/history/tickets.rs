@@ -21,7 +21,7 @@ fn apply_loss_policy(world: &mut WorkingSet<'_>, rid: ResourceIdx, constraint: &
     match constraint.loss_policy {
         _ if rsc.running_on.is_empty() => {}
         LossPolicy::Stop | LossPolicy::Demote => {}
-        // An unpromoted instance did not need the ticket.
+        // `loss-policy=fence` does not affect an unpromoted instance if only the promoted role needs the ticket.
         LossPolicy::Fence
             if constraint.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
         LossPolicy::Fence => {

@@ -31,7 +31,7 @@ impl WorkingSet<'_> {
         bundle.replicas.iter().find(|r| r.node == Some(nid)).and_then(|r| r.child)
     }
 
-    /// The container of the replica that a connection leads to.
+    /// For a bundle replica's connection resource, the replica's container.
     pub(crate) fn connection_container(&self, rid: ResourceIdx) -> Option<ResourceIdx> {
         let rsc = &self.rscs[rid];
         rsc.container.filter(|_| rsc.remote_node.is_some() && self.in_bundle(rid))

@@ -1,4 +1,4 @@
-//! Constraints by table index, with sets, tags and templates expanded.
+//! Constraints in terms of resource and node indexes, with sets, tags and templates expanded.
 
 use rota_cib::Text;
 use rota_cib::constraint::{LossPolicy, OrderKind, Role};
@@ -22,7 +22,7 @@ pub(crate) struct Constraints {
     pub colocs_by_primary: FxHashMap<ResourceIdx, Vec<usize>>,
     /// Orders, including the inverses of symmetrical ones.
     pub orders: Vec<OrderConstraint>,
-    /// Orders after sets with `require-all=false`.
+    /// Order constraints whose first side is a resource set with `require-all=false`.
     pub any_of_orders: Vec<AnyOfOrder>,
     /// Ticket constraints.
     pub tickets: Vec<TicketConstraint>,
@@ -47,7 +47,7 @@ impl Constraints {
 pub(crate) struct Ban {
     /// The banned resource.
     pub rid: ResourceIdx,
-    /// The node.
+    /// The node that the resource is banned from.
     pub nid: NodeIdx,
     /// The cause, for explanations.
     pub reason: BanReason,
@@ -58,13 +58,13 @@ pub(crate) struct Ban {
 pub(crate) struct LocationConstraint {
     /// The constraint's id.
     pub id: Text,
-    /// The resource.
+    /// The resource that the constraint applies to.
     pub rid: ResourceIdx,
     /// The role that the constraint applies to; `None` means any.
     pub role: Option<Role>,
     /// The score on each matching node.
     pub node_scores: Vec<(NodeIdx, i32)>,
-    /// `resource-discovery`.
+    /// The constraint's `resource-discovery` setting.
     pub discovery: Discovery,
 }
 
@@ -83,7 +83,7 @@ pub(crate) struct Coloc {
     pub dependent_role: Option<Role>,
     /// The primary's role that the constraint applies to; `None` means any.
     pub primary_role: Option<Role>,
-    /// The node attribute that must be equal; the node itself by default.
+    /// The node attribute whose value must match on both resources' nodes; `None` requires the same node.
     pub node_attribute: Option<Text>,
     /// Whether the dependent's preferences can move an active primary.
     pub influence: bool,
@@ -94,7 +94,7 @@ pub(crate) struct Coloc {
 /// The effect of a primary's blocked start on its dependent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BlockedPrimaryEffect {
-    /// None: the colocation affects only placement.
+    /// The dependent is not blocked: the colocation affects only placement.
     NoEffect,
     /// The dependent cannot start, but keeps running if it is active.
     BlockStart,
@@ -102,7 +102,7 @@ pub(crate) enum BlockedPrimaryEffect {
     StopDependent,
 }
 
-/// An order of two actions.
+/// An order constraint between two resource actions.
 #[derive(Clone, Debug)]
 pub(crate) struct OrderConstraint {
     /// The constraint's id.
@@ -115,7 +115,7 @@ pub(crate) struct OrderConstraint {
     pub then: ResourceIdx,
     /// The second action.
     pub then_action: OpKind,
-    /// Mandatory, optional or serializing.
+    /// Whether the order is mandatory, optional or serializing.
     pub kind: OrderKind,
     /// Whether the inverse order also applies.
     pub symmetrical: bool,
@@ -127,16 +127,16 @@ pub(crate) struct OrderConstraint {
     pub clone_min: usize,
 }
 
-/// An order after a set with `require-all=false`.
+/// An order constraint whose first side is a resource set with `require-all=false`.
 #[derive(Clone, Debug)]
 pub(crate) struct AnyOfOrder {
     /// The id of the set.
     pub name: Text,
-    /// The first actions, of which one is enough.
+    /// The actions of the set; any one of them satisfies the order.
     pub first: Vec<(ResourceIdx, OpKind)>,
-    /// The actions that follow.
+    /// The actions that are ordered after the set.
     pub then: Vec<(ResourceIdx, OpKind)>,
-    /// Mandatory, optional or serializing.
+    /// Whether the order is mandatory, optional or serializing.
     pub kind: OrderKind,
 }
 
@@ -149,8 +149,8 @@ pub(crate) struct TicketConstraint {
     pub ticket: Text,
     /// The resource that needs the ticket.
     pub rid: ResourceIdx,
-    /// The role that needs it; none: any.
+    /// The role that needs the ticket; `None` means any role.
     pub role: Option<Role>,
-    /// `loss-policy`.
+    /// What happens to the resource when the ticket is revoked (`loss-policy`).
     pub loss_policy: LossPolicy,
 }

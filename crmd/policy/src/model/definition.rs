@@ -37,7 +37,7 @@ pub(crate) struct MetaAttributes {
     pub priority: i32,
     /// The highest allowed role; `None` means no limit.
     pub target_role: Option<Role>,
-    /// `is-managed`.
+    /// The configured value of `is-managed`.
     pub managed: bool,
     /// Whether the resource is in maintenance: neither managed nor monitored.
     pub maintenance: bool,
@@ -47,23 +47,23 @@ pub(crate) struct MetaAttributes {
     pub migration_threshold: i32,
     /// Seconds until a failure expires; 0 means never.
     pub failure_timeout_s: i64,
-    /// `multiple-active`.
+    /// The response when the resource is active on several nodes (`multiple-active`).
     pub multiple_active: MultipleActive,
     /// Whether the resource may live-migrate.
     pub allow_migrate: bool,
     /// The precondition for starting.
     pub requires: Requires,
-    /// The default `influence` of colocations in which it is the dependent.
+    /// The default `influence` of colocations in which this resource is the dependent.
     pub critical: bool,
     /// Whether node health is ignored.
     pub allow_unhealthy: bool,
-    /// Whether its history is deleted after a stop.
+    /// Whether the resource's operation history is deleted after a stop.
     pub remove_after_stop: bool,
 }
 
 /// A primitive's configuration, shared by its instances.
 pub(crate) struct PrimitiveConf<'a> {
-    /// `ocf`, `systemd`, `stonith` …
+    /// The agent's class, such as `ocf`, `systemd` or `stonith`.
     pub class: Text,
     /// The OCF provider.
     pub provider: Option<Text>,
@@ -76,7 +76,7 @@ pub(crate) struct PrimitiveConf<'a> {
     pub utilization: NvPairs,
     /// Configured operations, each with its defaults.
     pub ops: Vec<OpConf<'a>>,
-    /// Parameters that are given by the cluster itself (bundles, connections).
+    /// Parameters that the cluster generates itself, for bundle parts and connection resources.
     pub implicit_params: NvPairs,
     /// Whether rules make the parameters depend on the node, which prevents caching.
     pub params_depend_on_node: bool,
@@ -98,7 +98,7 @@ impl PrimitiveConf<'_> {
 /// A configured operation.
 #[derive(Clone)]
 pub(crate) struct OpConf<'a> {
-    /// `start`, `monitor` …
+    /// The operation's name, such as `start` or `monitor`.
     pub name: Text,
     /// The interval; 0 for a non-recurring operation.
     pub interval_ms: u32,
@@ -117,8 +117,8 @@ pub(crate) struct OpConf<'a> {
 /// Lazily cached node-independent parameters. Probing needs them for every resource on every node.
 #[derive(Default)]
 pub(crate) struct ParamCache {
-    /// Names and values.
+    /// The resolved parameter names and values.
     pub params: OnceCell<Arc<NvPairs>>,
-    /// Their digest, shared by all non-recurring operations without parameters of their own.
+    /// The digest of `params`, shared by all non-recurring operations without parameters of their own.
     pub digest: OnceCell<Text>,
 }

@@ -1,4 +1,4 @@
-//! Nodes, and nodes as candidates.
+//! The scheduler's model of a node, and of a resource's score on a node.
 
 use rota_cib::Text;
 #[cfg(doc)]
@@ -13,11 +13,11 @@ use crate::score::INF;
 pub(crate) enum NodeType {
     /// A full member.
     Member,
-    /// Runs resources through a connection that is a resource itself.
+    /// A remote node, which runs resources through a connection resource.
     Remote,
     /// A remote node inside a resource (virtual machine or container).
     Guest,
-    /// Votes only.
+    /// A node that only votes, and runs no resources.
     Ping,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct NodeAvailability {
     pub online: bool,
     /// Whether the node must be fenced before its resources are recovered.
     pub unclean: bool,
-    /// Why it is to be fenced; the first reason counts.
+    /// Why the node must be fenced. Only the first reason is kept.
     pub fence_reason: Option<String>,
     /// Whether the node is shutting down.
     pub shutdown: bool,
@@ -57,7 +57,7 @@ pub(crate) struct Node {
     pub id: Text,
     /// The name used in constraints.
     pub name: Text,
-    /// What kind of node it is.
+    /// Whether the node is a member, remote, guest or ping node.
     pub kind: NodeType,
     /// The current availability. `Assignment` has the availability after placement.
     pub status: NodeAvailability,
@@ -81,13 +81,13 @@ pub(crate) struct Node {
     pub transient_attributes: FxHashMap<Text, Text>,
     /// Utilization attributes.
     pub capacity: Vec<(Text, i64)>,
-    /// Added to every score on this node.
+    /// The score that is added to every resource's score on this node.
     pub base_score: i32,
-    /// What its health adds to every score.
+    /// The score that the node's health adds to every resource's score on it.
     pub health_score: i32,
     /// Whether probes are enabled on this node.
     pub discovery_enabled: bool,
-    /// It only votes, and is not probed.
+    /// Whether the node is a witness, which only votes and is not probed.
     pub is_witness: bool,
     /// The connection of a remote or guest node.
     pub connection: Option<ResourceIdx>,
@@ -97,9 +97,9 @@ pub(crate) struct Node {
     pub from_bundle: bool,
     /// A remote or guest node of a Rota cluster; see [`NodeState::is_enrolled_remote`].
     pub is_native_remote: bool,
-    /// Whether it was fenced since its connection was lost.
+    /// Whether the remote node was fenced after its connection was lost.
     pub remote_was_fenced: bool,
-    /// Resources active here according to history.
+    /// The primitives that are active on this node, according to the operation history.
     pub running: Vec<ResourceIdx>,
 }
 
@@ -108,17 +108,18 @@ impl Node {
         matches!(self.kind, NodeType::Remote | NodeType::Guest)
     }
 
-    /// Whether its presence is recorded like a member's, and not inferred from a connection resource.
+    /// Whether this is a Rota remote host, whose state is recorded like a member's and not inferred from a connection
+    /// resource.
     pub fn is_native_remote_host(&self) -> bool {
         self.is_native_remote && self.kind == NodeType::Remote
     }
 
-    /// Whether it is unreachable and its fencing is withheld, so that its resources are left alone.
+    /// Whether this remote host is unreachable and its fencing is withheld, so that its resources are not recovered.
     pub fn is_fencing_withheld(&self) -> bool {
         self.is_native_remote_host() && self.pending
     }
 
-    /// Whether resources may be placed here at all.
+    /// Whether any resource may be placed on this node.
     pub fn can_run(&self, presence: &NodeAvailability) -> bool {
         presence.is_online_clean()
             && !presence.shutdown
@@ -137,25 +138,25 @@ pub(crate) enum Discovery {
     Exclusive,
 }
 
-/// A node as candidate for a resource.
+/// A resource's score and probe setting on one node.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NodeScore {
     /// The score; -INFINITY is a ban.
     pub score: i32,
     /// Whether the node is a candidate. In an opt-in cluster, this takes a location constraint.
     pub is_candidate: bool,
-    /// Whether the resource is probed there.
+    /// Whether the resource is probed on the node (`resource-discovery`).
     pub discovery: Discovery,
 }
 
 impl NodeScore {
-    /// Not a candidate.
+    /// The score entry of a node that is not a candidate for the resource.
     pub const NOT_CANDIDATE: Self =
         Self { score: 0, is_candidate: false, discovery: Discovery::Always };
-    /// A candidate without preference.
+    /// The score entry of a candidate node with a score of zero.
     pub const NEUTRAL: Self = Self { score: 0, is_candidate: true, discovery: Discovery::Always };
 
-    /// The score; minus infinity when it is no candidate.
+    /// The score, or -INFINITY if the node is not a candidate.
     pub fn effective(self) -> i32 {
         if self.is_candidate { self.score } else { -INF }
     }

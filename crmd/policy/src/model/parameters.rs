@@ -1,4 +1,4 @@
-//! What an operation is run with: parameters, options, and their digest.
+//! Resolves an operation's parameters, options and parameter digest.
 
 use std::sync::Arc;
 
@@ -13,11 +13,11 @@ use crate::nvset_resolver::{NvPairs, RuleInputs, get, parse_timeout_millis, to_m
 /// An operation of a resource, with all that its parameters depend on.
 #[derive(Clone, Copy)]
 pub(crate) struct OpCall<'n> {
-    /// The resource.
+    /// The resource that the operation runs on.
     pub rid: ResourceIdx,
-    /// The node, for rules.
+    /// The node against which parameter rules are evaluated.
     pub nid: Option<NodeIdx>,
-    /// `start`, `monitor` …
+    /// The operation's name, such as `start` or `monitor`.
     pub name: &'n str,
     /// The interval; 0 for a non-recurring operation.
     pub interval_ms: u32,

@@ -5,16 +5,16 @@ use rota_cib::{Cib, Text, options};
 use crate::nvset_resolver::{NvSetResolver, boolean, get, parse_millis, to_millis};
 use crate::score;
 
-/// What to do without quorum.
+/// The values of `no-quorum-policy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NoQuorumPolicy {
-    /// Carry on.
+    /// Continue to manage resources as if there were quorum.
     Ignore,
-    /// Keep what runs, start nothing.
+    /// Keep active resources running, and start no others.
     Freeze,
-    /// Stop everything.
+    /// Stop all resources in this partition.
     Stop,
-    /// Demote what is promoted, stop the rest only where it must.
+    /// Demote promoted instances, and stop other resources only where required.
     Demote,
     /// Fence all nodes of this partition.
     Fence,
@@ -61,13 +61,13 @@ impl PlacementStrategy {
 pub(crate) enum HealthStrategy {
     /// Ignore node health.
     None,
-    /// Red nodes run nothing.
+    /// Nodes with a red health attribute run no resources.
     MigrateOnRed,
-    /// Only green nodes run something.
+    /// Only nodes whose health attributes are all green run resources.
     OnlyGreen,
-    /// The colours have scores.
+    /// Each health colour adds a configurable score.
     Progressive,
-    /// The colours have scores, and constraints do the rest.
+    /// Health colours have configurable scores, and the administrator's constraints define the policy.
     Custom,
 }
 
@@ -86,7 +86,7 @@ impl HealthStrategy {
 /// Cluster properties with their defaults.
 #[derive(Clone, Debug)]
 pub(crate) struct Properties {
-    /// What is done without quorum.
+    /// The response to a loss of quorum (`no-quorum-policy`).
     pub no_quorum: NoQuorumPolicy,
     /// Whether lost nodes are fenced. Otherwise they are assumed to be down.
     pub fencing_enabled: bool,
@@ -114,11 +114,11 @@ pub(crate) struct Properties {
     pub remove_after_stop: bool,
     /// Whether one failed start keeps a resource off a node.
     pub start_failure_fatal: bool,
-    /// `stop-all-resources`.
+    /// Whether all resources must stop (`stop-all-resources`).
     pub stop_all: bool,
-    /// `placement-strategy`.
+    /// How node capacity affects placement (`placement-strategy`).
     pub placement: PlacementStrategy,
-    /// `node-health-strategy`.
+    /// How node health attributes affect placement (`node-health-strategy`).
     pub health: HealthStrategy,
     /// The base health score of every node.
     pub health_base: i32,
@@ -136,19 +136,19 @@ pub(crate) struct Properties {
     pub batch_limit: u32,
     /// The maximum number of concurrent migrations per node; `None` means unlimited.
     pub migration_limit: Option<u32>,
-    /// How long messages may take on top of each timeout.
+    /// The allowance for network delay that is added to each action's timeout (`cluster-delay`).
     pub cluster_delay_ms: u32,
     /// The obsolete `default-resource-stickiness`.
     pub default_stickiness: Option<i32>,
     /// The obsolete `is-managed-default`.
     pub managed_default: bool,
-    /// After how many seconds a node that does not finish joining is fenced; 0: never.
+    /// The time in seconds after which a node that has not finished joining is fenced; 0 means never.
     pub node_pending_timeout_s: i64,
     /// Whether remote nodes may be fenced without quorum.
     pub fence_remote_without_quorum: bool,
     /// Whether several nodes may be fenced at once.
     pub concurrent_fencing: bool,
-    /// Seconds by which fencing of the more important side waits.
+    /// The delay in seconds before fencing the node with the higher resource priority (`priority-fencing-delay`).
     pub priority_fencing_delay_s: u32,
     /// Whether a device has `provides=unfencing`, which makes `requires=unfencing` the default.
     pub unfencing: bool,

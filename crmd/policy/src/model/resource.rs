@@ -12,17 +12,17 @@ use super::{
 /// Options of a clone.
 #[derive(Clone, Debug)]
 pub(crate) struct CloneConf {
-    /// How many instances there are.
+    /// The maximum number of instances (`clone-max`).
     pub max: usize,
-    /// How many of them one node may have.
+    /// The maximum number of instances per node (`clone-node-max`).
     pub node_max: usize,
-    /// How many may be promoted.
+    /// The maximum number of promoted instances (`promoted-max`).
     pub promoted_max: usize,
-    /// How many of these one node may have.
+    /// The maximum number of promoted instances per node (`promoted-node-max`).
     pub promoted_node_max: usize,
     /// Whether instances can be promoted.
     pub promotable: bool,
-    /// Whether instances differ from each other, so that each is known by its number.
+    /// Whether instances are distinct and identified by their numbers (`globally-unique`).
     pub unique: bool,
     /// Whether `globally-unique` was requested, even if the agent class does not support it.
     pub unique_requested: bool,
@@ -30,7 +30,8 @@ pub(crate) struct CloneConf {
     pub ordered: bool,
     /// Whether an instance depends only on the other clone's instance on the same node.
     pub interleave: bool,
-    /// How many instances are enough for what is ordered after the clone; 0: all that can start.
+    /// How many instances must be runnable before resources ordered after the clone start (`clone-min`); 0 means all
+    /// that can start.
     pub min: usize,
 }
 
@@ -43,7 +44,7 @@ pub(crate) struct Replica {
     pub ip: Option<ResourceIdx>,
     /// The connection into the container.
     pub remote: Option<ResourceIdx>,
-    /// The instance of the bundle's resource inside.
+    /// The instance of the bundled resource that runs inside this container.
     pub child: Option<ResourceIdx>,
     /// The container's guest node.
     pub node: Option<NodeIdx>,
@@ -60,9 +61,9 @@ pub(crate) struct BundleConf {
     pub per_host: usize,
     /// How many replicas there are.
     pub max: usize,
-    /// How many of them may have a promoted instance inside; 0: there are no roles.
+    /// The maximum number of replicas with a promoted instance; 0 if the bundled resource is not promotable.
     pub promoted_max: usize,
-    /// The clone of the resource inside.
+    /// The implicit clone of the bundled resource.
     pub clone: Option<ResourceIdx>,
     /// The container image.
     pub image: Text,
@@ -80,39 +81,39 @@ pub(crate) enum ResourceKind {
 /// A resource or an instance of one.
 #[derive(Clone, Debug)]
 pub(crate) struct Rsc {
-    /// Unique name: with instance number for instances.
+    /// The unique ID, which includes the instance number of a clone instance.
     pub id: Text,
-    /// Name without instance number.
+    /// The configured ID, without an instance number.
     pub conf_id: Text,
-    /// Name in histories.
+    /// The ID under which the resource appears in operation histories.
     pub history_id: Text,
     /// The resource type.
     pub kind: ResourceKind,
-    /// The group, clone or bundle that it is part of.
+    /// The group, clone or bundle that contains this resource.
     pub parent: Option<ResourceIdx>,
-    /// Its members or instances.
+    /// The members of a group, or the instances of a clone.
     pub children: Vec<ResourceIdx>,
-    /// Its definition in `WorkingSet::prims`, if it is a primitive.
+    /// For a primitive, the index of its definition in `WorkingSet::primitives`.
     pub primitive_index: Option<usize>,
-    /// Its meta attributes.
+    /// The resource's meta attributes.
     pub meta: Arc<MetaAttributes>,
     /// Whether the resource is effectively managed. `meta.managed` is only the configured value.
     pub management: ManagementState,
     /// Whether the resource is in maintenance.
     pub maintenance: bool,
-    /// Instance of an anonymous clone (or within one).
+    /// Whether the resource is an instance of an anonymous clone, or a member of such an instance.
     pub anonymous: bool,
-    /// Instance of a clone with `globally-unique` (or within one).
+    /// Whether the resource is an instance of a `globally-unique` clone, or a member of such an instance.
     pub unique: bool,
     /// Whether clone notifications are enabled.
     pub notify: bool,
-    /// Whether it can be promoted.
+    /// Whether the resource can be promoted.
     pub promotable: bool,
     /// Whether the resource is no longer configured, or is an instance beyond `clone-max`.
     pub orphan: bool,
-    /// Its health according to the history.
+    /// The resource's health according to the operation history.
     pub condition: ResourceHealth,
-    /// Whether a failure of it was ignored because `on-fail` says so.
+    /// Whether a failure of the resource was ignored because of its `on-fail` setting.
     pub failure_ignored: bool,
     /// Why a probe could not determine the state.
     pub probe_error: Option<&'static str>,
@@ -124,21 +125,21 @@ pub(crate) struct Rsc {
     pub promotion_failed: bool,
     /// The instance is active in an unknown role, for example after a failed probe.
     pub role_is_unknown: bool,
-    /// Its role is known from the record of a start only (promotable).
+    /// Whether a promotable instance's role is inferred only from a start record.
     pub role_implied_by_start: bool,
-    /// Its highest role anywhere.
+    /// The resource's highest current role on any node.
     pub role: Role,
-    /// The highest role that its history allows, and why; `None` means no limit.
+    /// The highest role that the resource's history allows, and why; `None` means no limit.
     pub role_limit: Option<(Role, RoleLimitReason)>,
-    /// Where it is active.
+    /// The nodes on which the resource is active.
     pub running_on: Vec<NodeIdx>,
-    /// The nodes on which it was found while unmanaged. It stays there regardless of constraints.
+    /// The nodes on which the resource was found active while unmanaged. It stays there regardless of constraints.
     pub unmanaged_on: Vec<NodeIdx>,
-    /// The nodes on which its state is known.
+    /// The nodes on which the resource's state is known, so that it needs no probe.
     pub known_on: Vec<NodeIdx>,
-    /// The indices of its histories in `WorkingSet::records`, to avoid scanning them all.
+    /// The indices of the resource's entries in `WorkingSet::histories`, to avoid scanning them all.
     pub history_indices: Vec<usize>,
-    /// Nodes that it has migrated away from, and on which it has yet to be stopped.
+    /// The nodes that the resource has migrated away from, and on which it still has to be stopped.
     pub dangling_migrations: Vec<NodeIdx>,
     /// The source of a partial migration.
     pub migration_source: Option<NodeIdx>,
@@ -146,7 +147,7 @@ pub(crate) struct Rsc {
     pub migration_target: Option<NodeIdx>,
     /// The pending operation and its node.
     pub pending_task: Option<(Text, NodeIdx)>,
-    /// The node that it is locked to (`shutdown-lock`).
+    /// The node that the resource is locked to (`shutdown-lock`).
     pub lock_node: Option<NodeIdx>,
     /// The candidate nodes before constraints are applied.
     pub candidates: Scores,
@@ -154,11 +155,11 @@ pub(crate) struct Rsc {
     pub reconnect_interval_s: i64,
     /// Whether failures never expire, because a blocking failure awaits a cleanup.
     pub failures_never_expire: bool,
-    /// Fail counts: node, count, last failure.
+    /// The resource's fail count on each node that has one.
     pub fail_counts: Vec<(NodeIdx, FailCount)>,
     /// The container this resource is inside of (bundles, guest connections).
     pub container: Option<ResourceIdx>,
-    /// Resources that live inside this one.
+    /// The resources whose container this resource is.
     pub contained: Vec<ResourceIdx>,
     /// The guest or remote node that this connection serves.
     pub remote_node: Option<NodeIdx>,
@@ -171,7 +172,7 @@ pub(crate) struct FailCount {
     pub count: i32,
     /// The Unix time of the last failure; 0 if unknown.
     pub last_failure: i64,
-    /// Whether a promotion is among them.
+    /// Whether the counted failures include a failed promote.
     pub includes_promotion: bool,
 }
 
@@ -208,7 +209,7 @@ impl Rsc {
             (false, timeout) => timeout,
         }
     }
-    /// The highest role that its history allows; `None` means no limit.
+    /// The highest role that the resource's history allows; `None` means no limit.
     pub fn max_role(&self) -> Option<Role> {
         self.role_limit.map(|(role, _)| role)
     }

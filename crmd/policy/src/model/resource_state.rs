@@ -48,22 +48,23 @@ impl ManagementState {
 pub(crate) enum FencingExemption {
     /// The agent was never run: every other node would fail in the same way.
     NotExecuted,
-    /// See [`crate::Options::spared`].
+    /// The resource's failed stop has already caused a fencing; see [`crate::Options::spared`].
     AlreadyCausedFencing,
-    /// See [`crate::Options::needed`].
+    /// Fencing the node would cost the cluster its quorum; see [`crate::Options::needed`].
     NeededForQuorum,
 }
 
 /// The health of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResourceHealth {
-    /// Healthy.
+    /// The resource has no unrecovered failure.
     Healthy,
-    /// Failed, but demoted or blocked rather than stopped.
+    /// The resource has failed, and is demoted or blocked rather than stopped.
     Failed,
-    /// Not failed itself, but must stop before it starts again, for example because a resource inside it failed.
+    /// The resource has not failed but must stop before it starts again, for example because a resource inside it
+    /// failed.
     MustStop,
-    /// Failed, and must stop before it starts again.
+    /// The resource has failed, and must stop before it starts again.
     FailedMustStop,
 }
 
@@ -81,25 +82,25 @@ impl ResourceHealth {
 /// Why a resource's role is capped regardless of its scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RoleLimitReason {
-    /// The response to a failure.
+    /// The `on-fail` response to a failure limits the role.
     Failure,
-    /// It is a connection that waits until its remote node is fenced.
+    /// The resource is a connection that waits until its remote node is fenced.
     RemoteReset,
-    /// It is active in several places (`multiple-active=stop_only`).
+    /// The resource is active on several nodes, and has `multiple-active=stop_only`.
     MultiplyActive,
-    /// It is the connection to a remote node that is shutting down.
+    /// The resource is the connection to a remote node that is shutting down.
     RemoteShutdown,
 }
 
 /// Why a failure bans a resource from a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BanReason {
-    /// It could not be stopped there.
+    /// The resource failed to stop on the node.
     StopFailed,
     /// The agent returned a hard or fatal error.
     HardError,
-    /// `on-fail=ban`.
+    /// An operation with `on-fail=ban` has failed.
     OnFailBan,
-    /// `on-fail=stop`.
+    /// An operation with `on-fail=stop` has failed.
     OnFailStop,
 }

@@ -12,12 +12,12 @@ use super::{NodeIdx, NodeScore, Table};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scores {
     shared_table: Rc<Table<NodeIdx, NodeScore>>,
-    /// Overrides one row of `shared_table`.
+    /// This resource's own score on one node, which overrides the score in `shared_table`.
     node_override: Option<(NodeIdx, NodeScore)>,
 }
 
 impl Scores {
-    /// The nodes.
+    /// The indices of all nodes.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = NodeIdx> + Clone + use<> {
         self.shared_table.ids()
     }
@@ -27,7 +27,7 @@ impl Scores {
         self.ids().map(|nid| (nid, &self[nid]))
     }
 
-    /// The scores.
+    /// The score on each node, in node order.
     pub fn iter(&self) -> impl Iterator<Item = &NodeScore> {
         self.ids().map(|nid| &self[nid])
     }
@@ -46,14 +46,14 @@ impl Scores {
         Self { shared_table: Rc::clone(&self.shared_table), node_override: None }
     }
 
-    /// The nodes on which the two can differ, if they share their table.
+    /// The nodes on which `self` and `other` can differ; `None` if they do not share a score table.
     pub fn differing_nodes(&self, other: &Self) -> Option<impl Iterator<Item = NodeIdx> + use<>> {
         let own =
             [self.node_override, other.node_override].into_iter().flatten().map(|(nid, _)| nid);
         Rc::ptr_eq(&self.shared_table, &other.shared_table).then_some(own)
     }
 
-    /// Whether the two are known to be equal without a comparison of their scores.
+    /// Whether `self` and `other` share a table and have no overrides, which proves them equal without a comparison.
     pub fn is_copy_of(&self, other: &Self) -> bool {
         self.differing_nodes(other).is_some_and(|mut nodes| nodes.next().is_none())
     }
@@ -87,15 +87,15 @@ impl IndexMut<NodeIdx> for Scores {
     }
 }
 
-/// Makes one change to many resources. Consecutive ones that shared a table also share the result.
+/// Applies one score change to many resources. Consecutive resources that shared a table also share the result.
 pub(crate) struct BulkScoreUpdate<F> {
     change: F,
-    /// The last input and its result.
+    /// The last shared score table before and after the change.
     cached_result: Option<(Scores, Scores)>,
 }
 
 impl<F: Fn(&mut Table<NodeIdx, NodeScore>)> BulkScoreUpdate<F> {
-    /// `change` must depend only on the table.
+    /// Creates a bulk update. `change` must depend only on the score table, because its result is cached.
     pub const fn new(change: F) -> Self {
         Self { change, cached_result: None }
     }

@@ -5,7 +5,7 @@ use std::ops::{Index, IndexMut};
 
 /// The index of a row in a [`Table`].
 pub(crate) trait TableIndex: Copy {
-    /// Wraps a position.
+    /// Creates an index from a row's position.
     fn from_usize(index: usize) -> Self;
     /// The position of the row.
     fn as_usize(self) -> usize;
@@ -40,7 +40,7 @@ id! {
     ResourceIdx
 }
 
-/// An append-only vector with a typed index, which therefore stays valid.
+/// A vector with a typed index. It is append-only, so indices stay valid.
 #[derive(Clone, Debug)]
 pub(crate) struct Table<I, T> {
     /// The rows in index order.
@@ -72,7 +72,7 @@ impl<I: TableIndex, T> Table<I, T> {
         (0..self.rows.len()).map(I::from_usize)
     }
 
-    /// The rows.
+    /// Iterates over the rows in index order.
     pub fn iter(&self) -> std::slice::Iter<'_, T> {
         self.rows.iter()
     }

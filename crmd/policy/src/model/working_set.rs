@@ -44,9 +44,9 @@ pub(crate) struct WorkingSet<'a> {
     pub top_level: Vec<ResourceIdx>,
     /// Resource indices by id.
     pub rsc_by_id: FxHashMap<Text, ResourceIdx>,
-    /// For names of cloned primitives without instance number: the clone.
+    /// Maps the configured ID of a cloned primitive, without an instance number, to its clone.
     pub clone_by_child_id: FxHashMap<Text, ResourceIdx>,
-    /// Template id to the resources made from it; tags likewise.
+    /// Maps a template's ID to the IDs of the resources that use it.
     pub templates: FxHashMap<Text, Vec<Text>>,
     /// The resource ids in each tag.
     pub tags: FxHashMap<Text, Vec<Text>>,
@@ -58,40 +58,40 @@ pub(crate) struct WorkingSet<'a> {
     pub warnings: Vec<String>,
     /// Housekeeping that the status requires, such as clearing fail counts.
     pub cleanups: Vec<HistoryCleanup>,
-    /// By resource: names of parameters recorded as needing a restart, and as secret.
+    /// For each resource, the recorded lists of the parameters that force a restart and of the secret parameters.
     pub digest_param_names: FxHashMap<ResourceIdx, (Option<Text>, Option<Text>)>,
     /// Records of expired monitor failures. These monitors are rescheduled.
     pub expired_monitors: rustc_hash::FxHashSet<(ResourceIdx, NodeIdx, Text)>,
     /// Unexpired promotion failures by primitive id and node, since instance numbers can change.
     pub failed_promotions: rustc_hash::FxHashSet<(Text, NodeIdx)>,
-    /// Histories as found, with the instance that each was given to.
+    /// Each operation history in the CIB, with its node and the resource instance that it was matched to.
     pub histories: Vec<(ResourceIdx, NodeIdx, &'a rota_cib::status::ResourceHistory)>,
-    /// For members of anonymous clones: nodes whose state is known.
+    /// For each anonymous clone and configured primitive ID, the nodes on which the primitive's state is known.
     pub clone_probed_nodes: FxHashMap<(ResourceIdx, Text), rustc_hash::FxHashSet<NodeIdx>>,
     /// Implicit colocations, such as a replica's IP address with its container.
     pub implicit_colocations: Vec<(ResourceIdx, ResourceIdx)>,
-    /// The connections of the remote nodes that connect themselves.
+    /// The connection resources of Rota's remote nodes, which connect to the cluster on their own.
     pub connections: Vec<NativeRemoteConnection>,
 }
 
 /// An `ocf:pacemaker:remote` resource of a Rota cluster. It is only displayed.
 #[derive(Clone, Debug)]
 pub(crate) struct NativeRemoteConnection {
-    /// Its node, whose name is its id.
+    /// The remote node, whose name is also the connection resource's ID.
     pub node: NodeIdx,
     /// The member that the node is connected to.
     pub gateway: Option<Text>,
-    /// Whether it has `target-role=Stopped`.
+    /// Whether the connection resource has `target-role=Stopped`.
     pub is_disabled: bool,
-    /// Whether the cluster manages it.
+    /// Whether the cluster manages the connection resource.
     pub is_managed: bool,
 }
 
 impl NativeRemoteConnection {
-    /// The agent that it is configured with.
+    /// The agent that a connection resource is configured with.
     pub const AGENT: &'static str = "ocf:pacemaker:remote";
 
-    /// Started while its node is connected.
+    /// The connection's displayed role: Started while the remote node is connected, else Stopped.
     pub const fn role(&self) -> Role {
         if self.gateway.is_some() { Role::Started } else { Role::Stopped }
     }
@@ -100,7 +100,7 @@ impl NativeRemoteConnection {
 /// A ticket and its state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TicketInfo {
-    /// Whether this site has it.
+    /// Whether the ticket is granted to this site.
     pub granted: bool,
     /// Whether the ticket is in standby: its resources may not run, but no node is fenced.
     pub standby: bool,
@@ -118,7 +118,7 @@ pub(crate) enum HistoryCleanup {
 }
 
 impl HistoryCleanup {
-    /// Whether it clears the failures of this resource on this node.
+    /// Whether this cleanup clears the failures of `resource` on `node`.
     pub fn clears_failures_of(&self, resource: ResourceIdx, node: NodeIdx) -> bool {
         matches!(*self, Self::ClearFailures { rid, nid, .. } if rid == resource && nid == node)
     }
@@ -156,7 +156,7 @@ impl<'a> WorkingSet<'a> {
         self.rscs[rid].primitive_index.map(|p| &self.primitives[p])
     }
 
-    /// Whether it is a fence device.
+    /// Whether the resource is a fence device.
     pub fn is_fence_device(&self, rid: ResourceIdx) -> bool {
         self.conf(rid).is_some_and(PrimitiveConf::is_fence_device)
     }

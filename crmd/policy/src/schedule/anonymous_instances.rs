@@ -7,8 +7,8 @@ use crate::model::{NodeIdx, ResourceIdx};
 
 /// Maps each anonymous clone and node to the instance that is active, known or assigned there.
 ///
-/// The known instance may be a surplus one, if all others run elsewhere. The node is then not probed again, unless the
-/// probe could find a second promoted instance.
+/// The instance whose state is known may be beyond `clone-max`, if all others run elsewhere. The node is then not
+/// probed again, unless the probe could find a second promoted instance.
 pub(super) fn instances_by_node(
     world: &Assignment<'_>,
 ) -> FxHashMap<(ResourceIdx, NodeIdx), ResourceIdx> {

@@ -13,7 +13,7 @@ use crate::schedule::actions::{ActionKind, ActionReason, Actions, ParamChange};
 use crate::schedule::history_records::{differs_only_by_redaction, is_last_failure};
 use crate::schedule::{create, recurring};
 
-/// Finds recurring operations that run, and definitions that changed.
+/// Finds the active recurring operations, and the resource definitions that have changed.
 pub(crate) fn detect_changes(world: &Assignment<'_>, acts: &mut Actions) {
     for &(rid, nid, history) in &world.histories {
         check_history(world, acts, rid, nid, history);
@@ -29,7 +29,7 @@ fn check_history(
     history: &ResourceHistory,
 ) {
     let rsc = &world.rscs[rid];
-    // Nothing is compared on a node that resources are leaving.
+    // Definitions are not compared on a node that resources are leaving.
     let node = &world.nodes[nid];
     // A resource that is active on any node in maintenance is in maintenance everywhere.
     let maintained = rsc.maintenance
@@ -70,7 +70,7 @@ fn check_history(
     }
     let ops = records_since_start(world, history);
     if maintained {
-        // Monitors must not interfere with maintenance.
+        // Cancel the recurring monitors, which must not interfere with maintenance.
         for op in ops.iter().filter(|o| o.interval_ms > 0 && !is_last_failure(o)) {
             let aid = recurring::cancel(world, acts, rid, nid, &op.operation, op.interval_ms);
             acts.acts[aid].reason = Some(ActionReason::MaintenanceMode);
@@ -141,7 +141,7 @@ fn records_since_start<'h>(
 ) -> Vec<&'h OperationRecord> {
     let mut ops: Vec<&OperationRecord> = history.operations.iter().collect();
     ops.sort_by(|a, b| crate::history::compare_by_call_order(a, b));
-    // The instance table projects only the current definition and the running monitors.
+    // A history from the instance table holds only the current definition and the running monitors.
     if world.options.observed.is_some() {
         ops.retain(|op| !is_last_failure(op));
         return ops;
@@ -209,7 +209,7 @@ fn check_recurring(
         clear_stale_failures(world, acts, rid, nid);
         return;
     }
-    // A monitor whose first result was a failure has no other record, so only the marker shows its cancellation.
+    // A monitor whose first result failed has only its failure record, where a flag shows the cancellation.
     if marks::monitor_was_cancelled(op) {
         return;
     }
@@ -274,7 +274,7 @@ fn request_unfencing(
     }
 }
 
-/// Whether a resource is to run somewhere.
+/// Whether a resource will run on some node after the transition.
 fn will_run(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
     world.placement[rid].assigned.is_some() && world.placement[rid].will_run()
 }

@@ -10,7 +10,7 @@ use crate::schedule::actions::{
 };
 use crate::schedule::definition_changes::param_change_on;
 
-/// Makes the actions of a migration if the resource may migrate.
+/// Creates the live migration actions if the resource may migrate.
 pub(crate) fn create_if_migratable(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -25,8 +25,7 @@ pub(crate) fn create_if_migratable(
     }
     let is_compared = world.options.applies(LiveRule::CompleteRecovery) || world.can_run(source);
     match is_compared.then(|| param_change_on(world, rid, source)).flatten() {
-        // A migrated resource keeps its old parameters, so the change would never apply. (Pacemaker migrates it
-        // anyway.)
+        // Restart instead: a migrated resource keeps its old parameters. (Pacemaker migrates it anyway.)
         Some(ParamChange::Restart) if !partial => return,
         Some(reload @ ParamChange::Reload(_)) => {
             acts.drift.param_changes.entry(rid).or_insert(reload);
@@ -95,7 +94,7 @@ fn can_migrate(
         && world.presence[target].is_online_clean()
 }
 
-/// Decides which candidate migrations take place, after the flags are settled.
+/// Decides which candidate migrations take place, after the action flags have been propagated.
 pub(crate) fn finalize_migrations(acts: &mut Actions) {
     let mut migrations: Vec<Migration> = Vec::new();
     let successors = build_successors(acts);
@@ -194,8 +193,8 @@ fn build_successors(acts: &Actions) -> Successors {
 /// Whether the start depends on the stop through a demotion, which rules out migration.
 ///
 /// A dependent of a promoted instance cannot start until the new node is promoted, and the old node cannot be demoted
-/// until the dependent has stopped. Migrating it would break the order of demote and promote, and allow two promoted
-/// instances. An indirect dependent migrates before all of this, as in Pacemaker.
+/// until the dependent has stopped. Migrating the dependent would break the order of demote and promote, and allow two
+/// promoted instances. An indirect dependent migrates before the demote, as in Pacemaker.
 fn has_demotion_cycle(
     acts: &Actions,
     successors: &Successors,

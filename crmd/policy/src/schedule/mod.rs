@@ -1,7 +1,7 @@
 //! Creates and orders the actions of a transition.
 //!
-//! `actions` stores them and propagates their flags. `create`, `recurring`, `probe`, `definition_changes`, `fence`, `notify` and
-//! `migrate` create them. `order` and `remote` order the actions of different resources.
+//! `actions` stores the actions and propagates their flags. `create`, `recurring`, `probe`, `definition_changes`,
+//! `fence`, `notify` and `migrate` create actions. `order` and `remote` order the actions of different resources.
 
 pub(crate) mod actions;
 mod anonymous_instances;
@@ -41,7 +41,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     let world = world.with_unassigned(&unpaired);
     remote::order_remote_actions(&world, &mut acts);
     probe_order::order_probes(&world, &mut acts);
-    probe::order_after_orphans(&world, &mut acts);
+    probe::order_probes_after_orphans(&world, &mut acts);
 
     acts.propagate_flags(&world);
     create::keep_partial_stops(&mut acts);

@@ -11,10 +11,10 @@ use crate::schedule::actions::{
     ActionDetails, ActionIdx, ActionKind, Actions, DraftAction, MemberRule, edge, new_action,
 };
 
-/// One round of notifications to all instances.
+/// The pre- or post-notifications of one clone action, sent to all instances.
 #[derive(Clone, Copy)]
 struct NotifyRound {
-    /// `pre` or `post`.
+    /// The notification type: `pre` or `post`.
     stage: &'static str,
     /// The action being announced.
     action: ActionKind,
@@ -76,7 +76,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Resource
             }
         }
     }
-    // One round of notifications is over before the next begins.
+    // Each clone action's post-notifications complete before the next action's pre-notifications begin.
     for (i, &(_, _, confirmed)) in ends.iter().enumerate() {
         for &(_, pre, _) in &ends[i + 1..] {
             acts.order(confirmed, pre, edge::ORDER);

@@ -10,14 +10,14 @@ use crate::options::Semantics;
 use crate::schedule::actions::{ActionDetails, ActionKind, Actions, edge, new_action};
 use crate::schedule::anonymous_instances::instances_by_node;
 
-/// Makes the probes, node by node.
+/// Creates the probes for each node.
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
     if !world.props.startup_probes {
         return;
     }
     let instances = instances_by_node(world);
     acts.acts.reserve(estimate_probe_count(world));
-    // Each of thousands of remote nodes may have a fence device, and only members probe those.
+    // Skip fence devices on remote nodes: only members probe them, and there may be thousands.
     let is_device = |rid: ResourceIdx| world.is_fence_device(rid) && !world.rscs[rid].orphan;
     let services: Vec<ResourceIdx> =
         world.assign_order.iter().copied().filter(|&rid| !is_device(rid)).collect();
@@ -39,9 +39,9 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// A new resource may be an orphan under another name. Probed before the orphan's stop, it would
-/// count as running afterwards. An orphan of unknown state is probed first, to see if it needs a stop.
-pub(crate) fn order_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
+/// Orders a resource's probe after the probe and stop of each orphan with the same agent. The resource may be the
+/// orphan under a new name; if probed first, it would still count as running after the orphan's stop.
+pub(crate) fn order_probes_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
     if world.options.semantics != Semantics::Live {
         return;
     }
@@ -124,7 +124,7 @@ fn probe_resource(
                 {
                     probe_primitive(world, acts, child, nid);
                 }
-                // Containers are not nested; a virtual machine may have some.
+                // Do not probe containers inside a bundle replica. A virtual machine guest may host containers.
                 if world.nodes[nid].kind == NodeType::Guest && world.is_replica_node(nid) {
                     continue;
                 }
@@ -187,7 +187,7 @@ pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx
     if is_state_known(world, rid, nid) {
         return false;
     }
-    // A monitor of the stopped role runs on every node, and follows a probe.
+    // A witness is not probed, unless a Stopped-role monitor, which runs on every node, needs the probe.
     let mut ops =
         rsc.primitive_index.into_iter().flat_map(|prim| world.primitives[prim].ops.iter());
     let is_exempt = world.nodes[nid].is_witness && !ops.any(|op| op.role == Some(Role::Stopped));

@@ -61,8 +61,8 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// An instance that may be active may also be promoted. The promotion of another one waits for its
-/// probe, even if no instance starts.
+/// The clone's promotions that wait for `probe` even if no instance starts, because an instance that may be active may
+/// also be promoted.
 fn waiting_promotions(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -86,7 +86,7 @@ fn actions_awaiting_probe(
     };
     let parent = world.rscs[rid].parent;
     match world.instance_owner(rid).filter(|&owner| world.rscs[owner].is_clone()) {
-        // An instance may be found anywhere: all instances wait.
+        // A probe may find an instance on any node, so the start of the whole clone waits.
         Some(clone) => {
             add(clone, ActionKind::Start, edge::ORDER);
             if parent == Some(clone) {
@@ -109,7 +109,8 @@ fn actions_awaiting_probe(
     thens
 }
 
-/// The stops of dependents that restart if this resource starts. Only the probes show whether it has to start.
+/// The stops of the dependents that restart if `rid` starts. They wait for its probes, which show whether it must
+/// start.
 fn dependent_stops(
     world: &Assignment<'_>,
     acts: &Actions,

@@ -1,5 +1,5 @@
-//! Adjusts pseudo-actions to match Pacemaker's recorded graphs, which users and tools compare with ours. This does not
-//! change which real actions run.
+//! Adjusts pseudo-actions to match Pacemaker's recorded graphs, which users and tools compare with Rota's. This does
+//! not change which real actions run.
 //!
 //! A removed pseudo-action passes its predecessors on to its successors, so no ordering is lost.
 
@@ -14,7 +14,7 @@ use crate::schedule::actions::{
 };
 use crate::schedule::notify::any_member_scheduled;
 
-/// Adds and removes pseudo-actions after everything else is settled.
+/// Adds and removes pseudo-actions, as the last step of scheduling.
 pub(super) fn adjust_pseudo_actions(world: &Assignment<'_>, acts: &mut Actions) {
     keep_group_pseudos(world, acts);
     keep_partial_clone_starts(world, acts);
@@ -234,7 +234,7 @@ fn are_all_partly_demoted(world: &Assignment<'_>, acts: &Actions, demote: &Draft
         && demoted.all(|group| is_partly_demoted(world, acts, group))
 }
 
-/// Whether a remote node is in maintenance, and its state does not say so yet.
+/// Whether a remote node is in maintenance and its `node_state` does not have `node_in_maintenance` set yet.
 fn enters_maintenance(world: &Assignment<'_>, node: &Node) -> bool {
     let state = || world.cib.status.nodes.iter().find(|s| s.id == node.id || s.uname == node.name);
     let is_maintenance_flag = |(name, value): &(rota_cib::Text, rota_cib::Text)| {

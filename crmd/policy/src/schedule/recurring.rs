@@ -1,4 +1,4 @@
-//! Recurring operations: the ones to start, the ones to cancel.
+//! Decides which recurring operations to start and which to cancel.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -83,7 +83,7 @@ fn is_op_recorded(
     name: &str,
     interval: u32,
 ) -> bool {
-    // The instance table projects a record for every monitor that runs.
+    // With the instance table, ignore `last_failure` records: every running monitor has its own record.
     records_of(world, rid, nid, name, interval)
         .any(|op| world.options.observed.is_none() || !is_last_failure(op))
 }
@@ -272,7 +272,7 @@ fn schedule_stopped_monitors(
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let here = world.placement[rid].assigned == Some(nid) && world.placement[rid].will_run();
-        // The monitor would find the unmanaged resource running and report a failure.
+        // Skip nodes where the resource runs unmanaged: the Stopped-role monitor would report a failure.
         let runs_unmanaged =
             !world.rscs[rid].is_managed() && world.rscs[rid].running_on.contains(&nid);
         if here || runs_unmanaged || !world.presence[nid].is_online_clean() || node.pending {

@@ -4,7 +4,7 @@ use crate::assign::Assignment;
 use crate::model::{NodeIdx, NodeType, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, edge, new_action};
 
-/// Orders all actions of one kind before all of another.
+/// Orders every `first_verb` action of the resource `first` before every `then_verb` action of `then`.
 pub(crate) fn order_pairwise(
     acts: &mut Actions,
     first: ResourceIdx,
@@ -31,14 +31,14 @@ fn starts_or_placeholder(acts: &mut Actions, rid: ResourceIdx) -> Vec<ActionIdx>
     vec![acts.add(placeholder)]
 }
 
-/// When a remote or guest node is reachable.
+/// When a remote or guest node is reachable during the transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reachability {
     /// The connection is up.
     Connected,
-    /// After the connection has started.
+    /// The node is reachable only after its connection has started.
     AfterConnect,
-    /// Never: fencing the node stops its resources.
+    /// The node is not reachable, so only fencing can stop its resources.
     Unreachable,
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn order_remote_actions(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Starts a guest's connection after its container, and stops it before.
+/// Orders a guest's connection to start after its container starts, and to stop before the container stops.
 fn order_with_container(
     world: &Assignment<'_>,
     acts: &mut Actions,

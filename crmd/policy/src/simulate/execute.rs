@@ -1,4 +1,4 @@
-//! Executing a graph on a Cib: results are written into the status.
+//! Simulates the execution of a transition graph, writing the results into a CIB's status section.
 
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Text};
@@ -9,7 +9,7 @@ use smol_str::format_smolstr;
 
 use crate::options::Options;
 
-/// Operations that are to fail: key such as `web_start_0`, node, exit code.
+/// The operations that a simulation makes fail, each as a key such as `web_start_0`, a node and an exit code.
 pub type InjectedFailures = Vec<(String, String, i32)>;
 
 /// Simulates a graph in passes, running each action once its inputs are complete.
@@ -55,13 +55,13 @@ fn history_ids(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
     world.histories.iter().map(|(_, _, history)| history.id.clone()).collect()
 }
 
-/// The resource name to print: the history's if there is one, otherwise the instance's.
+/// The resource name to print: the history ID if such a history exists, otherwise the instance ID.
 fn display_name(recorded_ids: &FxHashSet<Text>, op: &ResourceOp) -> Text {
     let instance = op.instance.as_ref().unwrap_or(&op.resource);
     if recorded_ids.contains(&op.resource) { op.resource.clone() } else { instance.clone() }
 }
 
-/// What is printed for an action.
+/// The line that `crm_simulate` prints for an action.
 fn render_action(recorded_ids: &FxHashSet<Text>, action: &Action) -> Option<String> {
     let node = action.node.as_ref().map_or("", |n| n.as_str());
     Some(match &action.task {
@@ -229,7 +229,7 @@ fn record_operation(
     history.operations.retain(|o| {
         !(o.op_status == -1 && o.operation == op.operation && o.interval_ms == op.interval)
     });
-    // A reload leaves the resource as a start with these parameters would have.
+    // Record a reload as a start, since it leaves the resource running with the new parameters.
     let task =
         if op.kind() == OpKind::ReloadAgent { OpKind::Start.into() } else { op.operation.clone() };
     let mut record = OperationRecord {

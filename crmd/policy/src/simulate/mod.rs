@@ -1,4 +1,4 @@
-//! Running a plan without a cluster: the status as text, the graph executed on a Cib.
+//! Simulates a transition without a cluster: renders the status as text, and executes the graph against a CIB.
 
 mod execute;
 mod modify;
@@ -24,7 +24,7 @@ pub fn status(cib: &Cib, now: WallTime, options: &Options) -> (Option<String>, S
     (render::header(&tree), render::status(&tree))
 }
 
-/// [`status`] and [`crate::plan`] at once. Reading the history takes longer than either.
+/// Computes [`status`] and [`crate::plan`] together, so that the history, the slowest part, is read only once.
 pub fn status_and_plan(
     cib: &Cib,
     now: WallTime,

@@ -8,7 +8,7 @@ use smol_str::format_smolstr;
 
 use crate::history::find_primitive;
 
-/// Sets the membership of a node: in_ccm, crmd, join, expected.
+/// Sets a node's `in_ccm`, `crmd`, `join` and `expected` status attributes to `values`, in that order.
 pub fn set_node(cib: &mut Cib, name: &str, values: [&str; 4]) {
     let id = cib
         .config
@@ -28,7 +28,7 @@ pub fn set_node(cib: &mut Cib, name: &str, values: [&str; 4]) {
     (state.in_ccm, state.crmd, state.join, state.expected) = (in_ccm, crmd, join, expected);
 }
 
-/// Forgets history and transient attributes of a node.
+/// Clears a node's operation history and transient attributes.
 pub fn forget_node(cib: &mut Cib, name: &str) {
     if let Some(state) = cib.status.nodes.iter_mut().find(|s| s.uname == name) {
         state.history.clear();
@@ -36,7 +36,7 @@ pub fn forget_node(cib: &mut Cib, name: &str) {
     }
 }
 
-/// Changes a ticket.
+/// Sets a ticket's granted and standby flags, creating the ticket if necessary. `None` leaves a flag unchanged.
 pub fn set_ticket(cib: &mut Cib, name: &str, granted: Option<bool>, standby: Option<bool>) {
     let index = match cib.status.tickets.iter().position(|t| t.id == name) {
         Some(index) => index,
@@ -64,7 +64,7 @@ pub enum InjectError {
          web_monitor_10000)"
     )]
     Key,
-    /// Nothing of this name is configured.
+    /// No resource with the given name is configured.
     #[error("no resource '{0}'")]
     Resource(String),
 }
@@ -73,7 +73,7 @@ pub enum InjectError {
 /// attribute set.
 ///
 /// # Errors
-/// If the key is malformed or the resource is not configured. The CIB is then unchanged.
+/// Fails, leaving the CIB unchanged, if the key is malformed or the resource is not configured.
 pub fn inject(
     cib: &mut Cib,
     key: &str,

@@ -21,7 +21,7 @@ pub(super) fn header(tree: &StatusTree) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join("\n\n"))
 }
 
-/// Node list and resources.
+/// Renders the node list and the full list of resources.
 pub(super) fn status(tree: &StatusTree) -> String {
     let mut out = bullet_line(1, "Node List:");
     out.push_str(&render_nodes(tree, 2));

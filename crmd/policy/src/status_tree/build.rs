@@ -45,7 +45,7 @@ pub(crate) fn from_working_set(world: &WorkingSet<'_>) -> StatusTree {
     }
 }
 
-/// An orphan is shown only while it is active or failed.
+/// Whether a resource is shown in the status. An orphan is shown only while it is active or failed.
 fn is_shown(world: &WorkingSet<'_>, rid: ResourceIdx) -> bool {
     let rsc = &world.rscs[rid];
     !rsc.orphan || !rsc.running_on.is_empty() || rsc.has_failed()
@@ -68,7 +68,7 @@ fn node_status(world: &WorkingSet<'_>, nid: NodeIdx) -> Node {
             NodeType::Guest => NodeKind::Guest,
             NodeType::Ping => NodeKind::Ping,
         },
-        // Masakari evacuates a host that is shown offline, which is safe only after its fencing.
+        // Show an unclean remote host as online until it is fenced, because Masakari evacuates offline hosts.
         online: node.status.online || node.is_native_remote_host() && node.status.unclean,
         pending: node.pending,
         unclean: node.status.unclean,
@@ -160,7 +160,7 @@ fn resource_status(world: &WorkingSet<'_>, rid: ResourceIdx) -> ResourceStatus {
     }
 }
 
-/// A clone instance; `None` for an inactive orphan.
+/// The status of a clone instance; `None` for an inactive orphan.
 fn clone_instance_status(world: &WorkingSet<'_>, rid: ResourceIdx) -> Option<ResourceStatus> {
     let is_active = world.leaves(rid).iter().any(|&leaf| world.rscs[leaf].is_active());
     (is_active || !world.rscs[rid].orphan).then(|| resource_status(world, rid))

@@ -13,11 +13,11 @@ pub(crate) use build::from_working_set;
 /// Nodes and resources at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StatusTree {
-    /// All nodes, by name.
+    /// All nodes, sorted by name.
     pub nodes: Vec<Node>,
     /// Resources in configured order, followed by orphans.
     pub resources: Vec<ResourceStatus>,
-    /// How many instances there are.
+    /// The total number of resource instances.
     pub count: usize,
     /// The number of disabled instances.
     pub disabled: usize,
@@ -35,39 +35,39 @@ pub enum NodeKind {
     /// A full member.
     #[default]
     Member,
-    /// Runs resources through a connection.
+    /// A remote node, which runs resources through a connection.
     Remote,
     /// A remote node inside a container resource.
     Guest,
-    /// Votes only.
+    /// A node that only votes, and runs no resources.
     Ping,
 }
 
 /// The worst value among a node's health attributes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    /// Healthy, or not reported.
+    /// The node is healthy, or reports no health attribute.
     #[default]
     Green,
-    /// Degraded.
+    /// The node is degraded.
     Yellow,
-    /// Unhealthy.
+    /// The node is unhealthy.
     Red,
 }
 
-/// A node.
+/// The displayed status of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "displays have one attribute for each")]
 pub struct Node {
-    /// Name.
+    /// The node's name.
     pub name: Text,
     /// The node id.
     pub id: Text,
-    /// The node type.
+    /// Whether the node is a member, remote, guest or ping node.
     pub sort: NodeKind,
-    /// Whether resources can run there now.
+    /// Whether the node is shown as online.
     pub online: bool,
-    /// Whether it is about to become a member.
+    /// Whether the node is still joining the cluster.
     pub pending: bool,
     /// Whether the node must be fenced.
     pub unclean: bool,
@@ -81,17 +81,17 @@ pub struct Node {
     pub shutdown: bool,
     /// Whether the node is expected to be online.
     pub expected_up: bool,
-    /// Its health.
+    /// The worst value among the node's health attributes.
     pub health: Health,
     /// Whether a `node-health-strategy` is set.
     pub health_counts: bool,
-    /// How many instances are active there.
+    /// The number of resource instances that are active on the node.
     pub running: usize,
     /// A guest's container resource and its host.
     pub container: Option<(Text, Option<Text>)>,
 }
 
-/// A resource as it is shown.
+/// The displayed status of a resource of any kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResourceStatus {
     /// A primitive.
@@ -107,37 +107,37 @@ pub enum ResourceStatus {
 /// The fields common to groups, clones and bundles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CollectiveInfo {
-    /// Its id; with the number of an instance for a cloned group.
+    /// The resource's ID, which includes the instance number of a cloned group.
     pub id: Text,
-    /// Whether it is managed.
+    /// Whether the group, clone or bundle is managed.
     pub managed: bool,
-    /// Whether it is in maintenance.
+    /// Whether the group, clone or bundle is in maintenance.
     pub maintenance: bool,
     /// The configured `target-role`.
     pub target_role: Option<Role>,
 }
 
-/// A group.
+/// The displayed status of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Group {
-    /// Id and state.
+    /// The ID and state of the group itself.
     pub whole: CollectiveInfo,
     /// The members in order.
     pub members: Vec<Instance>,
 }
 
-/// A clone.
+/// The displayed status of a clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CloneSet {
-    /// Id and state.
+    /// The ID and state of the clone itself.
     pub whole: CollectiveInfo,
     /// The id of the cloned resource.
     pub child: Text,
-    /// Whether it can be promoted.
+    /// Whether the clone is promotable.
     pub promotable: bool,
     /// Whether the clone is globally unique.
     pub unique: bool,
-    /// How many instances there may be.
+    /// The maximum number of instances (`clone-max`).
     pub max: usize,
     /// The instances, which are primitives or groups.
     pub instances: Vec<ResourceStatus>,
@@ -145,12 +145,12 @@ pub struct CloneSet {
     pub stopped_on: Vec<Text>,
 }
 
-/// A bundle.
+/// The displayed status of a bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Bundle {
-    /// Id and state.
+    /// The ID and state of the bundle itself.
     pub whole: CollectiveInfo,
-    /// `docker`, `podman` or `rkt`.
+    /// The container engine: `docker`, `podman` or `rkt`.
     pub kind: Text,
     /// The image of the containers.
     pub image: Text,
@@ -163,11 +163,11 @@ pub struct Bundle {
 /// One replica of a bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Replica {
-    /// Its address, if it has one of its own.
+    /// The replica's IP address, if it has its own.
     pub address: Option<Text>,
     /// The IP address resource.
     pub ip: Option<Instance>,
-    /// The service inside.
+    /// The instance of the bundled resource that runs inside the container.
     pub child: Option<Instance>,
     /// The container.
     pub container: Instance,
@@ -175,51 +175,51 @@ pub struct Replica {
     pub remote: Option<Instance>,
 }
 
-/// A service, or an instance of one.
+/// The displayed status of a primitive or clone instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "displays have one attribute for each")]
 pub struct Instance {
-    /// Its id, without the number of an instance.
+    /// The resource ID without an instance number.
     pub id: Text,
-    /// Its id with the number, where there is one.
+    /// The resource ID, including the instance number of a clone instance.
     pub full_id: Text,
-    /// Whether instances are told apart by their numbers.
+    /// Whether the instance is displayed by its full ID, which is false for anonymous clone instances.
     pub numbered: bool,
-    /// `ocf:heartbeat:IPaddr2`.
+    /// The resource agent, such as `ocf:heartbeat:IPaddr2`.
     pub agent: Text,
-    /// Its role.
+    /// The instance's current role.
     pub role: Role,
     /// The configured `target-role`.
     pub target_role: Option<Role>,
-    /// Whether it can be promoted.
+    /// Whether the instance can be promoted.
     pub promotable: bool,
-    /// Names of the nodes where it is active.
+    /// The names of the nodes on which the instance is active.
     pub nodes: Vec<Text>,
-    /// Whether the one node where it is active is online.
+    /// Whether the instance is active on exactly one node, and that node is online.
     pub on_online: bool,
-    /// Whether the one node where it is active is lost and may still run it.
+    /// Whether the instance is active on exactly one node, and that node is offline and unclean.
     pub on_unclean: bool,
-    /// Whether the one node where it is active is a guest that is down.
+    /// Whether the instance is active on exactly one node, and that node is an offline guest node.
     pub on_lost_guest: bool,
     /// The pending operation and its node.
     pub pending: Option<(Text, Text)>,
-    /// Whether it failed.
+    /// Whether the instance has failed.
     pub failed: bool,
     /// Whether a failure was ignored because of `on-fail=ignore`.
     pub failure_ignored: bool,
     /// Why a probe could not determine the state.
     pub probe_error: Option<&'static str>,
-    /// Whether it is managed.
+    /// Whether the cluster manages the instance.
     pub managed: bool,
-    /// Whether it or its node is in maintenance.
+    /// Whether the instance or its node is in maintenance.
     pub maintenance: bool,
-    /// Whether it is blocked.
+    /// Whether the instance is blocked, so that the cluster takes no action on it.
     pub blocked: bool,
-    /// Whether it is no longer configured.
+    /// Whether the instance is no longer configured.
     pub orphan: bool,
-    /// Whether it is the connection to a guest node.
+    /// Whether the resource is the connection to a guest node.
     pub connects_guest: bool,
-    /// The node that it is locked to (`shutdown-lock`).
+    /// The node that the instance is locked to (`shutdown-lock`).
     pub locked_to: Option<Text>,
 }
 
@@ -252,12 +252,12 @@ impl Default for Instance {
 }
 
 impl Instance {
-    /// Whether it has `target-role=Stopped`.
+    /// Whether the instance has `target-role=Stopped`.
     pub fn is_disabled(&self) -> bool {
         self.target_role == Some(Role::Stopped)
     }
 
-    /// Whether it is active anywhere.
+    /// Whether the instance is active on any node.
     pub fn is_active(&self) -> bool {
         !self.nodes.is_empty()
     }
@@ -269,7 +269,7 @@ impl Instance {
 }
 
 impl CollectiveInfo {
-    /// Whether it has `target-role=Stopped`.
+    /// Whether the group, clone or bundle has `target-role=Stopped`.
     pub fn is_disabled(&self) -> bool {
         self.target_role == Some(Role::Stopped)
     }
@@ -293,7 +293,7 @@ impl ResourceStatus {
         }
     }
 
-    /// All instances inside.
+    /// All primitive instances that this resource consists of.
     pub fn instances(&self) -> Vec<&Instance> {
         match self {
             Self::Primitive(instance) => vec![instance],
@@ -303,7 +303,7 @@ impl ResourceStatus {
         }
     }
 
-    /// Whether any of its instances is active.
+    /// Whether any instance of the resource is active.
     pub fn is_active(&self) -> bool {
         self.instances().iter().any(|instance| instance.is_active())
     }

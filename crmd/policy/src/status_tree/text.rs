@@ -11,7 +11,7 @@ use crate::unpack::nodes::compare_names;
 
 pub use crate::compat::status_tree_text_aliases::*;
 
-/// How much is shown.
+/// Selects what the text status includes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DisplayOptions {
     /// Whether to include inactive resources.
@@ -34,7 +34,7 @@ pub fn bullet_line(depth: usize, text: &str) -> String {
     format!("{}* {text}\n", "  ".repeat(depth))
 }
 
-/// What kind of node it is, as displays call it.
+/// The label for a node's type: `Node`, `RemoteNode` or `GuestNode`.
 pub const fn node_type_label(node: &Node) -> &'static str {
     match node.sort {
         NodeKind::Member | NodeKind::Ping => "Node",
@@ -102,7 +102,7 @@ pub fn render_nodes(tree: &StatusTree, depth: usize) -> String {
 /// Renders a resource and its descendants.
 pub fn render_resource(status: &ResourceStatus, depth: usize, options: DisplayOptions) -> String {
     match status {
-        // A guest's connection is shown as the guest.
+        // Omit a guest's connection resource, because the guest node is shown instead.
         ResourceStatus::Primitive(item) if item.connects_guest => String::new(),
         ResourceStatus::Primitive(item) => bullet_line(depth, &render_instance(item, options)),
         ResourceStatus::Group(item) => render_group(item, depth, options),
@@ -111,7 +111,7 @@ pub fn render_resource(status: &ResourceStatus, depth: usize, options: DisplayOp
     }
 }
 
-/// Flags of a collective resource in parentheses.
+/// Renders the flags of a group, clone or bundle in parentheses, such as ` (promotable, disabled)`.
 fn render_flags(
     collective: &CollectiveInfo,
     leading_flags: &[(bool, &'static str)],
@@ -224,7 +224,7 @@ fn render_bundle(bundle: &Bundle, depth: usize, options: DisplayOptions) -> Stri
             out.extend(parts);
             continue;
         }
-        // The replica's name and host stand for the instance inside.
+        // Show the bundled instance's state under the replica's name and host.
         let inside = replica.child.as_ref().filter(|_| replica.remote.is_some());
         let mut status = inside.unwrap_or(&replica.container).clone();
         let container = &replica.container;
@@ -238,7 +238,7 @@ fn render_bundle(bundle: &Bundle, depth: usize, options: DisplayOptions) -> Stri
     out
 }
 
-/// A service's line.
+/// Renders the status line of a primitive or clone instance.
 pub fn render_instance(instance: &Instance, options: DisplayOptions) -> String {
     let location = match instance.nodes.as_slice() {
         [node] if options.places => Some(node.as_str()),
@@ -274,7 +274,7 @@ pub fn pending_label(task: &str) -> Option<&'static str> {
     })
 }
 
-/// Agent, role, place and flags.
+/// Renders an instance's agent, role, node and flags.
 fn describe_instance(
     instance: &Instance,
     location: Option<&str>,

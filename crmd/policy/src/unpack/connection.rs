@@ -16,7 +16,7 @@ use crate::model::{
 use crate::nvset_resolver::{NvPairs, get};
 use crate::unpack::resources::{self, CloneFlags, NewResource, ResourceBuilder};
 
-/// Adds a node that is not configured. By default it is no candidate for existing resources.
+/// Adds a node that is not in the configuration. It is not a placement candidate for existing resources.
 pub(crate) fn add_node(world: &mut WorkingSet<'_>, name: Text, kind: NodeType) -> NodeIdx {
     let nid = world.nodes.next_id();
     let mut node = crate::unpack::nodes::new_node(name.clone(), name.clone(), kind);
@@ -31,7 +31,8 @@ pub(crate) fn add_node(world: &mut WorkingSet<'_>, name: Text, kind: NodeType) -
     nid
 }
 
-/// The connection of a remote node that connects itself. It gets no row and no actions.
+/// Unpacks `resource` if it is the connection of a Rota remote node. Such a node connects by itself, so its connection
+/// is not in the resource table and gets no actions.
 pub(crate) fn native_connection<'a>(
     builder: &ResourceBuilder<'_, 'a>,
     resource: &'a Resource,
@@ -57,8 +58,8 @@ pub(crate) fn native_connection<'a>(
     })
 }
 
-/// A node whose connection is unmanaged is in maintenance. One whose connection is disabled or deleted
-/// is shut down.
+/// Puts a Rota remote node in maintenance if its connection resource is unmanaged, and shuts it down if that resource
+/// is disabled or deleted.
 pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>) {
     if !world.nodes.iter().any(|node| node.is_native_remote_host()) {
         return;
@@ -77,7 +78,7 @@ pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>) {
     }
 }
 
-/// Ties remote and guest nodes to their connections.
+/// Links remote and guest nodes to their connection resources, creating the implicit connections of guests.
 pub(crate) fn link_connections(world: &mut WorkingSet<'_>) {
     reserve_replica_nodes(world);
     for rid in world.rscs.ids() {
@@ -109,7 +110,7 @@ pub(crate) fn link_connections(world: &mut WorkingSet<'_>) {
         world.nodes[nid].container = Some(rid);
         world.rscs[connection].remote_node = Some(nid);
     }
-    // A container named by a meta attribute.
+    // Link each resource to the container that its `container` meta attribute names.
     for rid in world.rscs.ids() {
         let Some(name) = get(&world.rscs[rid].meta.pairs, "container").cloned() else { continue };
         if world.rscs[rid].container.is_none()
@@ -183,11 +184,11 @@ fn add_guest_connection(
 
 /// The definition of an implicit connection resource.
 pub(crate) struct ConnectionSpec<'c> {
-    /// Parameters that the connection gets.
+    /// The connection resource's parameters.
     pub params: NvPairs,
-    /// Its meta attributes.
+    /// The connection resource's meta attributes.
     pub meta: NvPairs,
-    /// How long it may take to connect.
+    /// The timeout of the connection resource's start operation.
     pub start_timeout: &'c str,
     /// The guest's container resource.
     pub container: ResourceIdx,
@@ -195,7 +196,7 @@ pub(crate) struct ConnectionSpec<'c> {
     pub bundle: Option<ResourceIdx>,
 }
 
-/// Makes the connection to a node of that name.
+/// Creates the implicit connection resource for the guest node `name`.
 pub(crate) fn add_connection(
     world: &mut WorkingSet<'_>,
     name: &Text,

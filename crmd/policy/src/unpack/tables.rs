@@ -1,4 +1,4 @@
-//! Builds the tables from the configuration and the node states.
+//! Builds the scheduler's working set from the configuration and the node states.
 
 use rota_cib::Cib;
 use rota_cib::resource::{Primitive, Resource};
@@ -10,7 +10,7 @@ use super::resources::{CloneFlags, InheritedAttributes, ResourceBuilder};
 use crate::model::{Constraints, Properties, Table, TicketInfo, WorkingSet};
 use crate::nvset_resolver::NvSetResolver;
 
-/// Reads nodes and resources.
+/// Builds a working set with the CIB's nodes and resources, but without history or constraints.
 pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> WorkingSet<'a> {
     let resolver = NvSetResolver::new(cib, now, zone);
     let props = Properties::from_cib(cib, &resolver);

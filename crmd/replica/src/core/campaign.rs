@@ -45,8 +45,8 @@ impl<S: LogStore> Replica<S> {
         }
         let term = self.raw_node.raft.term;
         if self.raw_node.raft.state == StateRole::Follower {
-            // Ends the lease, so that this replica grants the vote that it would refuse while it
-            // hears a leader (Raft §6: disruptive servers).
+            // Forget the leader, because a follower with a live leader refuses to grant votes (Raft §6: disruptive
+            // servers).
             self.raw_node.raft.become_follower(term, raft::INVALID_ID);
         }
         self.elector.on_leader_lost(lost, term, rank);

@@ -14,8 +14,8 @@ impl<S: LogStore> Replica<S> {
         self.must_save_commit = true;
     }
 
-    /// Otherwise the last entry of an idle log would pass for uncommitted after a restart, and a leader
-    /// that was restored from an old disk could overwrite it unnoticed.
+    /// Periodically requests a save of the commit index. Without it, the last entry of an idle log would appear
+    /// uncommitted after a restart, and a leader restored from an old disk could overwrite it unnoticed.
     pub(super) const fn limit_commit_lag(&mut self) {
         self.must_save_commit |= self.ticks.is_multiple_of(COMMIT_LAG_TICKS);
     }

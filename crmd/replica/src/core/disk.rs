@@ -29,7 +29,7 @@ impl<S: LogStore> Replica<S> {
         (*term == self.raw_node.raft.term).then_some(LogIndex(*index))
     }
 
-    /// Releases what has waited for the syncs that are now complete.
+    /// Sends the messages that waited for completed syncs, and counts a leader's synced entries towards commit.
     pub(super) fn poll_disk(&mut self, out: &mut Vec<Effect>) {
         self.unsynced.update_progress(self.raw_node.store().store.sync_progress());
         for message in self.unsynced.take_messages() {

@@ -59,8 +59,8 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// The lowest acceptable ID for a new store of this node. The ID that it chose may be too low, because it derives
-    /// from the node's clock.
+    /// The lowest acceptable ID for a new store of `node`. A node derives its store ID from its clock, so its own
+    /// choice may be too low.
     #[must_use]
     pub fn min_store_id(&self, node: NodeId) -> StoreId {
         let id = u64::from(node.0);
@@ -71,7 +71,7 @@ impl<S: LogStore> Replica<S> {
     /// Raises the ID of an empty store. A store with a log is unchanged.
     ///
     /// # Errors
-    /// The disk's.
+    /// Fails if the store cannot be written.
     pub fn raise_store_id(&mut self, store: StoreId) -> Result<(), Error> {
         if self.configs_by_index.is_empty() && store > self.store_id {
             self.raw_node.mut_store().store.renumber(store)?;
@@ -99,8 +99,8 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// Hands the leadership over to that voter. Proposals are refused until it is done or, after
-    /// one election time, given up.
+    /// Transfers leadership to the voter `to`. Proposals are refused until the transfer completes, or is abandoned
+    /// after one election timeout.
     ///
     /// # Errors
     /// When this replica does not lead.
@@ -141,7 +141,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Expires all contacts, after a long time without ticks.
+    /// Expires the last contact with every peer. Call it after a long time without ticks.
     pub fn expire_contacts(&mut self) {
         self.ticks += self.lease_ticks() + 1;
     }
@@ -163,13 +163,13 @@ impl<S: LogStore> Replica<S> {
         since >= self.config.compact_entries || self.bytes_since_snapshot >= limits::COMPACT_BYTES
     }
 
-    /// Replaces the log up to `upto`, which was handed out, by the caller's state at that entry.
-    /// `keep_entries` older entries stay for followers that are a little late. Flush afterwards.
-    /// Where there is a snapshot at that entry already it stays.
+    /// Replaces the log up to the applied entry `upto` with a snapshot of the caller's state at that entry.
+    /// `keep_entries` older entries are kept for lagging followers. An existing snapshot at `upto` is kept. Flush
+    /// afterwards.
     ///
     /// # Errors
-    /// [`Error::Inconsistent`] if `upto` was not handed out or is older than the last snapshot
-    /// (nothing was changed); the disk's.
+    /// [`Error::Inconsistent`] if `upto` is not applied yet or precedes the last snapshot (nothing was changed), or a
+    /// disk error.
     pub fn compact(&mut self, upto: LogIndex, snapshot: Vec<u8>) -> Result<(), Error> {
         let index = upto.0;
         let old = self.store().snapshot_meta().index;
@@ -307,7 +307,7 @@ impl<S: LogStore> Replica<S> {
             });
         self.requested_changes = requests;
         if let Some(change) = change {
-            // Refused only while leadership is handed over; asked again at the next flush.
+            // The proposal fails only during a leadership transfer; the next flush retries it.
             let _ = self.raw_node.propose_conf_change(Vec::new(), types::change_to_raft(&change));
         }
     }
@@ -326,7 +326,7 @@ impl<S: LogStore> Replica<S> {
         CatchUpStatus { caught_up: caught_up && reachable }
     }
 
-    /// raft-rs cannot lead a membership without itself.
+    /// Steps down if this leader is no longer a voter, which raft-rs does not support.
     pub(super) fn step_down_if_removed(&mut self) {
         let raft = &mut self.raw_node.raft;
         if raft.state == StateRole::Leader && !raft.promotable() {
@@ -342,7 +342,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// raft-rs would wait indefinitely for the acknowledgement of a lost snapshot.
+    /// Reports timed-out snapshots as failed; raft-rs would otherwise wait for their acknowledgement forever.
     pub(super) fn retry_snapshots(&mut self) {
         let mut transfers = std::mem::take(&mut self.transfers);
         let (is_leader, progress) = (self.require_leader().is_ok(), self.raw_node.raft.prs());

@@ -17,7 +17,7 @@ impl<S: LogStore> Replica<S> {
     /// that everyone begins with.
     ///
     /// # Errors
-    /// [`Error::NotEmpty`] if the store holds a log; the disk's.
+    /// [`Error::NotEmpty`] if the store holds a log, or a disk error.
     pub fn bootstrap(config: Config, store: S, snapshot: Vec<u8>) -> Result<Self, Error> {
         Self::bootstrap_after(config, store, snapshot, LogIndex(0), Term(0))
     }
@@ -45,8 +45,8 @@ impl<S: LogStore> Replica<S> {
         Self::open(config, store)
     }
 
-    /// [`Self::bootstrap_after`] for a running replica whose store is empty. The caller must ensure
-    /// that no other replica of the cluster has a log, or does the same.
+    /// Like [`Self::bootstrap_after`], for a running replica whose store is empty. The caller must ensure that no other
+    /// replica of the cluster has a log or bootstraps one.
     ///
     /// # Errors
     /// [`Error::NotEmpty`] if this replica has a log.
@@ -67,7 +67,7 @@ impl<S: LogStore> Replica<S> {
     /// The first [`Replica::flush`] returns [`Effect::Restore`] and the committed entries after it.
     ///
     /// # Errors
-    /// [`Error::Inconsistent`] if the store contradicts itself; the disk's.
+    /// [`Error::Inconsistent`] if the store contradicts itself, or a disk error.
     pub fn open(config: Config, store: S) -> Result<Self, Error> {
         let saved_hard_state = store.hard_state();
         verify_store(&store, saved_hard_state)?;

@@ -1,4 +1,4 @@
-//! A replica whose log is sound, but whose applied state must not spread.
+//! Quarantines a replica whose Raft log is intact, but whose applied state must not be copied to peers.
 
 use raft::StateRole;
 
@@ -19,8 +19,8 @@ impl<S: LogStore> Replica<S> {
     /// Starts or ends a quarantine. A quarantined replica votes and stores entries, but sends no
     /// snapshot and declines leadership transfers.
     ///
-    /// It campaigns only after the others have failed to elect a leader, because it may hold
-    /// committed entries that they lack. The caller must then transfer the leadership.
+    /// A quarantined replica campaigns only after the others have failed to elect a leader, because it may hold
+    /// committed entries that they lack. If it wins, the caller must transfer the leadership.
     pub fn set_quarantined(&mut self, is_quarantined: bool) {
         self.quarantine = is_quarantined.then(Quarantine::default);
     }

@@ -74,7 +74,7 @@ impl<S: LogStore> Replica<S> {
         let is = |one: MessageType| kind == i32::from(one);
         let asks_vote = is(MessageType::RequestVote) || is(MessageType::RequestPreVote);
         if empty && (asks_vote || is(MessageType::TimeoutNow)) {
-            // This node's votes from before it lost its disk are unknown.
+            // An empty store must not vote: the votes that this node cast before losing its disk are unknown.
             return false;
         }
         let is_vote =
@@ -164,7 +164,8 @@ impl<S: LogStore> Replica<S> {
     }
 }
 
-/// Only traffic between a leader and its followers counts: a candidate's message does not show that it receives ours.
+/// Whether a message proves two-way contact. Only leader-follower traffic does: a candidate's message does not show
+/// that the candidate receives ours.
 fn counts_as_contact(message: &record::Message) -> bool {
     use MessageType::{Append, AppendResponse, Heartbeat, HeartbeatResponse};
     let kinds = [Append, AppendResponse, Heartbeat, HeartbeatResponse, MessageType::Snapshot];

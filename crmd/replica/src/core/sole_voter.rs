@@ -34,28 +34,28 @@ impl<S: LogStore> Replica<S> {
         if !is_new {
             return Err(ConfChangeError::StaleStore);
         }
-        // Its progress was that of the lost store.
+        // Remove the peer entirely, because its replication progress belongs to its lost store.
         Ok(self.force_exclude_voter(ChangeType::Remove, id))
     }
 
     /// Makes this replica the sole voter until its only peer has caught up. Returns whether it did.
     ///
-    /// Both voters must never do this to each other. The caller needs confirmation that the peer is down, and must have
-    /// been in contact with it since its own boot: otherwise the peer may already have done the same.
+    /// Two voters must never exclude each other. The caller needs confirmation that the peer is down, and must have
+    /// been in contact with it since its own boot: otherwise the peer may already be a sole voter.
     pub fn become_sole_voter(&mut self, peer: NodeId) -> bool {
         let id = u64::from(peer.0);
         self.is_only_other_voter(id) && self.force_exclude_voter(ChangeType::AddLearner, id)
     }
 
-    /// Whether Raft messages from this peer have arrived recently. After repeated losses they arrive before its
-    /// heartbeats count again.
+    /// Whether Raft messages from this peer have arrived recently. For a flapping peer, they arrive before the failure
+    /// detector accepts its heartbeats again.
     #[must_use]
     pub fn has_recent_contact(&self, peer: NodeId) -> bool {
         let since = self.last_contact_tick.get(&u64::from(peer.0)).map(|tick| self.ticks - tick);
         since.is_some_and(|since| since <= limits::RECENT_CONTACT_TICKS)
     }
 
-    /// Whether [`Self::become_sole_voter`] would do it.
+    /// Whether the preconditions of [`Self::become_sole_voter`] hold.
     #[must_use]
     pub fn may_become_sole_voter(&self, peer: NodeId) -> bool {
         self.is_only_other_voter(u64::from(peer.0))
@@ -75,7 +75,7 @@ impl<S: LogStore> Replica<S> {
         if !self.truncate_voter_additions(node) {
             return false;
         }
-        // It regains its vote only on request, not because it was caught up earlier.
+        // The excluded node regains its vote only on request, not because it was caught up earlier.
         let known = self.current_config().records.get(&node).copied();
         let members =
             known.map(|known| MemberRecord { votes: false, ..known }).into_iter().collect();
@@ -83,7 +83,7 @@ impl<S: LogStore> Replica<S> {
         let changes = vec![ChangeSingle { change_type: change_type.into(), node }];
         let change =
             ConfChange { changes, context: context.encode_to_vec(), ..ConfChange::default() };
-        // Apply it directly, because an entry could not be committed.
+        // Apply the change directly, because no entry can be committed without the peer.
         let Ok(conf) = self.raw_node.apply_conf_change(&types::change_to_raft(&change)) else {
             return false;
         };
@@ -95,7 +95,7 @@ impl<S: LogStore> Replica<S> {
         true
     }
 
-    /// Logs the removal before any other decision of the sole voter, so that a replay arrives at the same voters.
+    /// Logs the peer's exclusion before any other decision of the sole voter, so that a replay yields the same voters.
     pub(super) fn log_forced_exclusion(&mut self) {
         let Some(change) = self.unlogged_change.take() else { return };
         if self.raw_node.propose_conf_change(Vec::new(), types::change_to_raft(&change)).is_err() {

@@ -9,13 +9,13 @@ pub use crate::compat::history_availability_aliases::*;
 /// A period of unavailability.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outage {
-    /// When it began, in milliseconds since 1970.
+    /// When the outage began, in milliseconds since 1970.
     pub from_ms: i64,
-    /// When it ended; `None` if it is ongoing.
+    /// When the outage ended; `None` if it is ongoing.
     pub to_ms: Option<i64>,
-    /// Its cause.
+    /// The cause of the outage.
     pub why: Text,
-    /// Whether it was planned.
+    /// Whether the outage was a planned stop.
     pub wanted: bool,
 }
 
@@ -37,16 +37,16 @@ impl Outage {
 /// The outages of a resource, or of several together, in a period.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AvailabilityReport {
-    /// The beginning, in milliseconds since 1970.
+    /// The start of the reporting period, in milliseconds since 1970.
     pub since_ms: i64,
-    /// The end.
+    /// The end of the reporting period, in milliseconds since 1970.
     pub until_ms: i64,
-    /// In order, without overlaps.
+    /// The outages in chronological order, without overlaps.
     pub outages: Vec<Outage>,
 }
 
 impl AvailabilityReport {
-    /// The account of a resource. `is_available_now` is its current availability, used where records are missing.
+    /// Computes a resource's outages from history records. `is_available_now` is used where records are missing.
     pub fn from_records<'r>(
         resource: &str,
         records: impl Iterator<Item = &'r Record>,
@@ -55,7 +55,7 @@ impl AvailabilityReport {
     ) -> Self {
         let mut outages: Vec<Outage> = Vec::new();
         let mut known = false;
-        // Since when its state has been unknown for lack of quorum.
+        // When the resource's state became unknown because quorum was lost.
         let mut unknown_since_ms = None;
         for record in records {
             match record.what {
@@ -99,7 +99,7 @@ impl AvailabilityReport {
                 }
                 (false, None) if *was_down && !known => outages.extend([before(), begun()]),
                 (false, None) => outages.push(begun()),
-                // Its node was removed manually, so no membership change recorded the loss.
+                // The resource's node was removed manually, so no membership change recorded the loss.
                 (true, None) => outages
                     .extend(unknown_since_ms.map(|ms| Outage::without_quorum(ms, Some(at_ms)))),
                 (false, Some(_)) => {}
@@ -128,7 +128,7 @@ impl AvailabilityReport {
         self
     }
 
-    /// Combines two accounts: the result is available only when both are.
+    /// Combines two availability reports: the result is available only when both resources are.
     #[must_use]
     pub fn combine(mut self, other: Self) -> Self {
         self.outages.extend(other.outages);
@@ -154,7 +154,7 @@ impl AvailabilityReport {
         self.clip_to_period()
     }
 
-    /// The whole time, in milliseconds.
+    /// The length of the reporting period, in milliseconds.
     pub fn total_ms(&self) -> i64 {
         (self.until_ms - self.since_ms).max(0)
     }
@@ -176,13 +176,13 @@ impl AvailabilityReport {
         if required_ms <= 0.0 { 1.0 } else { 1.0 - self.downtime_ms(false) as f64 / required_ms }
     }
 
-    /// The mean time to failure in milliseconds; `None` if it never failed.
+    /// The mean time to failure in milliseconds; `None` if there was no failure.
     pub fn mean_to_failure_ms(&self) -> Option<i64> {
         let up = self.total_ms() - self.downtime_ms(true) - self.downtime_ms(false);
         up.checked_div(i64::try_from(self.failure_count()).ok()?)
     }
 
-    /// The mean time to recovery in milliseconds; `None` if it never failed.
+    /// The mean time to recovery in milliseconds; `None` if there was no failure.
     pub fn mean_to_recovery_ms(&self) -> Option<i64> {
         self.downtime_ms(false).checked_div(i64::try_from(self.failure_count()).ok()?)
     }
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn together_is_down_when_one_of_them_is() {
+    fn a_combined_report_has_an_outage_when_either_resource_is_down() {
         let records = [
             availability_record(1_000, "vip", false, false),
             availability_record(1_200, "web", false, false),

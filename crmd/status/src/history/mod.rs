@@ -1,4 +1,4 @@
-//! The records of the history, their text, and the availability that follows from them.
+//! Event history records, their display text, and the availability statistics derived from them.
 
 pub mod availability;
 mod display;

@@ -6,28 +6,28 @@ use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_protocol::entry::Entry;
 use serde::{Deserialize, Serialize};
 
-/// How an operation on a resource ended, with Pacemaker's numbers.
+/// The result of a resource operation, with Pacemaker's exit and status codes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Operation {
-    /// The node that ran it.
+    /// The node that ran the operation.
     pub node: NodeName,
     /// The resource, with the number of its instance, if it has one.
     pub instance: Text,
-    /// start, stop, monitor …
+    /// The action's name, such as `start`, `stop` or `monitor`.
     pub task: Text,
-    /// Milliseconds between repetitions; 0 for once.
+    /// The recurrence interval in milliseconds; 0 for a non-recurring operation.
     pub interval_ms: u32,
     /// The exit code.
     pub rc: i32,
     /// The exit code that was expected.
     pub expected_rc: i32,
-    /// How the execution went ([`rota_cib::status::OperationRecord::op_status`]).
+    /// The execution status ([`rota_cib::status::OperationRecord::op_status`]).
     pub status: i32,
-    /// Milliseconds that it took.
+    /// The execution time in milliseconds.
     pub exec_ms: i64,
     /// The agent's exit reason.
     pub reason: Text,
-    /// Whether it was a probe.
+    /// Whether the operation was a probe.
     pub is_probe: bool,
 }
 
@@ -37,7 +37,7 @@ impl Operation {
         match (entry, entry.result()) {
             (_, Some(result)) => {
                 let record = &result.record;
-                // Treated as a start, a reload would end the instance's promoted state.
+                // Report a reload as a reload: as a start, it would end the instance's promoted state.
                 let is_reload = record.is_reload_recorded_as_start();
                 Some(Self {
                     node: result.node.clone(),
@@ -73,7 +73,7 @@ impl Operation {
         strip_instance_suffix(&self.instance)
     }
 
-    /// Whether it had the expected result.
+    /// Whether the operation had the expected result.
     pub fn succeeded(&self) -> bool {
         self.status == DONE && normalize_degraded_rc(self.rc) == self.expected_rc
     }
@@ -83,7 +83,7 @@ impl Operation {
         !self.is_probe || !self.succeeded()
     }
 
-    /// How it ended, in the words that Pacemaker gives to alerts.
+    /// The operation's result, in the wording that Pacemaker passes to alert agents.
     pub fn outcome_text(&self) -> &'static str {
         match self.status {
             DONE => rc_text(self.rc),
@@ -91,7 +91,7 @@ impl Operation {
         }
     }
 
-    /// What it did, in a sentence.
+    /// Describes the operation and its result in one sentence.
     pub fn describe(&self) -> String {
         let Self { instance, task, node, .. } = self;
         let every = match self.interval_ms {

@@ -13,8 +13,8 @@ use super::record::ConfigChange;
 type PasswordLocation = (Text, Option<Text>, Text);
 
 impl ConfigChange {
-    /// The devices for which a redacted record cannot revert this change, because it or a later one changed their
-    /// password.
+    /// The fence devices that cannot be reverted from a redacted record, because this change or a later one replaced
+    /// their password.
     pub fn unrevertible_devices<'c>(
         &self,
         later: impl Iterator<Item = &'c Self>,
@@ -27,7 +27,7 @@ impl ConfigChange {
         redacted.intersection(&changed).cloned().collect()
     }
 
-    /// The devices whose passwords changed. Older releases did not record them, so all redacted ones are assumed.
+    /// The devices whose passwords changed. For a record from an older release, assumes every redacted device.
     fn devices_with_new_passwords(&self) -> BTreeSet<Text> {
         self.other_passwords.clone().unwrap_or_else(|| self.redacted_devices())
     }

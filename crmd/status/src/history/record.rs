@@ -17,7 +17,7 @@ use super::operation::Operation;
 /// refer to a change by it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RecordPosition {
-    /// The entry.
+    /// The index of the Raft log entry.
     pub entry: u64,
     /// The record's number within the entry, from 0.
     pub part: u32,
@@ -46,7 +46,7 @@ impl FromStr for RecordPosition {
 pub struct TransitionId {
     /// The DC's term.
     pub term: u64,
-    /// Its number in that term.
+    /// The transition's sequence number within the Raft term.
     pub number: u64,
 }
 
@@ -59,7 +59,8 @@ impl fmt::Display for TransitionId {
 /// An event in the history.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
-    /// Milliseconds since 1970: from this host's clock, or for missed events from the log, to the second.
+    /// The event's time in milliseconds since 1970, from this host's clock. An event that this node missed has the Raft
+    /// log's timestamp, accurate to the second.
     pub at_ms: i64,
     /// The node that proposed the entry.
     pub via: Option<NodeName>,
@@ -74,20 +75,20 @@ pub enum HistoryEvent {
     Configured(Box<ConfigChange>),
     /// An operation ended.
     Operation {
-        /// Its result.
+        /// The operation's result.
         operation: Box<Operation>,
-        /// Its transition, if any.
+        /// The transition that the operation belongs to, if any.
         plan: Option<TransitionId>,
     },
     /// The DC computed a non-empty transition.
     Planned {
-        /// Its id.
+        /// The transition's ID.
         plan: TransitionId,
         /// The DC.
         dc: NodeName,
-        /// Its trigger.
+        /// The event that triggered the transition.
         why: Text,
-        /// Its actions, each with its reason.
+        /// The transition's actions, each with its reason.
         actions: Vec<(Text, Option<Text>)>,
     },
     /// A node's membership or reachability changed.
@@ -109,7 +110,7 @@ pub enum HistoryEvent {
         why: Text,
         /// The result, as text.
         outcome: Text,
-        /// From the request to this, in milliseconds.
+        /// The time from the fencing request to its result, in milliseconds.
         took_ms: u64,
     },
     /// Fencing was requested manually.
@@ -121,39 +122,39 @@ pub enum HistoryEvent {
     },
     /// The failure detection time was set.
     Timing {
-        /// Milliseconds; `None` selects each host's own setting.
+        /// The new failure detection time in milliseconds; `None` selects each host's own setting.
         lost_after_ms: Option<u64>,
     },
-    /// Another cluster-wide daemon setting changed.
+    /// The cluster's name, a link priority or the link mode changed.
     Agreed {
-        /// The setting.
+        /// The cluster-wide setting, with its new value.
         common: rota_protocol::cluster_settings::ClusterSetting,
     },
     /// Links, keys or the feature level were changed.
     Altered {
-        /// The description.
+        /// A description of the change, for display.
         words: Text,
     },
     /// A transient attribute changed.
     Attribute {
         /// The node.
         node: NodeName,
-        /// Its name.
+        /// The attribute's name.
         name: Text,
-        /// Its value; none if there is none any more.
+        /// The attribute's new value; `None` if it was deleted.
         value: Option<Text>,
     },
     /// A resource's availability changed.
     Service {
         /// The resource.
         resource: Text,
-        /// Whether it is available.
+        /// Whether the resource is now available.
         up: bool,
         /// The cause.
         why: Text,
         /// Whether this was a planned stop.
         wanted: bool,
-        /// Whether it was already unavailable: a stopped or new resource failed to start.
+        /// Whether the resource was already unavailable, as when a stopped or new resource fails to start.
         #[serde(default)]
         still: bool,
     },
@@ -162,17 +163,17 @@ pub enum HistoryEvent {
 /// A change of a node's membership or reachability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeChange {
-    /// It became a member.
+    /// The node joined the membership.
     Came,
-    /// Its daemon was started again within the same boot.
+    /// The node's daemon restarted without a reboot.
     Restarted,
-    /// It shut down gracefully.
+    /// The node shut down gracefully.
     Left,
-    /// It was lost.
+    /// The node left the membership without a graceful shutdown.
     Lost,
-    /// It is unreachable, and there is no quorum to record a loss.
+    /// The node is unreachable, and there is no quorum to record its loss.
     Unheard,
-    /// It is reachable again.
+    /// The node is reachable again.
     Heard,
 }
 
@@ -181,15 +182,15 @@ pub enum NodeChange {
 pub struct ConfigChange {
     /// The author.
     pub by: Author,
-    /// `admin_epoch` and `epoch` before.
+    /// The `admin_epoch` and `epoch` before the change.
     pub from: (u64, u64),
-    /// The same after.
+    /// The `admin_epoch` and `epoch` after the change.
     pub to: (u64, u64),
     /// What was edited.
     pub edits: Vec<Edit>,
-    /// The edits that revert it.
+    /// The inverse edits, which revert the change.
     pub back: Vec<Edit>,
-    /// Whether these are several changes, of which this node has seen the outcome only.
+    /// Whether the record merges several changes, because this node saw only their combined result.
     pub several: bool,
     /// The fence devices whose passwords changed; `None` from an older release.
     #[serde(default)]
@@ -197,12 +198,12 @@ pub struct ConfigChange {
 }
 
 impl Record {
-    /// The record as bytes; none if it cannot be written, which does not happen.
+    /// Encodes the record as MessagePack. Returns `None` on failure, which does not occur in practice.
     pub fn encode(&self) -> Option<Vec<u8>> {
         rmp_serde::to_vec_named(self).ok()
     }
 
-    /// The record behind the bytes; none for what a newer version wrote.
+    /// Decodes a record. Returns `None` for one that only a newer release can read.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         rmp_serde::from_slice(bytes).ok()
     }

@@ -102,7 +102,7 @@ fn sled_loses_acknowledged_entries_even_with_fdatasync() {
 
 /// Checks the test itself: it must fail when the syncs are removed from the trace.
 #[test]
-fn a_store_that_does_not_sync_is_caught() {
+fn the_power_cut_test_detects_a_store_that_does_not_sync() {
     let work = Workload { steps: 6, scale: 1 };
     let Some(mut ops) = trace_workload("redb", work) else { return };
     ops.retain(|op| !matches!(op.kind, OpKind::Sync(_)));

@@ -1,19 +1,19 @@
-//! A tree of elements as XPath sees it: nodes in document order, below a root of their own.
+//! The XPath data model of an element tree: nodes in document order, below a separate root node.
 
 use crate::tree::Element;
 
-/// A node: the document, an element, or an attribute of one. Their order is that of the document.
+/// An XPath node: the document, an element or an attribute. Nodes compare in document order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Node {
     /// The element's index in document order; 0 is the document.
     element_index: usize,
-    /// Which attribute it is, counted from 1; 0 for the element itself.
+    /// The attribute's position within the element, counted from 1; 0 for the element itself.
     attribute_number: usize,
 }
 
 /// An element in the flattened document.
 struct Entry<'d> {
-    /// None for the document.
+    /// The XML element; `None` for the document's root node.
     element: Option<&'d Element>,
     parent: usize,
     /// The index after the last descendant.
@@ -56,12 +56,12 @@ impl<'d> Document<'d> {
         self.0.len()
     }
 
-    /// Whether it is an attribute.
+    /// Whether `node` is an attribute node.
     pub const fn is_attribute(node: Node) -> bool {
         node.attribute_number > 0
     }
 
-    /// The name; empty for the document.
+    /// The name of an element or attribute; empty for the document's root node.
     pub fn name(&self, node: Node) -> &'d str {
         let Some(element) = self.element(node) else { return "" };
         match node.attribute_number {
@@ -96,7 +96,7 @@ impl<'d> Document<'d> {
             .then(|| Node { element_index: self.0[node.element_index].parent, attribute_number: 0 })
     }
 
-    /// The elements directly inside.
+    /// The child elements of `node`.
     pub fn children(&self, node: Node) -> Vec<Node> {
         let mut children = Vec::new();
         let (mut element_index, end) = self.descendant_range(node);
@@ -107,7 +107,7 @@ impl<'d> Document<'d> {
         children
     }
 
-    /// All elements inside, at any depth.
+    /// All descendant elements of `node`, at any depth.
     pub fn descendants(&self, node: Node) -> Vec<Node> {
         let (begin, end) = self.descendant_range(node);
         (begin..end).map(|element_index| Node { element_index, attribute_number: 0 }).collect()

@@ -32,7 +32,7 @@ impl Budget {
         Self { steps_left: Cell::new(steps), absolute_path_cache: RefCell::default() }
     }
 
-    /// Returns whether any steps are left afterwards.
+    /// Deducts `steps` from the budget, and returns whether any are left.
     pub fn spend(&self, steps: usize) -> bool {
         self.steps_left.set(self.steps_left.get().saturating_sub(steps));
         self.steps_left.get() > 0
@@ -44,7 +44,7 @@ impl Budget {
 pub struct Context<'c, 'd> {
     /// The document.
     pub document: &'c Document<'d>,
-    /// The work that is left.
+    /// The remaining budget of evaluation steps.
     pub budget: &'c Budget,
     /// The context node.
     pub node: Node,

@@ -10,27 +10,27 @@ use document::Document;
 use evaluate::{Budget, Context, Value};
 use syntax::{DEPTH_MAX, Expression, OPERANDS_MAX};
 
-/// An expression.
+/// A parsed XPath expression.
 #[derive(Clone, Debug, PartialEq)]
 pub struct XPath(Expression);
 
-/// Longer expressions are refused.
+/// The maximum length of an XPath expression, in bytes.
 const LENGTH_MAX: usize = 4096;
 
-/// The work limit. A search of the whole document takes about ten steps per element.
+/// The fixed part of the evaluation budget. Searching a whole document takes about ten steps per element.
 const STEPS_BASE: usize = 2_000_000;
 const STEPS_PER_ELEMENT: usize = 500;
 
 /// Why an expression was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum XPathError {
-    /// It is not XPath.
+    /// The expression is not valid XPath.
     Syntax,
-    /// Its text is too long.
+    /// The expression exceeds the length limit.
     TooLong,
-    /// It is nested too deeply or has too many operators.
+    /// The expression is nested too deeply or has too many operators.
     TooComplex,
-    /// Its evaluation takes too many steps.
+    /// Evaluating the expression takes too many steps.
     TooExpensive,
 }
 
@@ -68,9 +68,8 @@ impl XPath {
         syntax::parse(text).map(Self)
     }
 
-    /// The elements that it selects, in document order, as paths of positions from the root. An
-    /// attribute stands for the element that has it; numbers and text select nothing. The work is unbounded, so
-    /// use [`XPath::try_select`] for expressions from users.
+    /// Returns the selected elements in document order, as paths of child indexes. An attribute selects its element;
+    /// numbers and text select nothing. The work is unbounded, so use [`XPath::try_select`] for expressions from users.
     pub fn select(&self, root: &Element) -> Vec<Vec<usize>> {
         self.evaluate(&Document::new(root), &Budget::new(usize::MAX))
     }
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_expressions_are_refused() {
+    fn invalid_xpath_expressions_are_rejected() {
         let deep = "(".repeat(4000);
         for text in [
             "",

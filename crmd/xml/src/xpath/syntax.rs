@@ -23,11 +23,11 @@ pub enum Expression {
 /// Where a path begins.
 #[derive(Clone, Debug, PartialEq)]
 pub enum PathStart {
-    /// At the document.
+    /// The path starts at the document root.
     Root,
-    /// At the context node.
+    /// The path starts at the context node.
     ContextNode,
-    /// At the result of an expression, filtered by predicates.
+    /// The path starts at the result of an expression, filtered by predicates.
     Filter(Box<Expression>, Vec<Expression>),
 }
 
@@ -160,7 +160,7 @@ const OPERATORS_BY_PRECEDENCE: &[&[&str]] =
 /// The maximum nesting depth.
 pub const DEPTH_MAX: usize = 32;
 
-/// A chain of operators is evaluated recursively, so this bounds the stack.
+/// The maximum number of operands. It bounds the stack, because operator chains are evaluated recursively.
 pub const OPERANDS_MAX: usize = 800;
 
 /// Parses an expression.
@@ -204,7 +204,7 @@ impl Parser<'_> {
         true
     }
 
-    /// Consumes nothing if `parse` fails, so that the invalid text is not skipped.
+    /// Runs `parse` and backtracks if it fails, so that invalid text is not skipped.
     fn try_parse<T>(&mut self, parse: fn(&mut Self) -> Option<T>) -> Option<T> {
         let before = self.rest;
         parse(self).or_else(|| {
@@ -372,7 +372,7 @@ impl Parser<'_> {
     }
 }
 
-/// What `//` stands for.
+/// The location step that `//` abbreviates.
 const fn descendant_or_self_step() -> Step {
     Step { axis: Axis::DescendantOrSelf, name: None, predicates: Vec::new() }
 }

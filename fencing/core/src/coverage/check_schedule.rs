@@ -55,7 +55,7 @@ fn is_due(checks: &[&DeviceCheck], changed_at: WallTime, now: WallTime) -> bool 
 
 fn recheck_interval(check: &DeviceCheck) -> i64 {
     match check.reply {
-        // A host seldom reaches its own BMC, and need not.
+        // Do not retry early for a host's own BMC: a host can seldom reach it, and does not need to.
         _ if check.target.as_ref() == Some(&check.node) => RECHECK_AFTER_SUCCESS,
         Reply::Refused { .. } => RECHECK_AFTER_REFUSAL,
         Reply::Unreachable { .. } | Reply::TimedOut { .. } => RECHECK_AFTER_TIMEOUT,

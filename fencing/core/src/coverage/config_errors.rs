@@ -15,7 +15,7 @@ const BMC_AGENTS: [&str; 2] = ["fence_ipmilan", "fence_idrac"];
 const ADDRESS_PARAMS: [&str; 8] =
     ["ip", "ipaddr", "ipport", "plug", "port", "systems_uri", "systems-uri", "target"];
 
-/// Why a level of a node is never used, if it is not; `devices` are those that are enabled.
+/// Explains why a fencing level is never used; `None` if it is usable. `devices` are the enabled devices.
 pub fn unused_level_reason(
     devices: &[Device],
     target: &NodeName,
@@ -66,7 +66,7 @@ pub(super) fn find_config_errors(
 /// The values of [`ADDRESS_PARAMS`].
 pub(super) type Address<'a> = Vec<Option<&'a str>>;
 
-/// The address of a device that has one host.
+/// The address parameters of a device that controls a single host; `None` for other devices.
 pub(super) fn bmc_address(device: &Device) -> Option<Address<'_>> {
     let param = |name: &str| {
         device.params.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())

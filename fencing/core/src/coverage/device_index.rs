@@ -1,4 +1,4 @@
-//! Finds devices without a search through all, because each of thousands of hosts may have one.
+//! Indexes fence devices by ID, host and address, because each of thousands of hosts may have its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::device::{Device, DeviceId, Targets};
 pub(super) struct DeviceIndex<'a> {
     devices: &'a [Device],
     by_id: BTreeMap<&'a DeviceId, &'a Device>,
-    /// Positions in `devices`. Those under `None` accept any host.
+    /// Indexes into `devices`, by target host. The `None` key holds the devices that accept any host.
     by_host: BTreeMap<Option<&'a NodeName>, Vec<usize>>,
     /// The BMCs that fence one of the checked nodes.
     by_address: BTreeMap<Address<'a>, Vec<&'a Device>>,
@@ -50,7 +50,7 @@ impl<'a> DeviceIndex<'a> {
         self.device_positions(target).into_iter().map(|at| &self.devices[at]).collect()
     }
 
-    /// Another node's device that has the address of this one.
+    /// Finds another node's fence device that has the same address as `device`.
     pub fn find_address_conflict(
         &self,
         device: &'a Device,

@@ -27,7 +27,7 @@ impl FencingJob {
         self.end_if_satisfied(now, context, effects);
     }
 
-    /// The target is seen under this boot.
+    /// Confirms the fencing of the target's earlier boots, because it was seen alive in the boot `current`.
     pub(super) fn handle_new_boot(
         &mut self,
         current: Incarnation,
@@ -41,7 +41,7 @@ impl FencingJob {
         self.end_if_satisfied(now, context, effects);
     }
 
-    /// Handles watchdog fencing. The verdict is already in the Raft log, so only the history entries are emitted.
+    /// Handles watchdog fencing. The confirmation is already in the Raft log, so only history entries are emitted.
     pub(super) fn handle_watchdog_expiry(
         &mut self,
         proof: &Proof,
@@ -55,7 +55,7 @@ impl FencingJob {
         self.end_if_satisfied(now, context, effects);
     }
 
-    /// Emits a verdict for every incarnation that the proof covers, and removes their requests.
+    /// Emits a fencing confirmation for every incarnation that `proof` covers, and removes their requests.
     pub(super) fn emit_verdicts(
         &mut self,
         now: Moment,

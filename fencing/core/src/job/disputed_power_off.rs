@@ -43,7 +43,7 @@ impl FencingJob {
         }
     }
 
-    /// Rechecks a doubted result, and returns whether there was one.
+    /// Rechecks a power-off that heartbeats contradict. Returns whether there was such a result.
     pub(super) fn recheck_disputed_level(
         &mut self,
         now: Moment,
@@ -64,7 +64,8 @@ impl FencingJob {
         context.heard.contains(&self.attempt_log.target) && !devices.any(leaves_on)
     }
 
-    /// Withdraws the job but keeps checking a doubted device, or the next request would power off the wrong host again.
+    /// Withdraws the job, but keeps checking a device whose power-off was contradicted by heartbeats. Otherwise the
+    /// next request would power off the wrong host again.
     pub(super) fn cancel(
         &mut self,
         now: Moment,

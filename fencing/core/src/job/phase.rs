@@ -11,21 +11,21 @@ use crate::request::Request;
 pub enum Phase {
     /// Waiting out a delay.
     Delaying {
-        /// Until when.
+        /// When the fencing delay ends.
         until: Moment,
     },
     /// Device actions are in progress.
     Trying {
-        /// Which level, counted from 1.
+        /// The fencing level being tried, counted from 1.
         level: usize,
-        /// What has failed in this round so far; empty at first.
+        /// The failures so far in this pass through the levels; empty at first.
         failures: Text,
     },
     /// All levels failed.
     Exhausted {
         /// Each device's failure.
         why: Text,
-        /// When the next round begins.
+        /// When the job retries, starting at the first level.
         retry_at: Moment,
     },
     /// The target is being powered on.
@@ -60,7 +60,7 @@ impl FencingJob {
         matches!(self.state, State::Delaying { .. } | State::Trying { .. })
     }
 
-    /// Whether the target is to stay off.
+    /// Whether the target must stay powered off.
     pub(crate) fn stays_off(&self) -> bool {
         self.requests.must_stay_off()
     }

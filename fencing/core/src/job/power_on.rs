@@ -104,7 +104,7 @@ impl FencingJob {
         };
         let is_single = self.levels.iter().all(|level| of_level(level) < 2);
         for task in tasks.iter_mut() {
-            // Once "off" is wanted again, no further "on" is begun.
+            // Start no further "on" action once a new power-off request is pending.
             if !off_wanted || task.running_on().is_some() {
                 task.advance(now, &mut self.attempt_log, context, effects);
             }

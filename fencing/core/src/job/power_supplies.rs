@@ -1,8 +1,8 @@
-//! Power supplies that were each confirmed off may never have been off at the same time.
+//! Switches redundant power supplies off twice: separate confirmations do not prove they were off together.
 //!
-//! A stray "on" can arrive between the two, from a job that was just cancelled or from an executor that has lost
-//! contact with the leader. A partitioned or hung host would then survive unnoticed. All supplies are therefore
-//! switched off twice, and one stray "on" can spoil only one of the passes.
+//! A stray "on" can arrive between two supplies' confirmations, from a job that was just cancelled or from an executor
+//! that has lost contact with the leader. A partitioned or hung host would then survive unnoticed. One stray "on" can
+//! spoil only one of the two passes.
 
 use rota_ids::Moment;
 

@@ -92,7 +92,7 @@ pub(crate) struct SessionKeys {
 
 impl SessionKeys {
     pub(crate) fn derive(suite: CipherSuite, sik: &[u8]) -> Self {
-        // The constants have 20 bytes with SHA256 too.
+        // The key derivation constants are 20 bytes long, even with SHA-256.
         let k1 = suite.hmac(sik, &[&[1; 20]]);
         let k2 = suite.hmac(sik, &[&[2; 20]]);
         Self { suite, k1, k2 }

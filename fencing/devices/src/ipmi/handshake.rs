@@ -130,7 +130,7 @@ impl Handshake<'_> {
         Err(HandshakeError::NoResponse)
     }
 
-    /// Fills in the BMC's half of the exchange, once the BMC has shown that it knows the password.
+    /// Sends RAKP 1, and stores the BMC's values from a RAKP 2 that proves knowledge of the password.
     pub(crate) async fn exchange_rakp1(
         &mut self,
         exchange: &mut RakpExchange,

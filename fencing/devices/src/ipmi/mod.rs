@@ -73,8 +73,8 @@ async fn resolve_login(params: &Params, expires_at: Instant) -> Result<LoginConf
     }
 }
 
-/// The first of a name's addresses that answers, or else the first. A whole action uses one address, so that the
-/// power state is read where the power was switched.
+/// Picks the first of the BMC's addresses that answers, or the first in the list if none does. A whole action uses one
+/// address, so that the power state is read where the power was switched.
 async fn first_reachable(mut logins: Vec<LoginConfig>, expires_at: Instant) -> LoginConfig {
     if logins.len() > 1 {
         for login in &logins {

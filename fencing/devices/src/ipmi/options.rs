@@ -76,7 +76,7 @@ const IGNORED_PARAMS: [&str; 19] = [
     "verbose",
 ];
 
-/// Checked parameters. Not `Debug`: the password is among them.
+/// The validated IPMI device parameters. The type omits `Debug`, because it holds the password.
 pub(crate) struct Options {
     host: String,
     port: u16,
@@ -87,7 +87,7 @@ pub(crate) struct Options {
     privilege: u8,
     login_timeout: Duration,
     pub(super) keeps_session: bool,
-    /// A wait before "off".
+    /// The delay before the power-off.
     pub(super) delay: Duration,
     inet4_only: bool,
     inet6_only: bool,
@@ -139,7 +139,7 @@ impl Options {
             },
             user: user.to_owned(),
             password: Zeroizing::new(password.to_owned()),
-            // All zeros is how a BMC says that it has no key.
+            // An all-zero key means that the BMC has no key.
             bmc_key: kg.filter(|kg| kg.iter().any(|byte| *byte != 0)),
             suites: parse_suites(param_or_alias(params, "cipher").unwrap_or("auto"))?,
             privilege: parse_privilege(param_or_alias(params, "privlvl").unwrap_or("operator"))?,
@@ -152,7 +152,7 @@ impl Options {
         })
     }
 
-    /// A login for each address of the BMC, at least one.
+    /// Resolves the BMC's name, and returns the login settings for each address. The list is never empty.
     pub(crate) async fn resolve_logins(&self) -> Result<Vec<LoginConfig>, ResolveError> {
         let found = tokio::net::lookup_host((self.host.as_str(), self.port)).await;
         let found =
@@ -235,7 +235,7 @@ fn parse_bmc_key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     let byte = |i: usize| u8::from_str_radix(&digits[i..i + 2], 16).map_err(|_| wrong());
     let mut bytes =
         Zeroizing::new((0..digits.len()).step_by(2).map(byte).collect::<Result<Vec<u8>, _>>()?);
-    // The BMC's key has 20 bytes, filled with zeros.
+    // Pad the BMC key with zeros to its fixed length of 20 bytes.
     bytes.resize(20, 0);
     Ok(bytes)
 }

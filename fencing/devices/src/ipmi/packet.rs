@@ -11,7 +11,7 @@ pub(crate) const RMCP: [u8; 4] = [0x06, 0x00, 0xff, 0x07];
 const FORMAT_RMCP_PLUS: u8 = 0x06;
 const ENCRYPTED: u8 = 0x80;
 const AUTHENTICATED: u8 = 0x40;
-/// "Next header" of the session trailer, always the same.
+/// The fixed value of the session trailer's "Next Header" field.
 const NEXT_HEADER: u8 = 0x07;
 
 /// The payload types we use (table 13-16).
@@ -89,15 +89,15 @@ impl<'a> Packet<'a> {
     }
 }
 
-/// A packet outside a session (or before its keys are agreed).
+/// Encodes an unauthenticated packet, for use outside a session or before its keys are agreed.
 pub(crate) fn encode_plain(kind: PayloadType, payload: &[u8]) -> Vec<u8> {
     let mut out = RMCP.to_vec();
     write_frame(&mut out, kind as u8, 0, 0, payload);
     out
 }
 
-/// A message outside a session in IPMI 1.5 framing, in which every BMC answers: type, sequence and
-/// session are all zero, then one byte of length (13.6).
+/// Encodes a sessionless message in IPMI 1.5 framing, which every BMC answers. The type, sequence number and session ID
+/// are zero, followed by one length byte (13.6).
 pub(crate) fn encode_ipmi_v15(message: &[u8]) -> Vec<u8> {
     let mut out = RMCP.to_vec();
     out.extend([0; 9]);
@@ -118,7 +118,7 @@ pub(crate) fn encode_encrypted(
     let mut out = RMCP.to_vec();
     let kind = PayloadType::Ipmi as u8 | ENCRYPTED | AUTHENTICATED;
     write_frame(&mut out, kind, session, sequence, &payload);
-    // Padded so that what is signed is a multiple of four bytes.
+    // Pad the signed data to a multiple of four bytes.
     let pad = (4 - (out.len() - RMCP.len() + 2) % 4) % 4;
     out.extend([0xff; 3].iter().take(pad));
     out.extend([u8::try_from(pad).ok()?, NEXT_HEADER]);
@@ -153,7 +153,7 @@ pub(crate) const SET_SESSION_PRIVILEGE: Command = Command { net_fn: 0x06, number
 pub(crate) const CLOSE_SESSION: Command = Command { net_fn: 0x06, number: 0x3c };
 pub(crate) const GET_CHANNEL_CIPHER_SUITES: Command = Command { net_fn: 0x06, number: 0x54 };
 
-/// A message to the BMC.
+/// Encodes an IPMI request to the BMC.
 pub(crate) fn encode_request(command: Command, sequence: u8, data: &[u8]) -> Vec<u8> {
     let mut out = vec![BMC_ADDRESS, command.net_fn << 2];
     out.push(checksum(&out));
@@ -172,13 +172,13 @@ pub(crate) struct IpmiResponse {
 }
 
 impl IpmiResponse {
-    /// Node busy, timeout, or BMC initialisation in progress (table 5-2).
+    /// Whether the completion code is transient: node busy, timeout or BMC initialising (table 5-2).
     pub(crate) fn is_busy(&self) -> bool {
         matches!(self.completion_code, 0xc0 | 0xc3 | 0xd2)
     }
 }
 
-/// The answer in a message, if it is the one to this command and sequence number.
+/// Parses an IPMI response. Returns `None` unless it matches this command and sequence number.
 ///
 /// Checksums are ignored: some BMCs get them wrong, and the session's MAC has covered the message already.
 pub(crate) fn parse_response(
@@ -217,7 +217,7 @@ pub(crate) fn encode_response(command: Command, sequence: u8, code: u8, data: &[
     out
 }
 
-/// Two's complement, so that the sum with it is zero.
+/// The IPMI checksum: the two's complement of the sum of the bytes.
 fn checksum(bytes: &[u8]) -> u8 {
     bytes.iter().fold(0u8, |sum, b| sum.wrapping_add(*b)).wrapping_neg()
 }
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn one_flipped_bit_anywhere_is_refused() {
+    fn a_packet_with_any_flipped_bit_is_rejected() {
         let packet = encode_encrypted(&keys(), [1; 16], 5, 6, b"hello").unwrap();
         let opened = Packet::parse(&packet, 12).unwrap().verify_and_decrypt(&keys()).unwrap();
         assert_eq!(opened, b"hello");

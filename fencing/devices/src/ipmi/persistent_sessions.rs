@@ -1,7 +1,8 @@
 //! Persistent sessions (`keep_session=1`). They let "off" skip the login, which takes four round trips and most of a
 //! second on a small BMC.
 //!
-//! This is opt-in because a BMC has few sessions. A BMC closes a session after 60 s of inactivity (IPMI 2.0, 6.12.15).
+//! Persistent sessions are opt-in, because a BMC has few session slots. A BMC closes a session after 60 s of inactivity
+//! (IPMI 2.0, 6.12.15).
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -14,7 +15,7 @@ use super::packet::GET_CHASSIS_STATUS;
 use super::session::{LoginConfig, Session};
 use crate::device::Params;
 
-/// How often [`refresh_sessions`] is to be called.
+/// The interval at which the caller must run [`refresh_sessions`].
 pub const SESSION_REFRESH_INTERVAL: Duration = Duration::from_secs(20);
 
 /// The timeout for refreshing one BMC's session.
@@ -26,7 +27,7 @@ fn lock_sessions() -> MutexGuard<'static, Vec<(LoginConfig, Session)>> {
     SESSIONS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Whether a device with these parameters wants a session kept.
+/// Whether the parameters enable a persistent session (`keep_session`).
 pub fn keeps_session(params: &Params) -> bool {
     Options::from_params(params).is_ok_and(|options| options.keeps_session)
 }

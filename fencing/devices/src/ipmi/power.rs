@@ -13,11 +13,11 @@ use crate::limits::{
     REUSED_SESSION_TIMEOUT, SLOW_POLL_INTERVAL, STATUS_ERRORS_MAX,
 };
 
-/// Chassis Control (28.3): the two actions that may be repeated without harm. Cycle (2) and hard
-/// reset (3) may report success while the host stays on, and a repeat would hit the next boot.
+/// The Chassis Control (28.3) codes for power down and power up, which are safe to repeat. Cycle (2) and hard reset (3)
+/// may report success while the host stays on, and a repeat would hit the next boot.
 const POWER_DOWN: u8 = 0;
 const POWER_UP: u8 = 1;
-/// Get Chassis Status (28.2), byte 1, bit 0.
+/// The "power is on" flag in a Get Chassis Status response (28.2): byte 1, bit 0.
 const POWER_IS_ON: u8 = 0x01;
 
 const CODE_OK: u8 = 0x00;
@@ -25,7 +25,7 @@ const CODE_PRIVILEGE: u8 = 0xd4;
 /// "Not supported in present state". Many BMCs return it when the power is already off.
 const CODE_PRESENT_STATE: u8 = 0xd5;
 
-/// A BMC, for one action with one deadline.
+/// An IPMI client that performs one action on a BMC within one deadline.
 pub(crate) struct BmcClient<'a> {
     login: &'a LoginConfig,
     deadline: Instant,

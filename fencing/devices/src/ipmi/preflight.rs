@@ -18,7 +18,7 @@ use crate::device::Params;
 use crate::limits::{CIPHER_ZERO_SENDS, CIPHER_ZERO_TIMEOUT};
 use crate::preflight::{CIPHER_ZERO_WARNING, PreflightReport};
 
-/// The level that may switch the power (IPMI v2.0, appendix G).
+/// The lowest privilege level that may switch the power (IPMI v2.0, appendix G).
 const OPERATOR: u8 = 3;
 
 /// Connects to the BMC as [`super::run`] would, but sends no power command.
@@ -39,7 +39,7 @@ async fn check_session(login: &LoginConfig, deadline: Instant) -> PreflightRepor
     let mut bmc = BmcClient::new(login, deadline);
     let state = match bmc.status().await {
         Ok(state) => state,
-        // A second query would only double the wait.
+        // Skip the second status query after a failure, because it would only double the wait.
         Err(failure) => {
             bmc.close().await;
             return Reply::from(failure).into();
@@ -80,7 +80,7 @@ pub(crate) async fn accepts_cipher_zero(params: &Params, deadline: Instant) -> b
     }
 }
 
-/// Runs the handshake up to RAKP 2. Suite 0 authenticates nothing after that.
+/// Whether a handshake with cipher suite 0 reaches RAKP 2, after which that suite authenticates nothing.
 async fn try_cipher_zero(address: SocketAddr, user: &str, deadline: Instant) -> bool {
     let Ok(socket) = connect(address).await else { return false };
     let (Some(console), Some(random)) = (random_bytes::<4>(), random_bytes::<16>()) else {

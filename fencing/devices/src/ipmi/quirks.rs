@@ -20,14 +20,14 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Quirk {
     None,
-    /// Answers a proposal of suite 17 with this status; 0 means success with suite 3's algorithms.
+    /// The BMC answers a suite 17 proposal with this status; 0 means success, but with suite 3's algorithms.
     Suite17(u8),
     MacWithOpenSessionPrivilege,
     BadChecksum,
     /// Changes the length of RAKP 2 and RAKP 4 by this many bytes.
     RakpLength(isize),
     AnonymousUnknownUser,
-    /// Answers this command with this completion code, so many times.
+    /// The BMC fails the given command with the given completion code, the given number of times.
     Fails(Command, u8, u32),
 }
 
@@ -172,7 +172,7 @@ async fn quirks_do_not_prevent_fencing_and_admit_no_wrong_password() {
 }
 
 #[tokio::test]
-async fn failures_confirm_nothing_and_name_their_cause() {
+async fn bmc_failures_do_not_confirm_fencing_and_report_their_cause() {
     for (quirk, why) in [
         (Quirk::AnonymousUnknownUser, "unknown user name"),
         (Quirk::RakpLength(-1), "wrong password"),
@@ -184,7 +184,7 @@ async fn failures_confirm_nothing_and_name_their_cause() {
 }
 
 #[tokio::test]
-async fn power_on_is_repeated_until_the_bmc_has_settled() {
+async fn power_on_is_retried_until_the_bmc_accepts_it() {
     let (params, _) = serve(Quirk::Fails(CHASSIS_CONTROL, 0xd5, 2), false).await;
     assert_eq!(super::run(&params, Action::On, TIMEOUT).await, Reply::On);
 }
@@ -205,7 +205,7 @@ async fn parameters_mean_what_they_do_in_fence_ipmilan() {
 }
 
 #[tokio::test]
-async fn a_silent_address_of_the_name_is_skipped() {
+async fn an_unresponsive_address_of_the_bmc_is_skipped() {
     let (params, address) = serve(Quirk::None, true).await;
     let silent = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let options = super::Options::from_params(&params).unwrap();

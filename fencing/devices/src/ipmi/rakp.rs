@@ -1,15 +1,15 @@
-//! The messages that open a session, and what is computed from them.
+//! The RAKP messages that open an IPMI session, and the MACs and keys derived from them.
 //!
 //! IPMI v2.0 rev 1.1: Open Session 13.17 and 13.18, RAKP 1 to 4 13.20 to 13.23, status codes
 //! 13.24, session integrity key 13.31.
 
 use super::crypto::{CipherSuite, Secret, SessionKeys, macs_equal};
 
-/// What both sides know after RAKP 2; every MAC of the handshake is over parts of it.
+/// The handshake values that both sides share after RAKP 2. All handshake MACs are computed from them.
 #[derive(Clone)]
 pub(crate) struct RakpExchange {
     pub suite: CipherSuite,
-    /// The console's session id (SIDm), as it stands in packets.
+    /// The console's session ID (SIDm), in wire byte order.
     pub console_session_id: [u8; 4],
     /// The BMC's session id (SIDc).
     pub bmc_session_id: [u8; 4],
@@ -19,7 +19,7 @@ pub(crate) struct RakpExchange {
     pub bmc_random: [u8; 16],
     /// The BMC's identity (GUIDc).
     pub guid: [u8; 16],
-    /// Role byte, length of the user's name, the name.
+    /// The role byte, followed by the length-prefixed user name.
     pub role_and_user: Vec<u8>,
 }
 
@@ -37,13 +37,13 @@ impl RakpExchange {
         self.suite.hmac(password, &parts)
     }
 
-    /// The console's proof in RAKP 3.
+    /// The MAC in RAKP 3, with which the client proves that it knows the password.
     pub(crate) fn rakp3_mac(&self, password: &[u8]) -> Secret {
         let parts: [&[u8]; 3] = [&self.bmc_random, &self.console_session_id, &self.role_and_user];
         self.suite.hmac(password, &parts)
     }
 
-    /// The session integrity key; `kg` is the BMC's own key, or the password again without one.
+    /// Derives the session integrity key. `kg` is the BMC key, or the password if the BMC has no key.
     pub(crate) fn session_key(&self, kg: &[u8]) -> Secret {
         let parts: [&[u8]; 3] = [&self.console_random, &self.bmc_random, &self.role_and_user];
         self.suite.hmac(kg, &parts)
@@ -73,7 +73,7 @@ pub(crate) fn starts_with_mac(field: &[u8], mac: &[u8]) -> bool {
     field.get(..mac.len()).is_some_and(|start| macs_equal(mac, start))
 }
 
-/// The role byte: look the user up by name alone (bit 4), at this privilege level.
+/// Encodes the role byte (name-only lookup in bit 4, plus the privilege level) and the user name.
 pub(crate) fn encode_role_and_user(privilege: u8, user: &str) -> Vec<u8> {
     let mut out = vec![0x10 | privilege, u8::try_from(user.len()).unwrap_or(u8::MAX)];
     out.extend_from_slice(user.as_bytes());
@@ -109,7 +109,7 @@ pub(crate) fn suite_proposal(suite: CipherSuite) -> Vec<u8> {
     algorithm_records(suite.algorithms())
 }
 
-/// Algorithm records with these numbers.
+/// Encodes the authentication, integrity and confidentiality algorithm records.
 pub(crate) fn algorithm_records(algorithms: [u8; 3]) -> Vec<u8> {
     let mut out = Vec::with_capacity(24);
     for (i, algorithm) in (0u8..).zip(algorithms) {
@@ -141,8 +141,8 @@ pub(crate) fn encode_rakp3(tag: u8, status: u8, bmc: [u8; 4], code: &[u8]) -> Ve
     out
 }
 
-/// The common header of the three responses. An error response may be only two bytes long: ipmi_sim omits the session
-/// ID, and other BMCs pad.
+/// The header shared by the Open Session response, RAKP 2 and RAKP 4. An error response may be only two bytes long:
+/// ipmi_sim omits the session ID, and other BMCs pad.
 #[derive(Debug)]
 pub(crate) struct ResponseHeader<'a> {
     pub tag: u8,
@@ -163,7 +163,7 @@ pub(crate) fn parse_header(payload: &[u8]) -> Option<ResponseHeader<'_>> {
     })
 }
 
-/// An open session response: the BMC's session id, if it chose the algorithms we proposed.
+/// Returns the BMC's session ID from an Open Session response, if the BMC chose the proposed algorithms.
 pub(crate) fn check_open_session_response(
     body: &[u8],
     suite: CipherSuite,
@@ -186,7 +186,7 @@ pub(crate) fn parse_open_session_response(body: &[u8]) -> Option<([u8; 4], [u8; 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct WrongSuite;
 
-/// RAKP 2 without its preamble: random number, identity, MAC.
+/// Parses the body of RAKP 2 into the BMC's random number, its GUID and the MAC.
 pub(crate) fn parse_rakp2(body: &[u8]) -> Option<([u8; 16], [u8; 16], &[u8])> {
     let random = body.get(..16)?.try_into().ok()?;
     let guid = body.get(16..32)?.try_into().ok()?;
@@ -197,7 +197,7 @@ pub(crate) fn parse_rakp2(body: &[u8]) -> Option<([u8; 16], [u8; 16], &[u8])> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
     Ok,
-    /// The suite is not offered: another may be.
+    /// The BMC does not offer the proposed cipher suite, but may offer another.
     SuiteRefused,
     /// The session is unknown or the BMC is out of resources. Restart the handshake.
     Retryable,
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn short_error_answers_are_understood() {
+    fn truncated_handshake_error_responses_are_parsed() {
         let short = parse_header(&[9, 0x0d]).unwrap();
         assert_eq!((short.tag, short.status, short.console_session_id), (9, 0x0d, None));
         assert!(parse_header(&[9]).is_none());

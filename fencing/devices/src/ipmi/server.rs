@@ -1,8 +1,8 @@
 //! A simulated BMC with fault injection, for the sandbox and for tests. It supports RMCP+ with cipher suites 3 and 17
 //! and controls power through a program.
 //!
-//! It shares the encoding and cryptography with the client, so both are tested against independent implementations:
-//! ipmitool against this server, and the client against ipmi_sim.
+//! The simulator shares its encoding and cryptography with the client, so both are tested against independent
+//! implementations: ipmitool against this server, and the client against ipmi_sim.
 
 mod handler;
 
@@ -22,13 +22,13 @@ use handler::SessionHandler;
 /// The network fault applied to a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PacketFault {
-    /// It arrives.
+    /// The datagram is delivered normally.
     Pass,
-    /// It is lost.
+    /// The datagram is dropped.
     Lost,
-    /// It arrives twice.
+    /// The datagram is duplicated.
     Twice,
-    /// It arrives later, without holding up others.
+    /// The datagram is delayed, without delaying others.
     Late(Duration),
 }
 
@@ -46,7 +46,7 @@ pub type FaultInjector = Box<dyn FnMut(Direction, Option<u8>) -> PacketFault + S
 
 /// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
-    /// Suites on offer.
+    /// The cipher suites that the simulated BMC offers.
     pub suites: Vec<CipherSuite>,
     /// "Off" and "on" are accepted without effect.
     pub stuck: bool,
@@ -58,9 +58,9 @@ pub struct Behaviour {
     pub chosen: Option<[u8; 3]>,
     /// Also accept cipher suite 0, which needs no password. Only enough of the handshake to detect it is implemented.
     pub zero: bool,
-    /// Error answers of the handshake end after this many bytes.
+    /// The length in bytes to which the handshake's error responses are truncated.
     pub errors_cut_to: usize,
-    /// Network faults.
+    /// Injects network faults by dropping, duplicating or delaying datagrams.
     pub weather: FaultInjector,
 }
 
@@ -109,7 +109,7 @@ pub fn payload_type(datagram: &[u8]) -> Option<u8> {
 }
 
 impl Bmc {
-    /// A BMC with these users.
+    /// Creates a simulated BMC with these user accounts.
     pub fn new(accounts: Vec<Account>, power: PowerBackend, behaviour: Behaviour) -> Arc<Self> {
         Arc::new(Self {
             accounts,

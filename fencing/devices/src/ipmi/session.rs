@@ -33,7 +33,7 @@ pub(crate) struct LoginConfig {
     /// Allowed suites, best first.
     pub suites: Vec<CipherSuite>,
     pub privilege: u8,
-    /// Silence for this long means unreachable.
+    /// The time without a response after which the BMC counts as unreachable.
     pub silence_timeout: Duration,
 }
 
@@ -48,7 +48,7 @@ pub(crate) struct Session {
     request_sequence: u8,
 }
 
-/// The suite each BMC accepted last, so that `auto` asks for the right one at once.
+/// The cipher suite that each BMC last accepted, which `cipher=auto` proposes first.
 static ACCEPTED_SUITES: Mutex<BTreeMap<SocketAddr, CipherSuite>> = Mutex::new(BTreeMap::new());
 
 fn accepted_suites() -> MutexGuard<'static, BTreeMap<SocketAddr, CipherSuite>> {
@@ -132,7 +132,7 @@ impl Session {
                     rakp_races += 1;
                     tuning.extra_rakp2_wait = RAKP2_WAIT_STEP * rakp_races;
                     if rakp_races > RAKP_RACES_MAX {
-                        // A network problem, so not a permanent refusal.
+                        // Report a timeout, not a permanent refusal, because the cause is the network.
                         return Err(DeviceFailure::TimedOut(format!(
                             "the login to the BMC at {address} failed although the password is correct; the \
                              likely cause is delayed or duplicated network packets"
@@ -203,14 +203,14 @@ impl Session {
         match done {
             Ok(()) => Ok(session),
             Err(error) => {
-                // The session may be open if only the response was lost, and BMCs have few sessions.
+                // Close the session anyway: it is open if only the response was lost, and BMCs have few sessions.
                 session.close().await;
                 Err(error)
             }
         }
     }
 
-    /// Sessions start at USER (22.18).
+    /// Raises the session to the configured privilege level, because sessions start at USER (22.18).
     async fn raise_privilege(
         mut self,
         login: &LoginConfig,

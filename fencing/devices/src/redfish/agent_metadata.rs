@@ -9,7 +9,7 @@ pub const NAME: &str = "fence_rota_redfish";
 
 /// `fence_redfish` parameters that are accepted and ignored, so that configurations migrate unchanged.
 const IGNORED: [&str; 14] = [
-    // fence_redfish speaks HTTPS with ssl=0 too, and so do we.
+    // `ssl` is ignored, because fence_redfish also uses HTTPS with ssl=0.
     "ssl",
     "ssl_secure",
     "timeout",

@@ -14,7 +14,7 @@ use crate::failure::DeviceFailure;
 use crate::limits::{REDIRECTS_MAX, RETRY_DELAY, RETRY_MAX};
 use crate::sanitize::sanitize_line;
 
-/// A BMC, for one action with one deadline.
+/// A Redfish client that performs one action on a BMC within one deadline.
 pub(crate) struct Client {
     pub options: Options,
     pub deadline: Instant,
@@ -23,9 +23,9 @@ pub(crate) struct Client {
     /// The BMC has served a protected resource since it last answered 401.
     pub(super) is_authenticated: bool,
     pub(super) session: Option<Session>,
-    /// Why there is no session though one was wanted.
+    /// Why the client fell back to basic authentication although a session was configured.
     pub auth_fallback_reason: Option<String>,
-    /// When the current run of requests without a valid response began.
+    /// When the BMC stopped giving valid responses; `None` while it responds.
     pub(super) unresponsive_since: Option<Instant>,
 }
 
@@ -42,7 +42,8 @@ impl Client {
         let verifier = match options.trust.clone() {
             None => None,
             Some(trust) => {
-                // This reads files, and a hung disk must not block the deadline or other tasks.
+                // Load the certificates on a blocking thread, so that a hung disk blocks neither the deadline nor other
+                // tasks.
                 let verifier =
                     tokio::task::spawn_blocking(move || CertificateVerifier::new(&trust));
                 let verifier = timeout_at(deadline, verifier).await.map_err(|_| {
@@ -71,7 +72,7 @@ impl Client {
         self.transport.address()
     }
 
-    /// The certificate that the BMC showed, if it was asked for one.
+    /// The fingerprint of the BMC's certificate, if a TLS handshake has taken place.
     pub(super) fn certificate(&self) -> Option<Fingerprint> {
         self.transport.certificate()
     }
@@ -97,7 +98,7 @@ impl Client {
         }
     }
 
-    /// A resource that fencing can do without, if the BMC serves it promptly.
+    /// Reads a resource that fencing does not require. Returns `None` if the request fails or is slow.
     pub(super) async fn read_optional(&mut self, path: &str) -> Option<Value> {
         let response = timeout_at(
             self.optional_request_deadline(),
@@ -112,7 +113,7 @@ impl Client {
             .map(|response| response.body)
     }
 
-    /// When optional requests are abandoned, leaving most of the time to the others.
+    /// The deadline for optional requests, which leaves most of the time to the required ones.
     pub(super) fn optional_request_deadline(&self) -> Instant {
         Instant::now() + self.options.silence_timeout.min(self.deadline - Instant::now()) / 3
     }
@@ -140,7 +141,7 @@ impl Client {
                     self.log_in().await?;
                     renewed = true;
                 }
-                // The password has just worked; some BMCs answer 401 under load.
+                // Retry once: the password has just worked, and some BMCs answer 401 under load.
                 ResponseClass::Unauthorized if session.is_none() && self.is_authenticated => {
                     self.is_authenticated = false;
                     self.back_off(&mut 0, &self.describe_response(&response)).await?;
@@ -151,7 +152,7 @@ impl Client {
                     return Err(DeviceFailure::Refused(why));
                 }
                 ResponseClass::Success => {
-                    // The service root needs no login.
+                    // Reading the service root does not verify the password, because it needs no login.
                     self.is_authenticated |=
                         request.path.trim_end_matches('/') != self.options.service_root;
                     return Ok(response);
@@ -178,7 +179,7 @@ impl Client {
         Ok(())
     }
 
-    /// The BMC's reason, as a sentence.
+    /// Describes a response for error messages: the BMC's address, the status and its redacted message.
     pub(crate) fn describe_response(&self, response: &HttpResponse) -> String {
         format!("{} answered {}", self.address(), self.redacted_error(response))
     }

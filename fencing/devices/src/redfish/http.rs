@@ -26,20 +26,20 @@ use crate::limits::BODY_BYTES_MAX;
 /// The session token header (DSP0266 13.3.4).
 const TOKEN: HeaderName = HeaderName::from_static("x-auth-token");
 
-/// The upstream agent uses OpenSSL, which still speaks legacy TLS.
+/// The advice appended to TLS errors. `fence_redfish` uses OpenSSL, which still supports legacy TLS.
 const ALTERNATIVE: &str = "or use fence_redfish or fence_rota_ipmi";
 
 /// An authentication header. Its value is never printed, and is wiped on drop.
 #[derive(Clone)]
 pub(crate) enum AuthHeader {
-    /// Name and password.
+    /// The user name and password, for HTTP basic authentication.
     Password(HeaderValue),
     /// A session's token.
     Token(HeaderValue),
 }
 
 impl AuthHeader {
-    /// The part to redact from messages.
+    /// The credential in the header, which must be redacted from messages.
     pub(crate) fn secret(&self) -> &str {
         let (Self::Password(value) | Self::Token(value)) = self;
         let text = value.to_str().unwrap_or_default();
@@ -52,7 +52,7 @@ impl AuthHeader {
 pub(crate) struct HttpRequest {
     pub method: Method,
     pub path: String,
-    /// JSON; wiped when it is dropped, since a login has the password in it.
+    /// The JSON body. It is wiped on drop, because a login request contains the password.
     pub body: Bytes,
 }
 
@@ -75,11 +75,11 @@ pub(crate) struct HttpResponse {
     pub status: StatusCode,
     pub location: Option<String>,
     pub token: Option<HeaderValue>,
-    /// Null if the body is not JSON.
+    /// The parsed JSON body; `Value::Null` if the body is not JSON.
     pub body: Value,
 }
 
-/// Why there is no answer, as the end of a sentence that begins with the BMC's address.
+/// Why an HTTP request got no response. Each message is worded to follow the BMC's address.
 #[derive(Debug)]
 pub(crate) enum TransportError {
     /// A transient failure.
@@ -125,7 +125,7 @@ impl HttpTransport {
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
     }
 
-    /// The certificate that was shown last.
+    /// The fingerprint of the certificate that the BMC presented last.
     pub(crate) fn certificate(&self) -> Option<Fingerprint> {
         self.tls.as_ref().and_then(|(_, verifier)| verifier.last_fingerprint())
     }
@@ -194,7 +194,7 @@ impl HttpTransport {
         let tcp = TcpStream::connect((self.host.as_str(), self.port)).await.map_err(|error| {
             TransportError::Transient(format!("cannot be connected to: {error}"))
         })?;
-        // Requests are small and sequential.
+        // Disable Nagle's algorithm, because requests are small and sequential.
         let _ = tcp.set_nodelay(true);
         let Some((tls, verifier)) = &self.tls else { return http_handshake(tcp).await };
         self.current_step = "a TLS handshake";
@@ -232,8 +232,8 @@ async fn read_response(response: Response<Incoming>) -> Result<HttpResponse, Tra
         }
     };
     let body = parse_json_lossy(&bytes);
-    // An error status stands without its body: repeating a 401 can lock the account. And a JSON object that parses
-    // is complete, however the connection ended.
+    // Tolerate a truncated body after an error status, because retrying a 401 can lock the account. Also accept any
+    // JSON object that parses, however the connection ended.
     if let Some(error) = error.filter(|_| head.status.is_success() && !body.is_object()) {
         let why = match error.is::<LengthLimitError>() {
             true => "sent a response that exceeds the size limit",
@@ -253,7 +253,7 @@ async fn read_response(response: Response<Incoming>) -> Result<HttpResponse, Tra
     })
 }
 
-/// Inventory strings hold whatever bytes the hardware has. They must not hide the power state.
+/// Parses JSON leniently, so that invalid bytes in hardware inventory strings do not hide the power state.
 fn parse_json_lossy(bytes: &[u8]) -> Value {
     let text = String::from_utf8_lossy(bytes)
         .replace(|c: char| c.is_ascii_control() || c == '\u{feff}', " ");

@@ -17,7 +17,7 @@ use super::options::Options;
 use super::response::{ResponseClass, classify};
 use crate::failure::DeviceFailure;
 
-/// DSP0266 13.3.4.2.
+/// The body of a Redfish session login request (DSP0266 13.3.4.2).
 #[derive(Serialize)]
 #[serde(rename_all = "PascalCase")]
 struct Credentials<'a> {
@@ -32,7 +32,7 @@ impl Client {
             .send_with_retries(&HttpRequest::get(&format!("{}/", self.options.service_root)), None)
             .await?;
         let Some(sessions) = root.body["Links"]["Sessions"]["@odata.id"].as_str() else {
-            // Such a BMC may answer a login attempt as if the password were wrong.
+            // Do not try to log in: a BMC without sessions may answer as if the password were wrong.
             self.auth_fallback_reason =
                 Some("basic authentication, because the BMC offers no sessions".into());
             return Ok(());
@@ -70,7 +70,8 @@ impl Client {
         }
     }
 
-    /// The login is not retried. That could lock out the user or this host, so a typo would disable all fencing.
+    /// Reports a rejected login as permanent. Retries could lock out the user or this host, so a typo would disable all
+    /// fencing.
     pub(super) fn authentication_failure(&self, response: &HttpResponse) -> DeviceFailure {
         let why = self.describe_response(response);
         DeviceFailure::Refused(format!(
@@ -79,7 +80,7 @@ impl Client {
     }
 }
 
-/// The header of RFC 7617.
+/// Builds the HTTP basic authentication header (RFC 7617).
 pub(super) fn basic_auth_header(options: &Options) -> Result<AuthHeader, DeviceFailure> {
     const SCHEME: &[u8] = b"Basic ";
     let (user, password) = (options.user.as_bytes(), options.password.as_bytes());
@@ -101,7 +102,7 @@ pub(super) fn basic_auth_header(options: &Options) -> Result<AuthHeader, DeviceF
 
 fn encode_credentials(options: &Options) -> Result<Zeroizing<Vec<u8>>, DeviceFailure> {
     let (user_name, password) = (options.user.as_str(), options.password.as_str());
-    // An escaped byte takes six. A buffer that grew would leave copies behind.
+    // Reserve six bytes per escaped byte, because a reallocation would leave copies of the password in memory.
     let capacity = 64 + 6 * (user_name.len() + password.len());
     let mut body = Zeroizing::new(Vec::with_capacity(capacity));
     serde_json::to_writer(&mut *body, &Credentials { user_name, password }).map_err(|error| {

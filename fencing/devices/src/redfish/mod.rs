@@ -71,7 +71,7 @@ pub async fn preflight(params: &Params, deadline: Duration) -> PreflightReport {
     }
 }
 
-/// What a BMC is asked for.
+/// The work to do on a BMC: a fencing action or a device test.
 #[derive(Clone, Copy)]
 enum Task {
     Run(Action),

@@ -15,23 +15,23 @@ use crate::Error;
 use crate::address::split_port;
 use crate::device::Params;
 
-/// The usual ports.
+/// The default ports for HTTPS and HTTP.
 pub(super) const HTTPS: u16 = 443;
 pub(super) const HTTP: u16 = 80;
 
-/// BMCs take one to three seconds for an answer, and several times that while they are busy.
+/// The default `login_timeout`. BMCs answer in one to three seconds, and take several times longer when busy.
 pub(crate) const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The authentication method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AuthMethod {
-    /// Name and password with each request: nothing is left behind at the BMC.
+    /// HTTP basic authentication on each request, which leaves no state on the BMC.
     Basic,
-    /// A session, deleted afterwards.
+    /// A Redfish session, which is deleted after the action.
     Session,
 }
 
-/// Checked parameters. Not `Debug`: the password is among them.
+/// The validated Redfish device parameters. The type omits `Debug`, because it holds the password.
 pub(crate) struct Options {
     pub host: String,
     pub port: u16,
@@ -49,9 +49,9 @@ pub(crate) struct Options {
     /// Whether the system's name must match `plug`. True if the plug was configured or the device serves several hosts,
     /// because the only listed system may then be another host.
     pub require_plug_match: bool,
-    /// Silence for this long means unreachable.
+    /// The time without a response after which the BMC counts as unreachable.
     pub silence_timeout: Duration,
-    /// A wait before "off".
+    /// The delay before the power-off.
     pub delay: Duration,
 }
 
@@ -124,7 +124,7 @@ impl<'a> ParamReader<'a> {
         }
     }
 
-    /// The value under its name or the older one that the name replaces.
+    /// The value of the parameter `name`, or else that of its deprecated alias.
     fn get(&self, name: &str) -> Option<&'a str> {
         let older = || self.metadata.parameter(name)?.obsoletes.as_deref();
         self.params.get(name).or_else(|| self.params.get(older()?))

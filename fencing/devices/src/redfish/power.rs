@@ -16,15 +16,15 @@ use crate::limits::{
 };
 use crate::sanitize::sanitize_line;
 
-/// The resets that can be trusted. Others (ForceRestart, PowerCycle) may be reported as done while
-/// the host stays on, and graceful ones ask the host that is to be fenced.
+/// The reset types that are reliable for fencing. ForceRestart and PowerCycle may report success while the host stays
+/// on, and graceful ones depend on the host that is being fenced.
 pub(super) const OFF_RESET_TYPES: [&str; 1] = ["ForceOff"];
 const ON_RESET_TYPES: [&str; 2] = ["On", "ForceOn"];
 
 /// The BMC's response to a reset. Only a status query shows whether it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ResetOutcome {
-    /// It was accepted, or there was no answer.
+    /// The BMC accepted the reset, or did not answer.
     PossiblyAccepted,
     /// The BMC was busy.
     Busy,

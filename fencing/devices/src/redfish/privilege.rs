@@ -1,4 +1,4 @@
-//! Whether the account may reset the system. The allowed reset types do not tell: they describe the system.
+//! Checks whether the BMC account may reset the system. The allowed reset types do not show this.
 
 use serde_json::Value;
 use tokio::time::timeout_at;
@@ -8,7 +8,7 @@ use super::client::Client;
 /// The privilege that the DMTF registry requires for a POST to a ComputerSystem.
 const STANDARD: &str = "ConfigureComponents";
 
-/// iLO grants power control per account, whatever role it reports.
+/// The iLO privilege for power control, which is granted per account regardless of the role.
 const ILO: &str = "VirtualPowerAndResetPriv";
 
 impl Client {
@@ -26,7 +26,7 @@ impl Client {
         match account["RoleId"].as_str() {
             Some("Administrator" | "Operator") => Some(true),
             Some("ReadOnly" | "NoAccess") => Some(false),
-            // A custom role without the standard privilege may have a vendor's own.
+            // A custom role that lacks the standard privilege is inconclusive: it may have a vendor-specific one.
             _ => {
                 let role = self.follow_link(&account["Links"]["Role"]).await?;
                 role["AssignedPrivileges"]

@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use super::http::HttpResponse;
 
-/// Dell: "iDRAC is not ready", sent with 400 after a start or a change of its configuration. HPE: sent with
-/// 400 while the power state changes.
+/// The message IDs that mark a 400 response as transient. Dell sends "iDRAC is not ready" after a start or a
+/// configuration change; HPE sends the other while the power state changes.
 const NOT_READY: [&str; 2] = ["SWC0700", "InvalidOperationForSystemState"];
 
 /// The class of a response.

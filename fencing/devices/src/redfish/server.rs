@@ -1,7 +1,7 @@
 //! A simulated Redfish BMC with fault injection, modelled on an iDRAC, for the sandbox and for tests.
 //!
-//! It shares no code with the client. Both are tested against independent implementations: `fence_redfish` against this
-//! server, and the client against `sushy-emulator`.
+//! The simulator shares no code with the client. Both are tested against independent implementations: `fence_redfish`
+//! against this server, and the client against `sushy-emulator`.
 
 mod body;
 mod handler;
@@ -29,15 +29,15 @@ use crate::simulated_bmc::PowerSwitch;
 /// The fault applied to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestFault {
-    /// It is answered.
+    /// The request is answered normally.
     Answered,
-    /// It is carried out, and the answer never comes.
+    /// The request is executed, but never answered.
     Unanswered,
-    /// The answer breaks off in the middle.
+    /// The connection breaks in the middle of the response body.
     BrokenOff,
     /// The answer never ends.
     Endless,
-    /// The answer is this text, with 200.
+    /// The response has status 200 and this text as its body.
     Says(&'static str),
     /// The request is refused with this status code, message ID and text, and has no effect.
     Refused(u16, &'static str, &'static str),
@@ -52,7 +52,7 @@ pub type FaultInjector = Box<dyn FnMut(&str, &str) -> RequestFault + Send>;
 pub struct Behaviour {
     /// Names of the systems. They share one power switch.
     pub systems: Vec<&'static str>,
-    /// Resets on offer.
+    /// The reset types that the simulated BMC allows.
     pub resets: Vec<&'static str>,
     /// List the reset types in a separate resource (`@Redfish.ActionInfo`).
     pub resets_apart: bool,
@@ -62,7 +62,7 @@ pub struct Behaviour {
     pub looks_on_the_way: u32,
     /// Sessions that can be open at once.
     pub sessions_max: usize,
-    /// Faults.
+    /// Chooses the fault to inject into each request.
     pub whims: FaultInjector,
 }
 
@@ -87,11 +87,11 @@ pub struct RequestLog {
     pub resets: Vec<String>,
     /// Connections accepted.
     pub connections: u32,
-    /// Status queries of a system.
+    /// The number of power status queries.
     pub looks: u32,
     /// Sessions ever opened.
     pub sessions: u32,
-    /// Requests with a wrong name, password or token.
+    /// The number of requests rejected for a wrong user name, password or token.
     pub strangers: u32,
 }
 
@@ -123,7 +123,7 @@ pub fn tls_acceptor(certificate: &[u8], key: &[u8]) -> io::Result<TlsAcceptor> {
 }
 
 impl Bmc {
-    /// A BMC with these users.
+    /// Creates a simulated BMC with these user accounts.
     pub fn new(accounts: Vec<Account>, power: PowerBackend, behaviour: Behaviour) -> Arc<Self> {
         Arc::new(Self {
             accounts,

@@ -50,7 +50,7 @@ impl std::fmt::Display for PowerState {
     }
 }
 
-/// A system, as it was when the BMC was asked.
+/// A Redfish `ComputerSystem`, as last read from the BMC.
 pub(crate) struct System {
     pub path: String,
     pub power: PowerState,
@@ -62,9 +62,9 @@ pub(crate) struct System {
 /// The allowed reset types.
 enum AllowedResets {
     Listed(Vec<String>),
-    /// To be read from this resource.
+    /// The allowed reset types must be read from the `ActionInfo` resource at this path.
     InActionInfo(String),
-    /// The BMC does not list them.
+    /// The BMC does not list its allowed reset types.
     Unlisted,
 }
 
@@ -87,7 +87,7 @@ impl System {
         }
     }
 
-    /// The name at the end of its path.
+    /// The system's name, which is the last segment of its path.
     pub(crate) fn name(&self) -> &str {
         system_name(&self.path)
     }
@@ -133,13 +133,13 @@ impl Client {
         self.get_system(&path).await
     }
 
-    /// The system at this path, as it is now.
+    /// Reads the current state of the system at `path`.
     pub(crate) async fn get_system(&mut self, path: &str) -> Result<System, DeviceFailure> {
         let system = self.get_resource(path).await?;
         Ok(System::new(path.to_owned(), &system))
     }
 
-    /// The paths of all systems, at least one: iDRACs list none for minutes after some changes.
+    /// The paths of all systems. Retries while the list is empty, as it is on iDRACs for minutes after some changes.
     pub(crate) async fn system_paths(&mut self) -> Result<Vec<String>, DeviceFailure> {
         let root = self.get_resource(&format!("{}/", self.options.service_root)).await?;
         let all = match root["Systems"]["@odata.id"].as_str() {

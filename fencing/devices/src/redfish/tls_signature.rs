@@ -11,7 +11,7 @@ use x509_parser::x509::SubjectPublicKeyInfo;
 /// The shortest RSA modulus that rustls verifies with.
 const RSA_BITS_MIN: usize = 2048;
 
-/// Names a key that is too short, which would otherwise be reported as a bad signature.
+/// Rejects a short RSA key with a clear message; it would otherwise be reported as a bad signature.
 pub(super) fn check_key_length(certificate: &CertificateDer<'_>) -> Result<(), Error> {
     let Some(key) = public_key(certificate) else { return Ok(()) };
     let Ok(PublicKey::RSA(rsa)) = key.parsed() else { return Ok(()) };
@@ -33,7 +33,7 @@ pub(super) fn verify_tls12_signature(
     let Some(key) = legacy_certificate_key(certificate) else {
         return crypto::verify_tls12_signature(message, certificate, signed, algorithms);
     };
-    // In TLS 1.2 a scheme does not fix the curve. An algorithm rejects a key of another type.
+    // Try each algorithm of the scheme, because TLS 1.2 does not fix the curve. Each rejects other key types.
     let of_scheme = algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signed.scheme);
     of_scheme
         .flat_map(|(_, candidates)| *candidates)

@@ -43,7 +43,7 @@ impl Fingerprint {
         Self(Sha256::digest(certificate).into())
     }
 
-    /// 64 hexadecimal digits, with or without the colons that `openssl x509 -fingerprint` prints.
+    /// Parses 64 hexadecimal digits, with or without the colons that `openssl x509 -fingerprint` prints.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
         let text = text.rsplit_once('=').map_or(text, |(_, fingerprint)| fingerprint);
@@ -75,7 +75,7 @@ pub(crate) struct CertificateVerifier {
 
 #[derive(Debug)]
 enum TrustRule {
-    /// Signed by one of these certificates, or equal to one, as a self-signed BMC certificate is.
+    /// Accepts a certificate that is signed by one of `roots`, or is one of them (self-signed).
     Signed {
         verifier: Arc<WebPkiServerVerifier>,
         roots: Vec<CertificateDer<'static>>,
@@ -128,7 +128,7 @@ impl CertificateVerifier {
             .with_no_client_auth())
     }
 
-    /// The certificate that the BMC showed last.
+    /// The fingerprint of the certificate that the BMC presented last.
     pub(crate) fn last_fingerprint(&self) -> Option<Fingerprint> {
         *self.last_fingerprint.lock().unwrap_or_else(PoisonError::into_inner)
     }

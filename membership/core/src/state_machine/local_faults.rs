@@ -56,8 +56,8 @@ impl Membership {
         }
     }
 
-    /// Since when all of several expected peers have been silent. Local isolation is more likely than all failing at
-    /// once.
+    /// When this node last received a heartbeat, if it expects several peers and all are silent. Local isolation is
+    /// then more likely than a failure of them all.
     pub(super) fn isolated_since(&self, now: Moment) -> Option<Moment> {
         let expected = || self.peers.values().filter_map(Peer::awaiting_heartbeat_since);
         let last = expected().max().filter(|_| expected().nth(1).is_some())?;

@@ -55,8 +55,8 @@ impl Membership {
         self.report_reachability(now, effects);
     }
 
-    /// Reports the matrix once it has settled. At start-up it first waits for unseen peers, which would otherwise count
-    /// as lost.
+    /// Reports the reachability matrix once it is stable. At startup it first waits for unseen peers, which would
+    /// otherwise count as lost.
     pub(super) fn report_reachability(&mut self, now: Moment, effects: &mut Vec<Effect>) {
         let is_starting = self.startup_deadline.is_some_and(|until| now < until);
         if is_starting && self.peers.values().any(Peer::is_never_seen) {

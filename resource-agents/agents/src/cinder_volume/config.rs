@@ -45,10 +45,10 @@ fn conf_files_in(directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Parses the files.
+/// Reads and parses Cinder's configuration files.
 ///
 /// # Errors
-/// When one cannot be read.
+/// If a file cannot be read.
 pub fn read(files: &[PathBuf]) -> Result<Config, Failure> {
     let read = |path: &PathBuf| {
         fs::read_to_string(path).map_err(|e| Failure::generic(format!("{}: {e}", path.display())))

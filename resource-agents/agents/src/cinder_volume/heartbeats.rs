@@ -15,13 +15,13 @@ pub fn backend_hosts(config: &Config, this_host: &str) -> Vec<String> {
     if hosts.is_empty() { vec![host.to_owned()] } else { hosts }
 }
 
-/// When each backend's row was last updated, if Cinder counts the backend as up. Times have the form
+/// When each backend's service record was last updated, if Cinder counts the backend as up. Times have the form
 /// `2026-01-31 23:59:59`, in UTC by this host's clock.
 #[derive(Debug)]
 pub struct BackendHeartbeats(BTreeMap<String, Option<String>>);
 
 impl BackendHeartbeats {
-    /// Finds the rows of `hosts` in the service list.
+    /// Parses the entries for `hosts` from the output of `cinder-manage service list`.
     pub fn parse(list: &str, hosts: Vec<String>) -> Self {
         let updated = |host: &str| {
             list.lines().find_map(|line| {
@@ -47,15 +47,15 @@ impl BackendHeartbeats {
 
 /// Waits for the first heartbeats after a start.
 ///
-/// Cinder updates a backend's row once before it initialises the driver, even if that then fails.
-/// Only a second update is a heartbeat.
+/// Cinder updates a backend's service record once before it initialises the driver, even if that then fails. Only a
+/// second update is a heartbeat.
 pub struct FirstHeartbeats {
     started_at: String,
     first_update: BTreeMap<String, String>,
 }
 
 impl FirstHeartbeats {
-    /// For a service that was started at this time.
+    /// Begins tracking the heartbeats of a service that was started at `started_at`.
     pub fn new(started_at: String) -> Self {
         Self { started_at, first_update: BTreeMap::new() }
     }
@@ -63,7 +63,7 @@ impl FirstHeartbeats {
     /// Records a poll, and returns the backends that have not sent a heartbeat yet.
     pub fn record_and_find_missing<'r>(&mut self, reports: &'r BackendHeartbeats) -> Vec<&'r str> {
         let mut has_heartbeat = |host: &String, updated: &String| {
-            // A new row has no time, which the list shows as "None".
+            // A new service record has no update time, which the list shows as "None".
             let is_time = updated.starts_with(|c: char| c.is_ascii_digit());
             is_time
                 && *updated >= self.started_at
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_backend_reports_for_itself() {
+    fn each_cinder_backend_has_its_own_heartbeat() {
         let check = |text: &str, expected: &[&str]| {
             assert_eq!(backend_hosts(&Config::parse(text.split("---\n")), "ctl1"), expected);
         };

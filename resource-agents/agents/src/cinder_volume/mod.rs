@@ -15,7 +15,7 @@ use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceStat
 use heartbeats::FirstHeartbeats;
 use service::Service;
 
-/// The agent.
+/// The `ocf:rota:cinder-volume` resource agent.
 pub struct CinderVolume;
 
 /// How long a start waits for the other backends when one has reported.
@@ -62,7 +62,7 @@ impl Agent for CinderVolume {
         {
             return Ok(());
         }
-        // Leftover processes would work on the same volumes.
+        // Stop leftover processes first, because they would work on the same volumes.
         service.stop()?;
         let mut heartbeats = FirstHeartbeats::new(service::utc_timestamp()?);
         let mut child = service.start()?;
@@ -91,7 +91,7 @@ impl Agent for CinderVolume {
                     }
                     reason = Some(why);
                 }
-                // A poll that the timeout has cut short says nothing about the service.
+                // Keep the earlier reason: a query that the timeout cut short says nothing about the service.
                 Err(_) if reason.is_some() && call.time_left().is_zero() => {}
                 Err(failure) => reason = Some(failure.reason),
             }

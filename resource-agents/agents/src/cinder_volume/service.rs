@@ -16,7 +16,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(12);
 /// How long a successful heartbeat check remains valid.
 const HEARTBEAT_CHECK_INTERVAL: Duration = Duration::from_secs(120);
 
-/// The service of one resource.
+/// Controls the cinder-volume service of one resource.
 pub struct Service<'a> {
     call: &'a AgentCall,
     /// The state file. It holds the service's session ID, and its mtime is the time of the last heartbeat check.
@@ -33,7 +33,7 @@ pub fn utc_timestamp() -> Result<String, Failure> {
 }
 
 impl<'a> Service<'a> {
-    /// The service that this call is about.
+    /// Creates the service handle for the resource of this agent call.
     pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
         let state_file =
             call.state_directory().join(format!("rota-cinder-volume-{}", call.resource()));
@@ -91,7 +91,7 @@ impl<'a> Service<'a> {
             .map_err(|error| Failure::generic(format!("{}: {error}", self.state_file.display())))
     }
 
-    /// Reads the backends' rows from the database.
+    /// Queries the backends' heartbeats with `cinder-manage service list`.
     pub fn query_heartbeats(&self) -> Result<BackendHeartbeats, Failure> {
         let files = config::config_files(self.call)?;
         let host = nix::unistd::gethostname().unwrap_or_default();

@@ -49,7 +49,7 @@ fn parse_cluster_address(address: &str, host_map: &str) -> Vec<String> {
         let mut pairs = host_map.split(';').filter_map(|pair| pair.trim().split_once(':'));
         pairs.find(|(_, address)| *address == host).map(|(node, _)| node.to_owned())
     };
-    // HOST or HOST:PORT; in brackets when it is an IPv6 address.
+    // Extract the host from HOST or HOST:PORT. An IPv6 address is in brackets.
     let name = |host: &str| match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default().to_owned(),
         None => host.split(':').next().unwrap_or_default().to_owned(),
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_address_names_nodes_or_is_mapped_to_them() {
+    fn cluster_address_hosts_resolve_to_nodes_directly_or_through_the_host_map() {
         let check = |address, host_map, expected: &[&str]| {
             assert_eq!(parse_cluster_address(address, host_map), expected)
         };

@@ -13,10 +13,10 @@ const CORRUPTION_MESSAGES: [&str; 6] = [
     "(end of control file) checksum mismatch",
 ];
 
-/// InnoDB calls it corruption as well when an option does not fit the data.
+/// Identifies an InnoDB "corruption" error that is really caused by an option which does not fit the data.
 const OPTION_MISMATCH_MESSAGE: &str = "start-up parameter";
 
-/// A failure to determine the data's position.
+/// A failure to determine the Galera position (cluster UUID and sequence number) of the local data.
 #[derive(Debug)]
 pub struct PositionError {
     /// Whether the data is missing or corrupt, and must be replaced.

@@ -9,7 +9,7 @@ use crate::data_marker::DataMarker;
 use crate::ocf::{AgentCall, Failure, OcfCode};
 use crate::process::run_checked;
 
-/// How long it may take to read some small files.
+/// The timeout of `my_print_defaults`, which only reads a few small files.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// If `datadir` is not set, checks that its default matches the server's configuration. The default directory may be
@@ -54,7 +54,7 @@ pub fn check_matches_config(
     }
 }
 
-/// The last `--datadir` option wins.
+/// Extracts the data directory from the output of `my_print_defaults`. The last `--datadir` wins.
 fn parse_datadir_option(output: &str) -> Option<&Path> {
     output.lines().filter_map(|line| line.strip_prefix("--datadir=")).next_back().map(Path::new)
 }

@@ -1,9 +1,9 @@
 //! Elects the node that bootstraps the Galera cluster when no server is running.
 //!
-//! Each waiting node publishes a token for its current wait. To bootstrap, a node needs every other configured node to
-//! vote for that token. A node that has voted keeps its server stopped and cannot bootstrap until it takes a new token.
-//! Two nodes therefore never both bootstrap, however stale the attributes that they read: each would need a vote that
-//! the other cast before taking the token that the first one voted for.
+//! Each waiting node publishes a random token that identifies its candidacy. To bootstrap, a node needs every other
+//! configured node to vote for that token. A node that has voted keeps its server stopped and cannot bootstrap until it
+//! takes a new token. Two nodes therefore never both bootstrap, however stale the attributes that they read: each would
+//! need a vote that the other cast before taking the token that the first one voted for.
 
 use std::collections::BTreeMap;
 
@@ -73,13 +73,13 @@ pub enum ElectionStep {
     Bootstrap,
     /// Join: another node is running or has all votes.
     Join,
-    /// Vote for the wait with this token.
+    /// Vote for the bootstrap candidate that published this token.
     Vote(String),
     /// Take a new token, because this node is now the best candidate but has voted for another.
     RenewToken,
     /// Wait for pending votes.
     AwaitVotes,
-    /// Wait for a slow change or for the administrator, for this reason.
+    /// No bootstrap node can be chosen yet, for the given reason. The administrator may have to act.
     Wait(String),
 }
 
@@ -215,7 +215,7 @@ fn node_with_newest_data<'a>(
         let incomplete = highest_position(all())?;
         return incomplete.map(|(node, _)| node).ok_or(ElectionError::NoCandidate);
     };
-    // A node with another history was in the middle of receiving this one.
+    // Incomplete data with another cluster UUID is not ahead: that node was still receiving the current data.
     let is_ahead = |position: &Position| match (position, complete.uuid_and_seqno()) {
         (Position::Incomplete { uuid, seqno }, Some((base_uuid, base_seqno))) => {
             uuid == base_uuid && *seqno > base_seqno
@@ -231,7 +231,7 @@ fn node_with_newest_data<'a>(
     }
 }
 
-/// Ties are broken by name, so that all nodes make the same choice.
+/// Finds the node with the highest Galera position. Ties are broken by name, so that all nodes agree.
 fn highest_position<'a, 'p>(
     nodes: impl Iterator<Item = (&'a str, &'p Position)>,
 ) -> Result<Option<(&'a str, &'p Position)>, ElectionError> {

@@ -3,9 +3,9 @@
 //! Galera blocks all writes for 5 s before it drops a silent member; `evs.evict` ends that wait.
 //! Every server start creates a new member ID, so an eviction never keeps a node from rejoining.
 //!
-//! Galera ignores evicted members when it restores a Primary component. A minority that evicted the
-//! rest would therefore accept writes, and a wrong fencing verdict would cause a split brain. So
-//! members are evicted only if the others are a majority without them.
+//! Galera ignores evicted members when it restores a Primary component. A minority that evicted the rest would
+//! therefore accept writes, and a wrong fencing confirmation would cause a split brain. So members are evicted only if
+//! the others are a majority without them.
 
 use std::collections::BTreeSet;
 use std::thread::sleep;
@@ -43,7 +43,7 @@ const OTHER_MEMBERS: &str = "SELECT node_uuid, node_name FROM mysql.wsrep_cluste
 const COMPONENT: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_status', \
                          'wsrep_cluster_size', 'wsrep_cluster_weight', 'wsrep_evs_evict_list')";
 
-/// How long the members get to agree on a new view. They usually need a tenth of it.
+/// How long to wait for Galera's new membership after an eviction. It usually takes a tenth of this.
 const VIEW_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -69,7 +69,7 @@ fn member_attribute_name(call: &AgentCall) -> String {
 pub fn evict(call: &AgentCall, server: &Server<'_>) -> Result<(), Failure> {
     let provider = ProviderOptions::read(server)?;
     let evicted = evict_stopped(call, server, &provider);
-    // A stale entry delays every later view change by 5 s, and may have come from another member.
+    // Always clear the eviction list: a stale entry, even another member's, delays later view changes by 5 s.
     evicted.and(server.query(&provider.clear_evictions_sql()).map(drop))
 }
 
@@ -128,7 +128,7 @@ fn check_majority(
     let Some(size) = number("wsrep_cluster_size").filter(|_| is_primary) else {
         return Err(EvictionError::NotPrimary);
     };
-    // Galera does not show the weights of other members.
+    // Require a weight of 1 for every member, because Galera does not show other members' weights.
     if !has_one_vote || number("wsrep_cluster_weight").is_some_and(|weight| weight != size) {
         return Err(EvictionError::UnequalWeights);
     }
@@ -141,7 +141,7 @@ fn check_majority(
     }
 }
 
-/// The only member that has this node's name, which is the default of `wsrep_node_name`.
+/// The ID of the Galera member named after `node` (the `wsrep_node_name` default), if exactly one matches.
 fn member_id_on<'a>(node: &str, members: &'a str) -> Option<&'a str> {
     let host = |name: &str| name.split('.').next().map(str::to_ascii_lowercase);
     let rows = members.lines().filter_map(|row| row.split_once('\t'));

@@ -2,10 +2,11 @@
 
 use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 
-/// After a crash, the server must replay its log to find its position.
+/// The start timeout. It is long because, after a crash, the server replays its log to find its position.
 const START_TIMEOUT_SECS: u32 = 3600;
 
-/// A full state transfer has no useful time limit. The agent notices if the server or the cluster stops meanwhile.
+/// The promote timeout: a day, because a full state transfer has no useful time limit. The agent notices if the server
+/// or the cluster stops meanwhile.
 const PROMOTE_TIMEOUT_SECS: u32 = 86_400;
 
 /// The agent's description.

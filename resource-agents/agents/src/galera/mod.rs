@@ -26,7 +26,7 @@ use state_attribute::PublishedState;
 use status::Status;
 pub use status::parse_progress;
 
-/// The agent.
+/// The `ocf:rota:galera` resource agent.
 pub struct Galera;
 
 /// How long to wait for the votes of nodes that are notified at the same time. The agent never waits for an instance
@@ -61,7 +61,7 @@ impl Agent for Galera {
                 Ok(ResourceState::Running)
             }
             (Some(_), false) => {
-                // Joining nodes must not wait for this server.
+                // Withdraw the published state, so that joining nodes do not wait for this dead server.
                 node_attributes::log_and_ignore(node.unpublish_state());
                 Err(Failure::new(
                     OcfCode::FailedPromoted,
@@ -87,7 +87,7 @@ impl Agent for Galera {
         cluster_address::check_nodes_exist(call, has_cluster)?;
         node.server.prepare_datadir(has_cluster)?;
         node.enter_waiting()?;
-        // The next monitor retries.
+        // An election error does not fail the start, because the next monitor retries the election.
         node_attributes::log_and_ignore(node.run_election(Duration::ZERO));
         Ok(())
     }
@@ -119,8 +119,8 @@ impl Agent for Galera {
         node.remove_state_file()
     }
 
-    /// A running server learns of new members from Galera itself. The member list only matters to
-    /// the next start and the next bootstrap, which read it again.
+    /// Does nothing: a running server learns of new members from Galera, and the next start or bootstrap reads the
+    /// member list again.
     fn reload_agent(&self, _: &AgentCall) -> Result<(), Failure> {
         Ok(())
     }

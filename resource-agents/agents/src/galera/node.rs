@@ -35,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(150);
 /// How often the progress of a start is logged.
 const PROGRESS_LOG_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The bootstrap node is promoted first if not all instances can be promoted at once.
+/// The bootstrap node's promotion score. It is the highest, in case not all instances can be promoted at once.
 const BOOTSTRAP_SCORE: u32 = 100;
 const MEMBER_SCORE: u32 = 50;
 
@@ -47,14 +47,14 @@ enum ElectionOutcome {
     Join,
     /// Wait for votes, which take a moment.
     AwaitVotes,
-    /// Wait, for this reason.
+    /// The bootstrap election cannot proceed, for the given reason.
     Blocked(String),
 }
 
-/// This node.
+/// The local Galera node: its database server and its published state.
 pub struct Node<'a> {
     call: &'a AgentCall,
-    /// Its server.
+    /// The local database server.
     pub server: Server<'a>,
     state_file: StateFile,
     state_attribute: String,
@@ -156,7 +156,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Runs one election step, publishing any vote or new token.
+    /// Runs one step of the bootstrap election, and publishes this node's vote or new candidacy token.
     fn election_step(&self) -> Result<ElectionOutcome, Failure> {
         let mut own = self.local_waiting_state()?;
         let me = self.call.node();
@@ -170,7 +170,7 @@ impl<'a> Node<'a> {
             ElectionStep::Bootstrap => return Ok(ElectionOutcome::Bootstrap),
             ElectionStep::Join => return Ok(ElectionOutcome::Join),
             ElectionStep::AwaitVotes => return Ok(ElectionOutcome::AwaitVotes),
-            // The administrator may withdraw the override to choose another node.
+            // Reread the bootstrap override, which the administrator may set or withdraw at any time.
             ElectionStep::Wait(reason) => match self.is_bootstrap_forced()? {
                 is_forced if is_forced == own.is_bootstrap_forced => {
                     return Ok(ElectionOutcome::Blocked(reason));
@@ -335,8 +335,8 @@ impl<'a> Node<'a> {
         Ok(())
     }
 
-    /// Waits until no other server is connecting, then publishes that this one is. If two connect at once, Galera
-    /// delays one by 5 s or more, so waiting much longer than that for a turn is pointless.
+    /// Waits until no other server is connecting, then publishes that this one is. Galera delays one of two
+    /// simultaneous connections by 5 s or more, so the wait is limited: a much longer one would gain nothing.
     fn await_connect_turn(&self, own: &WaitingState) -> Result<(), Failure> {
         let started_at = Instant::now();
         let me = self.call.node();
@@ -373,8 +373,8 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Whether the started server is synced. A refused login counts, because the server does not respond at all before
-    /// then.
+    /// Whether the started server is synced. A refused login counts as synced, because the server does not respond at
+    /// all until it is.
     fn is_synced(&self, server: &mut LaunchedServer<'_>) -> Result<bool, Failure> {
         if matches!(self.server.status(), Ok(Status::Synced | Status::QueryRefused(_))) {
             return Ok(true);
@@ -409,7 +409,7 @@ impl<'a> Node<'a> {
                     node_attributes::log_and_ignore(self.republish_serving());
                     return Ok(ResourceState::Promoted);
                 }
-                // A password change must not stop every server.
+                // Report a refused login as degraded, so that a password change does not stop every server.
                 Ok(Status::QueryRefused(why)) => {
                     node_attributes::log_and_ignore(self.republish_serving());
                     return Ok(ResourceState::DegradedPromoted(format!(

@@ -9,7 +9,7 @@ use std::str::FromStr;
 use nix::unistd::User;
 use rota_atomic_file::AtomicFile;
 
-/// The UUID of an undefined history.
+/// The cluster UUID with which Galera marks an undefined state.
 const ZERO_UUID: &str = "00000000-0000-0000-0000-000000000000";
 
 /// Galera's saved state file in the data directory.
@@ -30,7 +30,8 @@ const INTERRUPTED_DDL_PREFIX: &str = "altering";
 /// Databases that every new installation has.
 const DEFAULT_DATABASES: [&str; 5] = ["mysql", "performance_schema", "sys", "test", "lost+found"];
 
-/// The position of a node's data, ordered from least to most valuable. Different histories cannot be compared.
+/// The Galera replication position of a node's data, ordered from least to most valuable. Positions with different
+/// cluster UUIDs cannot be compared.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Position {
     /// No database, or the remains of an interrupted state transfer.
@@ -74,8 +75,8 @@ impl Position {
         Self::from_uuid_and_seqno(grastate_value(&text, "uuid:")?, grastate_value(&text, "seqno:")?)
     }
 
-    /// Downgrades a recovered position if `grastate.dat` has no UUID. `was_complete` means that no state transfer was in
-    /// progress.
+    /// Marks a recovered position as incomplete or as interrupted DDL if `grastate.dat` has no UUID. `was_complete`
+    /// means that no state transfer was in progress.
     pub fn reconcile_with_grastate(self, datadir: &Path, was_complete: bool) -> Self {
         let text = fs::read_to_string(datadir.join(GRASTATE_FILE)).unwrap_or_default();
         let saved = grastate_value(&text, "uuid:");
@@ -110,7 +111,7 @@ impl Position {
     pub fn from_recovery_output(output: &str) -> Option<Self> {
         let (_, found) = output.rsplit_once("Recovered position:")?;
         let (uuid, seqno) = found.lines().next()?.trim().split_once(':')?;
-        // With `wsrep_gtid_mode` a GTID follows.
+        // With `wsrep_gtid_mode`, a comma and a GTID follow the sequence number.
         Self::from_uuid_and_seqno(uuid, seqno.split(',').next()?)
     }
 

@@ -7,7 +7,7 @@ const OPTIONS: &str = "wsrep_provider_options";
 const JOIN_PERIOD_OPTION: &str = "evs.join_retrans_period";
 const JOIN_PERIOD_VARIABLE: &str = "wsrep_provider_evs_join_retrans_period";
 
-/// The options of a server at the time when they were read.
+/// A snapshot of a running server's Galera provider options.
 pub struct ProviderOptions {
     /// The value of `wsrep_provider_options`.
     options: String,
@@ -17,7 +17,7 @@ pub struct ProviderOptions {
 enum OptionInterface {
     /// Options are set through `wsrep_provider_options`.
     OptionString,
-    /// MariaDB 11's `wsrep_provider` plugin makes that variable read-only, and has one per option.
+    /// Each option has its own variable: MariaDB 11's `wsrep_provider` plugin makes the option string read-only.
     Variables { join_period: f64 },
 }
 

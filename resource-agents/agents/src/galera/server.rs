@@ -23,7 +23,7 @@ use crate::program::run;
 /// The timeout of a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The server of one resource.
+/// The MariaDB server of one Galera resource.
 pub struct Server<'a> {
     call: &'a AgentCall,
     datadir: PathBuf,
@@ -35,17 +35,17 @@ pub struct Server<'a> {
 /// How the server is started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StartMode {
-    /// Bootstrap and continue the existing history.
+    /// Bootstrap the Galera cluster, keeping its existing UUID and sequence number.
     Bootstrap,
-    /// Bootstrap with a new history. A missing node may be further along in the old one, and must not be mistaken for a
-    /// member that only lacks the latest changes.
+    /// Bootstrap with a new cluster UUID. A missing node may have later transactions under the old UUID, and must not
+    /// be mistaken for a member that only lacks the latest changes.
     BootstrapNewHistory,
     /// Join an existing cluster.
     Join,
 }
 
 impl<'a> Server<'a> {
-    /// The server that this call is about.
+    /// Creates the server handle from the parameters of this agent call.
     pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
         let path = |name| call.required_param(name).map(PathBuf::from);
         let datadir = path("datadir")?;
@@ -65,7 +65,7 @@ impl<'a> Server<'a> {
     /// Whether a server process exists.
     ///
     /// # Errors
-    /// If that cannot be determined.
+    /// If the server's processes cannot be identified, such as when the user lookup fails.
     pub fn is_running(&self) -> Result<bool, Failure> {
         let program = Path::new(self.call.param("binary").unwrap_or_default()).file_name();
         let program = program.unwrap_or_default().to_string_lossy();
@@ -104,13 +104,13 @@ impl<'a> Server<'a> {
                 .map_err(|error| Failure::generic(format!("{}: {error}", directory.display())))
         };
         ensure_dir(self.log.parent().unwrap_or(&self.log))?;
-        // The socket and PID file directories. Debian's packages rely on systemd to create the default one.
+        // Create the socket and PID file directories. Debian's packages rely on systemd for the default one.
         for file in ["socket", "pid"] {
             let file = Path::new(self.call.param(file).unwrap_or("/run/mysqld/any"));
             ensure_dir(file.parent().unwrap_or(file))?;
         }
         ensure_dir(&self.datadir)?;
-        // A marker means that this node had a database, so nodes that are not up yet may have it too.
+        // Create no database if a marker exists: this node had one, and nodes that are still down may have a copy.
         let has_one = has_cluster || self.has_databases()? || self.data_marker.read()?.is_some();
         if has_one || !self.call.bool_param("enable_creation")? {
             return Ok(());
@@ -124,7 +124,7 @@ impl<'a> Server<'a> {
         run_checked(creation.arg("--wsrep-on=OFF"), self.call.time_left()).map(drop)
     }
 
-    /// An I/O error must not be mistaken for an empty directory.
+    /// Whether the data directory holds the `mysql` database. An I/O error fails instead of counting as empty.
     fn has_databases(&self) -> Result<bool, Failure> {
         match fs::metadata(self.datadir.join("mysql")) {
             Ok(found) => Ok(found.is_dir()),
@@ -133,7 +133,7 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// The data's position. After a crash this runs the server's recovery, which takes a moment.
+    /// The data's Galera position. After a crash this runs the server's recovery, which takes a moment.
     pub fn position(&self) -> Result<Position, PositionError> {
         if !self.has_databases()? {
             if self.data_marker.read()? == Some(DataState::Served) {
@@ -177,7 +177,7 @@ impl<'a> Server<'a> {
 
     fn command(&self) -> Result<Command, Failure> {
         let mut command = Command::new(self.call.required_param("binary")?);
-        // This option must come first.
+        // `--defaults-file` must be the first option.
         if let Some(config) = self.call.param("config") {
             command.arg(format!("--defaults-file={config}"));
         }
@@ -224,10 +224,10 @@ impl<'a> Server<'a> {
                 command.arg("--wsrep-new-cluster");
                 self.set_safe_to_bootstrap()?;
             }
-            // With the saved view, members would restore their own Primary component (pc.recovery).
+            // Delete the saved Galera view, or members would restore their own Primary component (pc.recovery).
             StartMode::Join => remove(&self.datadir.join("gvwstate.dat"))?,
         }
-        // The file is stale until the server rewrites it.
+        // Delete the status file, which is stale until the server rewrites it.
         remove(&self.status_file())?;
         let log_start_offset = fs::metadata(&self.log).map_or(0, |found| found.len());
         Ok(LaunchedServer {
@@ -372,7 +372,7 @@ impl LaunchedServer<'_> {
     }
 }
 
-/// The first error is the reason, those after it are consequences.
+/// The first error in the server's output. Later errors are only consequences of it.
 fn first_error(output: &str) -> Option<String> {
     let (_, error) = output.lines().find_map(|line| line.split_once("[ERROR] "))?;
     Some(error.trim().to_owned())

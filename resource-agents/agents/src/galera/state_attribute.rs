@@ -9,7 +9,7 @@ use super::position::Position;
 /// A node's published state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PublishedState {
-    /// Its server is stopped and stays so until it is promoted.
+    /// The node's database server is stopped, and stays stopped until the instance is promoted.
     Waiting(WaitingState),
     /// The node is bootstrapping the cluster.
     Bootstrapping,
@@ -17,18 +17,18 @@ pub enum PublishedState {
     Connecting,
     /// The server is connected and is receiving a state transfer.
     Joining,
-    /// Its server is a member of the cluster.
+    /// The node's database server is a member of the Galera cluster.
     Serving,
 }
 
 /// The state of a waiting node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WaitingState {
-    /// Unique to this wait, so that votes for earlier waits are ignored.
+    /// A random ID of this node's bootstrap candidacy, so that votes for earlier candidacies are ignored.
     pub token: String,
     /// The data's position, which cannot change while the node waits.
     pub position: Position,
-    /// The token that this node votes for.
+    /// The token of the bootstrap candidate that this node has voted for.
     pub voted_token: Option<String>,
     /// The administrator has chosen this node to bootstrap, even if nodes are missing.
     pub is_bootstrap_forced: bool,

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_members_of_the_primary_component_serve() {
+    fn only_servers_in_the_primary_component_count_as_members() {
         let parse = |cluster: &str, ready: &str, state: &str| {
             parse_status_rows(&format!(
                 "wsrep_cluster_status\t{cluster}\nwsrep_local_state_comment\t{state}\nwsrep_ready\t{ready}\n"
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_file_says_how_far_a_transfer_is() {
+    fn state_transfer_progress_is_parsed_from_the_status_file() {
         let text = |done: u32, total: u32| {
             format!(
                 "{{\"events\": [\n],\n\"status\": {{\n\"state\": \"JOINER\",\n\"comment\": \"Receiving IST\",\n\

@@ -27,7 +27,7 @@ const AUTH_ERRORS: [&str; 2] = ["ERROR 1045", "ERROR 1698"];
 pub struct HealthCheck {
     /// The client program.
     pub client_program: String,
-    /// Its options: user, socket, a file with a password.
+    /// The client program's options, such as the user, the socket or a password file.
     pub client_options: Vec<String>,
     /// Galera's status file, used if the login fails. A changed root password must not take every node out of the load
     /// balancer.

@@ -18,7 +18,7 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 const HEALTHY_CACHE_TTL: Duration = Duration::from_millis(500);
 /// How long a failure is cached. It is short, so that a load balancer's retry gets a fresh result.
 const FAILURE_CACHE_TTL: Duration = Duration::from_millis(50);
-/// More than the request of any check.
+/// The maximum size of an HTTP request head, which exceeds that of any health check.
 const REQUEST_BYTES_MAX: usize = 8 * 1024;
 
 /// Serves forever: 200 if `check_health` succeeds, otherwise 503 with the reason.

@@ -20,10 +20,10 @@ use health_check::HealthCheck;
 
 /// The name of the background task.
 const SERVE_TASK: &str = "serve";
-/// Longer than the database may take to answer.
+/// The timeout for contacting or stopping the responder. It exceeds the database query timeout.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The agent.
+/// The `ocf:rota:galera-health` resource agent.
 pub struct GaleraHealth;
 
 impl Agent for GaleraHealth {

@@ -52,7 +52,7 @@ fn send_command(socket: &Path, command: &str, timeout: Duration) -> io::Result<S
     stream.set_read_timeout(Some(io_timeout))?;
     stream.set_write_timeout(Some(io_timeout))?;
     writeln!(stream, "{command}")?;
-    // Otherwise the master waits for more commands.
+    // Close the write side, or the master would wait for more commands.
     stream.shutdown(Shutdown::Write)?;
     let mut output = Vec::new();
     stream.read_to_end(&mut output).map_err(|error| match error.kind() {

@@ -21,7 +21,8 @@ use crate::state_file::StateFile;
 
 /// The polling interval while waiting for a worker.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// A responding master has read its configuration, so if the old worker is still current 2 s later, the reload failed.
+/// How many polls (2 s) may still show the old worker before a reload counts as failed. A master that responds has
+/// finished reading its configuration.
 const OLD_WORKER_POLLS_MAX: u32 = 200;
 /// How long HAProxy may take to exit after SIGTERM.
 const SIGTERM_TIMEOUT: Duration = Duration::from_secs(1);
@@ -30,7 +31,7 @@ const SIGKILL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of HAProxy alerts included in an exit reason.
 const ALERTS_MAX: usize = 3;
 
-/// The agent.
+/// The `ocf:rota:haproxy` resource agent.
 pub struct Haproxy;
 
 impl Agent for Haproxy {
@@ -40,7 +41,7 @@ impl Agent for Haproxy {
 
     fn validate(&self, call: &AgentCall) -> Result<(), Failure> {
         let checked = run_haproxy(haproxy_command(call)?.arg("-c"), call.time_left());
-        // The file may be valid on another node.
+        // Report a node-specific error, because the configuration file may be valid on another node.
         checked.map_err(|failure| match failure.ocf_code() {
             OcfCode::Error => Failure::new(OcfCode::InvalidParameter, failure.reason),
             _ => failure,
@@ -114,7 +115,8 @@ impl Agent for Haproxy {
         Ok(())
     }
 
-    /// Never fails. A failed reload causes a restart, so a configuration error would stop a working HAProxy.
+    /// Reloads HAProxy and always reports success. A failure would cause a restart, so a configuration error would stop
+    /// a working HAProxy.
     fn reload_agent(&self, call: &AgentCall) -> Result<(), Failure> {
         if let Err(failure) = self.reload(call) {
             let why = format!("the old configuration stays in use until the next start: {failure}");
@@ -138,12 +140,12 @@ fn backend_fault(call: &AgentCall, socket: &Path) -> Result<Option<String>, Fail
     Ok((!dead.is_empty()).then(|| format!("no server is available for {}", dead.join(", "))))
 }
 
-/// Records why the last reload failed. The monitor keeps reporting it, because the next start will fail.
+/// The file that records why the last reload failed. Monitors report it, because the next start will fail.
 fn reload_error_file(call: &AgentCall) -> StateFile {
     StateFile::for_resource(call, "haproxy")
 }
 
-/// The files that identify an instance.
+/// The PID file and master socket of one HAProxy instance.
 struct RuntimeFiles {
     pid: PathBuf,
     socket: PathBuf,
@@ -165,7 +167,7 @@ impl RuntimeFiles {
     }
 }
 
-/// HAProxy with its configuration.
+/// Builds the HAProxy command with its configuration files and options.
 fn haproxy_command(call: &AgentCall) -> Result<Command, Failure> {
     let mut command = Command::new(call.required_param("binary")?);
     for path in call.required_param("config")?.split_whitespace() {
@@ -235,7 +237,7 @@ fn await_worker(socket: &Path, old_pid: Option<u32>, timeout: Duration) -> Resul
         match master::worker_pid(socket, until.saturating_duration_since(Instant::now())) {
             Ok(pid) if Some(pid) == old_pid => old_answers += 1,
             Ok(_) => return Ok(()),
-            // A master that reads its configuration does not answer yet.
+            // Keep polling: the master does not answer while it reads its configuration.
             Err(_) => {}
         }
         sleep(POLL_INTERVAL);

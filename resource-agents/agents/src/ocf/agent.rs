@@ -13,7 +13,7 @@ pub enum ResourceState {
     Stopped,
     /// Running, and unpromoted if promotable.
     Running,
-    /// It runs and is promoted.
+    /// Running in the promoted role.
     Promoted,
     /// Running with a problem that should be reported, and that a restart would not fix.
     Degraded(String),
@@ -26,7 +26,7 @@ pub enum ResourceState {
 /// Every action is idempotent: starting a running service and stopping a stopped one both succeed. A successful stop
 /// guarantees that nothing is left that could write or respond.
 pub trait Agent: Sync {
-    /// Its description.
+    /// The agent's metadata.
     fn meta(&self) -> &'static AgentMetadata;
 
     /// The service's state. A malfunctioning service is a failure. An absent one is [`ResourceState::Stopped`], even if the
@@ -39,7 +39,7 @@ pub trait Agent: Sync {
     /// Stops the service and returns when no process is left.
     fn stop(&self, call: &AgentCall) -> Result<(), Failure>;
 
-    /// Checks what the table of parameters cannot express. It may inspect this host.
+    /// Checks the constraints that the parameter metadata cannot express. The check may inspect this host.
     fn validate(&self, call: &AgentCall) -> Result<(), Failure> {
         self.validate_parameters(call)
     }

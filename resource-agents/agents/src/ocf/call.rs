@@ -16,7 +16,7 @@ pub struct AgentCall {
 }
 
 impl AgentCall {
-    /// A call with this environment.
+    /// Creates an agent call from its environment variables.
     pub fn new(
         meta: &'static AgentMetadata,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -52,7 +52,7 @@ impl AgentCall {
         self.meta_attribute("interval").is_none_or(|interval| interval == "0")
     }
 
-    /// Whether this notification says that an action, such as `stop`, was done.
+    /// Whether this call is the post notification for `action`, such as `stop`.
     pub fn is_post_notify(&self, action: &str) -> bool {
         self.meta_attribute("notify_type") == Some("post")
             && self.meta_attribute("notify_operation") == Some(action)
@@ -82,7 +82,7 @@ impl AgentCall {
             .filter(|text| !text.is_empty())
     }
 
-    /// A parameter that cannot be missing after [`Self::validate_params`].
+    /// The value of a required parameter. After [`Self::validate_params`], it cannot be missing.
     pub fn required_param(&self, name: &str) -> Result<&str, Failure> {
         self.param(name).ok_or_else(|| Failure::misconfigured(format!("'{name}' is not set")))
     }

@@ -14,7 +14,7 @@ pub fn exit_status(code: OcfCode) -> ExitCode {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Failure {
-    /// The exit code in its released type. Read it with [`Self::ocf_code`].
+    /// The exit code, in a type kept for API compatibility. Read it with [`Self::ocf_code`].
     pub code: super::Code,
     /// The one-line exit reason.
     pub reason: String,

@@ -24,15 +24,15 @@ pub struct AgentMetadata {
 
 /// An agent parameter.
 pub struct Parameter {
-    /// As in `OCF_RESKEY_name`.
+    /// The parameter's name, without the `OCF_RESKEY_` prefix.
     pub name: &'static str,
-    /// What kind of value it takes.
+    /// The type of the parameter's value.
     pub kind: ParameterType,
     /// The default value.
     pub default: Option<&'static str>,
     /// The parameter must be set.
     pub required: bool,
-    /// No two resources may have the same value here.
+    /// Whether each resource must have a different value for this parameter.
     pub unique: bool,
     /// `reload-agent` applies a change without a restart.
     pub reloadable: bool,
@@ -56,7 +56,7 @@ impl Parameter {
     };
 }
 
-/// Kinds of values.
+/// The value type of an agent parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ParameterType {
     /// Any text.
@@ -65,17 +65,17 @@ pub enum ParameterType {
     Integer,
     /// `true`, `yes`, `on`, `1` and their opposites.
     Boolean,
-    /// One of these words.
+    /// One of the listed values.
     Choice(&'static [&'static str]),
 }
 
 /// An action with its suggested timeout and interval, in seconds.
 pub struct Action {
-    /// `start`, `stop`, `monitor`, ….
+    /// The action's name, such as `start`, `stop` or `monitor`.
     pub name: &'static str,
-    /// How long it may take.
+    /// The suggested timeout in seconds.
     pub timeout: u32,
-    /// How often it is repeated; a monitor only.
+    /// The suggested interval in seconds; set only for monitors.
     pub interval: Option<u32>,
     /// For a monitor of one role: `Promoted` or `Unpromoted`.
     pub role: Option<&'static str>,
@@ -94,7 +94,7 @@ impl Action {
 }
 
 impl AgentMetadata {
-    /// The answer to `meta-data`.
+    /// Renders the OCF XML that the `meta-data` action prints.
     pub fn to_xml(&self) -> String {
         let mut out = format!("<?xml version=\"1.0\"?>\n{GRAMMAR}");
         let (name, version) = (self.name, env!("CARGO_PKG_VERSION"));

@@ -17,11 +17,11 @@ use rota_atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 
-/// Mnesia's tables.
+/// Mnesia's schema file, which shows that a database exists.
 const SCHEMA: &str = "schema.DAT";
-/// All nodes, and those that keep data: `{[rabbit@a,'rabbit@b-1'],[...]}.`
+/// The file that lists all nodes and those that store data: `{[rabbit@a,'rabbit@b-1'],[...]}.`
 const MEMBERS: &str = "cluster_nodes.config";
-/// The nodes that were running when this one stopped.
+/// The file that lists the nodes which were running when this node stopped.
 const RUNNING: &str = "nodes_running_at_shutdown";
 /// The agent's backup of the member list. With Khepri it is the only list.
 const MEMBERS_BACKUP: &str = "rota-members";
@@ -29,7 +29,7 @@ const MEMBERS_BACKUP: &str = "rota-members";
 /// The suffix of a database that was moved aside, followed by a timestamp.
 const MOVED_ASIDE_SUFFIX: &str = ".aside-";
 
-/// The directory of one node.
+/// The database directory of one RabbitMQ node.
 pub struct Database(pub PathBuf);
 
 impl Database {
@@ -127,7 +127,7 @@ impl Database {
         Ok(())
     }
 
-    /// The name of another node that has its database beside this one.
+    /// The name of another RabbitMQ node whose database is in a sibling directory.
     pub fn other_node_database(&self) -> Option<String> {
         let is_other_database = |path: &PathBuf| {
             let is_aside = path.to_string_lossy().contains(MOVED_ASIDE_SUFFIX);

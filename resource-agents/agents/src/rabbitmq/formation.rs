@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 /// The state that a node publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PublishedState {
-    /// It has no data.
+    /// The node has no RabbitMQ data.
     Empty,
-    /// It starts as the first node of a new cluster.
+    /// The node is starting as the first broker of a new cluster.
     Bootstrapping,
-    /// It has data but is not running, or not yet.
+    /// The node has data, but its broker is not serving clients.
     Member,
-    /// It answers clients.
+    /// The node's broker accepts clients.
     Serving,
 }
 
@@ -42,7 +42,7 @@ impl PublishedState {
 pub enum FormationStep {
     /// Start as the first node of a new cluster.
     Bootstrap,
-    /// Start, and join these.
+    /// Start the broker and join the listed nodes.
     Join(Vec<String>),
     /// Wait while another node bootstraps the cluster.
     AwaitBootstrap,
@@ -50,7 +50,7 @@ pub enum FormationStep {
     Wait(String),
 }
 
-/// The next step of `local_node`, one of `nodes`.
+/// Decides whether `local_node`, which has no data, bootstraps the RabbitMQ cluster, joins it or waits.
 pub fn next_step(
     local_node: &str,
     nodes: &[String],
@@ -96,7 +96,7 @@ pub fn unknown_members(members: &[String], nodes: &[String]) -> Vec<String> {
 
 /// RabbitMQ members that are no longer in the cluster manager's node list.
 ///
-/// Empty if most members are unknown, which means that the names do not correspond.
+/// The result is empty if most members are unknown, because broker and node names then do not correspond.
 pub fn removed_members(members: &[String], nodes: &[String]) -> Vec<String> {
     let unknown = unknown_members(members, nodes);
     if unknown.len() * 2 > members.len() { Vec::new() } else { unknown }

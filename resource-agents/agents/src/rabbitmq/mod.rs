@@ -16,11 +16,11 @@ use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceStat
 use node::{LaunchOutcome, Node, Phase};
 use server::{AmqpStatus, Server};
 
-/// Both `pause_minority` and Khepri need a majority of the brokers.
+/// The warning for a cluster of two brokers: both `pause_minority` and Khepri need a majority.
 const TWO_BROKERS: &str =
     "RabbitMQ has only two brokers, and stops serving when either one stops: add a third";
 
-/// The agent.
+/// The `ocf:rota:rabbitmq` resource agent.
 pub struct RabbitMq;
 
 impl Agent for RabbitMq {
@@ -94,7 +94,7 @@ impl Agent for RabbitMq {
         node.remove_state_file()
     }
 
-    /// `nodes` only matters to a broker that has no data yet, and every call reads it again.
+    /// Does nothing: `nodes` matters only to a broker without data, and every call reads it again.
     fn reload_agent(&self, _: &AgentCall) -> Result<(), Failure> {
         Ok(())
     }

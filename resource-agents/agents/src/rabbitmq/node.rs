@@ -19,7 +19,7 @@ use crate::ocf::{AgentCall, Failure};
 use crate::process::run_checked;
 use crate::state_file::StateFile;
 
-/// How long a start waits for other instances, which may be starting concurrently. Any later start may be ordered after
+/// How long a start waits for instances that start concurrently. It is short, because other starts may be ordered after
 /// this one.
 const PEER_START_WAIT: Duration = Duration::from_secs(5);
 
@@ -39,7 +39,7 @@ pub enum Phase {
     Joining,
     /// The server is not listening. The state file's mtime is when it started or stopped listening.
     Booting,
-    /// The server has answered.
+    /// The server has answered an AMQP connection.
     Serving,
 }
 
@@ -54,10 +54,10 @@ impl Phase {
     }
 }
 
-/// This node.
+/// The local RabbitMQ node: its server and its published state.
 pub struct Node<'a> {
     call: &'a AgentCall,
-    /// Its server.
+    /// The local RabbitMQ server.
     pub server: Server<'a>,
     state_file: StateFile,
     state_attribute: String,
@@ -128,9 +128,9 @@ impl<'a> Node<'a> {
         is_pair(self.members()) && is_pair(self.broker_nodes())
     }
 
-    /// Starts the server when it is known which cluster it belongs to.
+    /// Starts the server, unless the node has no data and cannot yet join or bootstrap a cluster.
     pub fn launch(&self) -> Result<LaunchOutcome, Failure> {
-        // A node that wrongly looks empty would be removed from the cluster, along with the queues that only it has.
+        // With its disk unmounted, the node would look empty and be removed, along with the queues that only it has.
         self.server.data_marker().check_disk_mounted()?;
         let me = self.call.node();
         let members = self.members()?;
@@ -281,7 +281,7 @@ impl<'a> Node<'a> {
             self.check_has_joined()?;
             data_state = Some(DataState::Grows);
         } else {
-            // After a full outage, this node may have started before the others.
+            // Check again for a separate cluster: after a full outage, this node may have started before the others.
             if let (Ok(members), Ok(_)) = (self.members(), self.published_states()) {
                 self.check_not_separate_cluster(&members)?;
             }
@@ -329,7 +329,7 @@ impl<'a> Node<'a> {
     /// Explains why a running server is not listening.
     ///
     /// # Errors
-    /// If that has lasted too long.
+    /// If the server has not been listening for longer than the start timeout.
     pub fn check_listen_timeout(&self) -> Result<String, Failure> {
         if !matches!(self.phase(), Some(Phase::Booting | Phase::Joining)) {
             node_attributes::log_and_ignore(self.publish_state(PublishedState::Member));

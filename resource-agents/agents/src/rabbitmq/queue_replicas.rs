@@ -28,7 +28,7 @@ const SIGKILL_TIMEOUT: Duration = Duration::from_secs(1);
 /// Starts the background task unless it is running.
 ///
 /// # Errors
-/// If it cannot be started.
+/// If the background task cannot be started.
 pub fn start_grow_task(call: &AgentCall) -> Result<(), Failure> {
     if !process_matcher(call).processes().is_empty() {
         return Ok(());
@@ -43,7 +43,7 @@ pub fn start_grow_task(call: &AgentCall) -> Result<(), Failure> {
 /// Kills the background task.
 ///
 /// # Errors
-/// If it does not exit.
+/// If the background task does not exit.
 pub fn stop_grow_task(call: &AgentCall) -> Result<(), Failure> {
     process_matcher(call).terminate(&[(Signal::SIGKILL, SIGKILL_TIMEOUT)])
 }
@@ -52,7 +52,8 @@ fn process_matcher(call: &AgentCall) -> CmdlineMatcher {
     CmdlineMatcher { mark: [META.name, GROW_TASK, call.resource()].map(str::to_owned).to_vec() }
 }
 
-/// The background task. It has no timeout, because large queues take long to copy.
+/// Adds a local replica to every quorum queue. This background task has no timeout, because large queues take long to
+/// copy.
 ///
 /// # Errors
 /// If a queue still has no replica here.

@@ -18,7 +18,7 @@ use crate::process::{Process, WorkdirMatcher, shutdown_grace, spawn_detached, te
 /// The timeout of the AMQP handshake. It is long because restarting a busy server does not help.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The server of one resource.
+/// The RabbitMQ server of one resource.
 pub struct Server<'a> {
     call: &'a AgentCall,
     home: PathBuf,
@@ -36,7 +36,7 @@ pub enum AmqpStatus {
 }
 
 impl<'a> Server<'a> {
-    /// The server that this call is about.
+    /// Creates the server handle from the parameters of this agent call.
     pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
         Ok(Self { call, home: call.required_param("home")?.into() })
     }
@@ -47,7 +47,7 @@ impl<'a> Server<'a> {
         Self::node_name_for(&host)
     }
 
-    /// The name of the server on a node.
+    /// The RabbitMQ node name (`rabbit@host`) for a cluster node.
     pub fn node_name_for(node: &str) -> String {
         format!("rabbit@{}", short_hostname(node))
     }
@@ -64,7 +64,8 @@ impl<'a> Server<'a> {
         Database(self.home.join("mnesia").join(Self::local_node_name()))
     }
 
-    /// The database's marker. It is next to the home directory, because either of the two may be a separate mount.
+    /// The database's marker file. It lies outside the home directory, because both the home and the database directory
+    /// may be separate mounts.
     pub fn data_marker(&self) -> DataMarker {
         DataMarker::next_to(&self.home, self.database().0)
     }
@@ -111,7 +112,7 @@ impl<'a> Server<'a> {
     /// Whether a server process exists.
     ///
     /// # Errors
-    /// If that cannot be determined.
+    /// If the server's processes cannot be identified, such as when the user lookup fails.
     pub fn is_running(&self) -> Result<bool, Failure> {
         Ok(!erlang_vms(&self.process_matcher()?).is_empty())
     }
@@ -159,7 +160,7 @@ impl<'a> Server<'a> {
         let port =
             port.ok_or_else(|| Failure::misconfigured("'port' must be a port number below 65536"))?;
         let user = User::from_name(self.call.required_param("user")?).ok().flatten();
-        // Another program, such as a load balancer, may listen on the same port.
+        // Match the listener by user, because another program, such as a load balancer, may use the same port.
         let own = |table: &str| {
             let text = fs::read_to_string(table).unwrap_or_default();
             find_listener(&text, port, user.as_ref()?.uid.as_raw())
@@ -213,8 +214,8 @@ fn responds_to_amqp(address: SocketAddr) -> bool {
     }
 }
 
-/// AMQP 0-9-1, section 4.2.2: the server answers the protocol header with a method, frame type 1.
-/// A TLS listener answers with an alert, type 21.
+/// Sends the AMQP 0-9-1 protocol header (section 4.2.2), and returns whether the reply is a method frame (type 1) or a
+/// TLS alert (type 21).
 fn handshake(address: SocketAddr, prefix: &str) -> std::io::Result<bool> {
     let mut stream = TcpStream::connect_timeout(&address, HANDSHAKE_TIMEOUT)?;
     stream.set_read_timeout(Some(HANDSHAKE_TIMEOUT))?;
@@ -237,7 +238,7 @@ fn find_listener(table: &str, port: u16, user: u32) -> Option<SocketAddr> {
     })
 }
 
-/// Parses an address from the table, mapping the wildcard to loopback.
+/// Parses a hexadecimal address from a proc(5) TCP table, mapping the wildcard to loopback.
 fn parse_hex_ip(digits: &str) -> Option<IpAddr> {
     let word = |at: usize| u32::from_str_radix(digits.get(at * 8..at * 8 + 8)?, 16).ok();
     if digits.len() == 8 {
@@ -257,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_that_requires_the_proxy_protocol_greets() {
+    fn the_amqp_check_succeeds_when_the_server_requires_the_proxy_protocol() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         std::thread::spawn(move || {

@@ -7,12 +7,12 @@ use crate::node_attributes::log_and_ignore;
 use crate::ocf::{AgentCall, Failure};
 use crate::state_file::StateFile;
 
-/// The recent results of a check that is not simply up.
+/// The consecutive results of a tracking check that is failing or down.
 #[derive(Clone, Copy)]
 enum Streak {
-    /// Still up, after this many failures.
+    /// The check has failed `failures` times in a row, but still counts as up.
     Falling { failures: u64 },
-    /// Down, after this many passes. `times` is that of the last [`FailedCheck`].
+    /// The check is down, and has since passed `passes` times. `weight_factor` is from its last [`FailedCheck`].
     Down { passes: u64, weight_factor: u64 },
 }
 
@@ -23,10 +23,10 @@ pub struct Debounce {
 }
 
 impl Debounce {
-    /// Reads the parameters.
+    /// Reads the `track_fall` and `track_rise` parameters.
     ///
     /// # Errors
-    /// If they are invalid.
+    /// If a parameter is invalid.
     pub fn from_call(call: &AgentCall) -> Result<Self, Failure> {
         let count = |name| match call.integer_param(name)? {
             Some(0) => Err(Failure::misconfigured(format!("'{name}' must be at least 1"))),
@@ -34,7 +34,7 @@ impl Debounce {
         };
         let debounce =
             Self { fall_threshold: count("track_fall")?, rise_threshold: count("track_rise")? };
-        // Without a weight, each pass would need a start of its own, and all but the last would fail.
+        // Without a weight, each successful check would need a separate start, and all but the last would fail.
         if debounce.rise_threshold > 1 && call.param("track_weight").is_none() {
             return Err(Failure::misconfigured("'track_rise' requires 'track_weight'"));
         }
@@ -49,7 +49,7 @@ impl Debounce {
             return faults;
         }
         let mut before = parse(&state_file.read().unwrap_or_default());
-        // A start or probe has no earlier pass to rely on.
+        // A start or probe has no earlier results, so its first failure marks the check as down.
         let fall = if call.is_probe() { 1 } else { self.fall_threshold };
         let (mut after, mut down) = (BTreeMap::new(), Vec::new());
         for fault in faults {

@@ -42,7 +42,7 @@ impl Drain {
     /// Reads the parameters; `None` if draining is off.
     ///
     /// # Errors
-    /// When they are invalid.
+    /// If `drain` or `drain_ports` is invalid.
     pub fn from_call(call: &AgentCall) -> Result<Option<Self>, Failure> {
         let timeout = Duration::from_secs(call.integer_param("drain")?.unwrap_or(0));
         let port = |word: &str| {
@@ -61,7 +61,7 @@ impl Drain {
     /// # Errors
     /// When `nft` or `ss` fails.
     pub fn run(&self, call: &AgentCall, ips: &[IpAddr]) -> Result<SynFilter, Failure> {
-        // A stop that times out has the node fenced.
+        // Drain for at most half of the remaining time, because a stop timeout gets the node fenced.
         let limit = self.timeout.min(call.time_left() / 2);
         let name = call.resource().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
         let table = format!("rota_drain_{name}");

@@ -17,7 +17,7 @@ const LABEL_LENGTH_MAX: usize = 15;
 
 /// A snapshot of the host's interfaces.
 pub struct Host {
-    /// Its interfaces.
+    /// The host's network interfaces.
     pub links: Vec<Link>,
 }
 
@@ -48,7 +48,7 @@ impl Host {
         Ok(all.into_iter().filter(is_ours).collect())
     }
 
-    /// The interface with this number.
+    /// The interface with this index.
     pub fn link(&self, index: u32) -> Result<&Link, Failure> {
         let found = self.links.iter().find(|link| link.index == index);
         found.ok_or_else(|| Failure::generic(format!("interface {index} has disappeared")))
@@ -121,7 +121,7 @@ impl Host {
         let label = label.map(|label| format!("{name}:{label}"));
         if let Some(label) = label.as_ref().filter(|label| label.len() > LABEL_LENGTH_MAX) {
             let reason = format!("the label '{label}' has more than {LABEL_LENGTH_MAX} characters");
-            // The interface may have a shorter name on another node.
+            // Report a node-specific error, because the interface may have a shorter name on another node.
             return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
         Ok(NewAddress {

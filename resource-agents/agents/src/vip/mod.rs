@@ -29,11 +29,11 @@ use settings::Settings;
 /// The background task that repeats the announcements.
 const ANNOUNCE_TASK: &str = "announce";
 
-/// The longest pause between two announcements: after it even a switch with the old spanning tree
-/// protocol forwards (IEEE 802.1D: twice 15 s).
+/// The longest interval between address announcements. By then even a switch with classic spanning tree is forwarding
+/// (IEEE 802.1D: twice 15 s).
 const ANNOUNCE_INTERVAL_MAX: Duration = Duration::from_secs(30);
 
-/// The agent.
+/// The `ocf:rota:vip` resource agent.
 pub struct Vip;
 
 impl Agent for Vip {
@@ -93,7 +93,7 @@ impl Agent for Vip {
         }
         host.announce(&host.assigned_addresses(&ips, nic)?);
         if call.integer_param("arp_count")?.unwrap_or(0) > 1 {
-            // The address is up and announced once, so this failure does not fail the start.
+            // The address is up and was announced once, so the start succeeds even if this task cannot be spawned.
             let spawned =
                 spawn_background_task(self.meta().name, ANNOUNCE_TASK, &[], Stdio::null());
             spawned.unwrap_or_else(|failure| eprintln!("{failure}"));
@@ -115,7 +115,7 @@ impl Agent for Vip {
     }
 
     fn reload_agent(&self, _: &AgentCall) -> Result<(), Failure> {
-        // Every call reads all parameters, and nothing runs between calls.
+        // There is nothing to reload: every call reads all parameters, and nothing runs between calls.
         Ok(())
     }
 

@@ -15,13 +15,13 @@ use nix::errno::Errno;
 use nix::libc;
 use socket2::{Domain, Protocol, Socket, Type};
 
-/// The kernel answers at once; without an answer something is very wrong.
+/// The timeout for a netlink reply. The kernel normally answers at once.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
-/// The kernel's largest dump datagram is 32 KiB.
+/// The netlink receive buffer size. The kernel's largest dump datagram is 32 KiB.
 const DATAGRAM_BYTES_MAX: usize = 64 * 1024;
 /// Attempts at a dump that is interrupted by concurrent changes.
 const DUMP_ATTEMPTS_MAX: usize = 20;
-/// No route, or one that says that there is none (ip-route(8): unreachable, blackhole, prohibit).
+/// The lookup errors for a missing route, or an unreachable, blackhole or prohibit route (ip-route(8)).
 const NO_ROUTE: [Errno; 4] =
     [Errno::ENETUNREACH, Errno::EHOSTUNREACH, Errno::EINVAL, Errno::EACCES];
 
@@ -29,9 +29,9 @@ const NO_ROUTE: [Errno; 4] =
 pub struct AssignedAddress {
     /// The address.
     pub ip: IpAddr,
-    /// The number of the interface that has it.
+    /// The index of the interface that has the address.
     pub link_index: u32,
-    /// The kernel removes a secondary address with its primary, unless promote_secondaries is set.
+    /// Whether the address is secondary. The kernel removes it with its primary, unless promote_secondaries is set.
     pub is_secondary: bool,
     message: AddressMessage,
 }
@@ -42,13 +42,13 @@ pub struct NewAddress {
     pub ip: IpAddr,
     /// The prefix length.
     pub prefix: u8,
-    /// The number of the interface.
+    /// The index of the interface that gets the address.
     pub link_index: u32,
     /// IPv4 only: the broadcast address.
     pub broadcast: Option<Ipv4Addr>,
     /// IPv4 only: a label for legacy tools, such as `eth0:web`.
     pub label: Option<String>,
-    /// Without a route to its network.
+    /// Whether to suppress the automatic route to the address's subnet.
     pub no_prefix_route: bool,
     /// The preferred lifetime in seconds. `u32::MAX` means forever.
     pub preferred_lifetime: u32,
@@ -58,9 +58,9 @@ pub struct NewAddress {
 pub struct Route {
     /// The route's prefix length.
     pub prefix: u8,
-    /// The number of the interface; 0 when there are several.
+    /// The outgoing interface's index; 0 for a multipath route.
     pub link_index: u32,
-    /// There is no router in between.
+    /// Whether the destination is on-link, without a gateway.
     pub is_direct: bool,
     /// The interface is up and has a carrier.
     pub is_link_up: bool,
@@ -95,7 +95,7 @@ pub fn add_address(new: &NewAddress) -> io::Result<()> {
 
 /// Removes an address, succeeding if it is already gone.
 pub fn remove_address(assigned: &AssignedAddress) -> io::Result<()> {
-    // The address, or its whole interface.
+    // These errors mean that the address, or its whole interface, is already gone.
     let gone = [Errno::EADDRNOTAVAIL, Errno::ENODEV].map(|errno| Some(errno as i32));
     match send_request(Message::DelAddress(assigned.message.clone()), 0) {
         Err(error) if gone.contains(&error.raw_os_error()) => Ok(()),
@@ -129,7 +129,7 @@ fn send_request(message: Message, flags: u16) -> io::Result<Vec<Message>> {
     request.finalize();
     let mut bytes = vec![0; request.buffer_len()];
     request.serialize(&mut bytes);
-    // A new socket cannot hold responses to earlier requests.
+    // Use a new socket for each request, so that it holds no responses to earlier ones.
     let domain = Domain::from(libc::AF_NETLINK);
     let socket = Socket::new(domain, Type::RAW, Some(Protocol::from(libc::NETLINK_ROUTE)))?;
     socket.set_read_timeout(Some(REPLY_TIMEOUT))?;

@@ -16,7 +16,7 @@ pub const PING_COUNT: u32 = 3;
 /// Parses a peer address. A link-local one needs a suffix such as `%eth0`.
 ///
 /// # Errors
-/// If it is not a valid unicast address.
+/// If `text` is not a valid unicast address.
 pub fn parse_peer(text: &str) -> Result<(IpAddr, Option<&str>), Failure> {
     let (ip, nic) = text.split_once('%').map_or((text, None), |(ip, nic)| (ip, Some(nic)));
     let wrong = |why: &str| Failure::misconfigured(format!("the peer '{text}' {why}"));

@@ -23,7 +23,8 @@ const DEFAULT_PRIORITY: u64 = 100;
 pub struct Scoring {
     /// This node's priority.
     priority: u64,
-    /// The penalty per fault. Without it, a fault fails the resource on the node that has the address.
+    /// The score penalty per failed check. If `None`, a failed check fails the resource on the node that has the
+    /// address.
     pub weight: Option<u64>,
     /// How long a node without the address must be healthy before its priority counts.
     preempt_delay: Duration,
@@ -33,7 +34,7 @@ impl Scoring {
     /// Reads the parameters, or returns `None` if no score is configured.
     ///
     /// # Errors
-    /// If they are invalid.
+    /// If `priority`, `track_weight` or `preempt_delay` is invalid.
     pub fn from_call(call: &AgentCall) -> Result<Option<Self>, Failure> {
         let (priorities, weight) = (call.param("priority"), call.integer_param("track_weight")?);
         let preempt_delay = Duration::from_secs(call.integer_param("preempt_delay")?.unwrap_or(0));
@@ -67,7 +68,8 @@ impl Scoring {
         log_and_ignore(run_checked(&mut tool, TOOL_TIMEOUT).map(drop));
     }
 
-    /// The score is never negative, which would be a ban: a dead router would then remove the address from all nodes.
+    /// Computes the node's score. It is never negative, which would be a ban: a dead router would then remove the
+    /// address from all nodes.
     fn score(&self, faults: &[FailedCheck], is_preempt_delay_over: bool) -> u64 {
         let weight_factor =
             faults.iter().fold(0, |sum: u64, fault| sum.saturating_add(fault.weight_factor));
@@ -75,7 +77,7 @@ impl Scoring {
             _ if !is_preempt_delay_over => 0,
             Some(weight) => self.priority.saturating_sub(weight_factor.saturating_mul(weight)),
             None if faults.is_empty() => self.priority,
-            // A start would fail here.
+            // Without a weight, a failed check would fail the start on this node, so its score is 0.
             None => 0,
         }
     }

@@ -13,7 +13,7 @@ pub struct Settings {
     pub nic: Option<String>,
     /// The IPv4 address label, without the interface name.
     pub label: Option<String>,
-    /// For IPv4.
+    /// How the IPv4 broadcast address is chosen.
     pub broadcast: Broadcast,
     /// The preferred lifetime of an IPv6 address, in seconds.
     pub preferred_lifetime: u32,
@@ -24,7 +24,7 @@ pub struct Settings {
 pub enum Broadcast {
     /// The last address of the network.
     Last,
-    /// Its first address, as in very old networks.
+    /// The first address of the network, as in very old networks.
     First,
     /// An explicit address.
     Explicit(Ipv4Addr),
@@ -34,7 +34,7 @@ impl Settings {
     /// Reads the parameters.
     ///
     /// # Errors
-    /// If they are invalid.
+    /// If a parameter is invalid.
     pub fn from_call(call: &AgentCall) -> Result<Self, Failure> {
         let default_prefix = call.param("cidr_netmask").map(parse_netmask).transpose()?;
         let all: Vec<(IpAddr, Option<u8>)> =
@@ -79,13 +79,13 @@ impl Settings {
         })
     }
 
-    /// The addresses.
+    /// The virtual IP addresses, without their prefix lengths.
     pub fn ips(&self) -> Vec<IpAddr> {
         self.addresses.iter().map(|(ip, _)| *ip).collect()
     }
 }
 
-/// The interface, and a label: IPaddr2 takes `eth0:web` for both.
+/// Splits the `nic` parameter into interface and label, because IPaddr2 accepts `eth0:web`.
 pub fn nic_and_label(call: &AgentCall) -> (Option<&str>, Option<&str>) {
     let text = call.param("nic");
     text.and_then(|text| text.split_once(':')).map_or((text, None), |(n, l)| (Some(n), Some(l)))
@@ -98,7 +98,7 @@ pub fn addresses_to_remove(call: &AgentCall) -> Vec<IpAddr> {
 }
 
 impl Broadcast {
-    /// The address in the network of `ip`; networks of one or two addresses have none.
+    /// The broadcast address of the subnet of `ip`; `None` for IPv6 and for /31 and /32 subnets.
     pub fn address_for(self, ip: IpAddr, prefix: u8) -> Option<Ipv4Addr> {
         let IpAddr::V4(ip) = ip else { return None };
         let hosts = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
@@ -116,7 +116,7 @@ pub fn split_list(text: &str) -> impl Iterator<Item = &str> {
     text.split([' ', ',', '\t', '\n']).filter(|entry| !entry.is_empty())
 }
 
-/// `10.0.0.5` or `10.0.0.5/24`.
+/// Parses an address with an optional prefix length: `10.0.0.5` or `10.0.0.5/24`.
 pub fn parse_address(entry: &str) -> Result<(IpAddr, Option<u8>), Failure> {
     let (ip, prefix) = entry.split_once('/').map_or((entry, None), |(ip, bits)| (ip, Some(bits)));
     let ip =
@@ -124,7 +124,7 @@ pub fn parse_address(entry: &str) -> Result<(IpAddr, Option<u8>), Failure> {
     Ok((ip, prefix.map(parse_netmask).transpose()?))
 }
 
-/// `24` or `255.255.255.0`.
+/// Parses a netmask, written as `24` or `255.255.255.0`, into a prefix length.
 fn parse_netmask(text: &str) -> Result<u8, Failure> {
     let dotted = || {
         let mask = text.parse::<Ipv4Addr>().ok()?.to_bits();

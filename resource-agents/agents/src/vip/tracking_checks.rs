@@ -17,9 +17,9 @@ use crate::program::run;
 
 /// A failed check.
 pub struct FailedCheck {
-    /// The check that failed, as one word.
+    /// The failed check's identifier, without spaces, such as `track_interface=eth0`.
     pub check: String,
-    /// The message.
+    /// Why the check failed.
     pub message: String,
     /// The weight's multiplier. Only `track_file` makes it greater than 1.
     pub weight_factor: u64,

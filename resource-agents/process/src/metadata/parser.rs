@@ -178,7 +178,7 @@ impl ParserState {
         let text = std::mem::take(&mut self.text);
         let text = text.trim();
         let metadata = &mut self.metadata;
-        // The first of several languages is the agent's own, in practice English.
+        // Keep only the first of several translated descriptions, which in practice is English.
         let target = match (self.open_elements.last().map(String::as_str), element.as_str()) {
             (Some("resource-agent"), "version") if !text.is_empty() => {
                 metadata.standard = text.to_owned();

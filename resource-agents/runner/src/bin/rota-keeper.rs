@@ -1,4 +1,4 @@
-//! `rota-keeper RESULT-FILE PROGRAM ARGS...`: see `rota_runner::keeper`.
+//! `rota-keeper RESULT-FILE PROGRAM ARGS...` runs an agent and records its exit; see `rota_runner::keeper`.
 
 use std::process::ExitCode;
 

@@ -23,7 +23,7 @@ const SYSTEMD: &str = "org.freedesktop.systemd1";
 const RULE: &str = "type='signal',sender='org.freedesktop.systemd1',member='PropertiesChanged',\
                     interface='org.freedesktop.DBus.Properties',arg0='org.freedesktop.systemd1.Unit'";
 
-/// The pause before the bus is tried again.
+/// The delay before reconnecting to D-Bus.
 const RETRY: Duration = Duration::from_secs(5);
 
 /// The signal listener. Clones share it.
@@ -33,9 +33,9 @@ pub(crate) struct SignalListener(Arc<Inner>);
 #[derive(Debug)]
 struct Inner {
     start_once: Once,
-    /// The objects of the units that each resource consists of.
+    /// The D-Bus object paths of the units that each resource consists of.
     watched_units: Mutex<BTreeMap<Text, BTreeSet<String>>>,
-    /// Resources with a stopped unit that have not been collected yet.
+    /// The resources whose unit has stopped, and that `wait_for_stopped` has not returned yet.
     stopped_resources: Mutex<BTreeSet<Text>>,
     unit_stopped: Notify,
     unit_changed: Notify,
@@ -61,7 +61,7 @@ impl SignalListener {
         self.0.start_once.call_once(|| drop(tokio::spawn(self.clone().listen_forever())));
     }
 
-    /// Reports the resource when this unit or one of its parts stops.
+    /// Watches a resource's unit and its `PartOf=` units, so that the resource is reported when one stops.
     pub(super) fn watch(&self, resource: &Text, properties: &str) {
         let units = property_value(properties, "Id").into_iter().chain(part_units(properties));
         locked(&self.0.watched_units)

@@ -1,4 +1,4 @@
-//! Why a unit does not run.
+//! Builds the exit reason for a systemd unit that is not running.
 
 use super::state::property_value;
 
@@ -6,7 +6,7 @@ use super::state::property_value;
 pub(super) fn recorded_failure(unit: &str, properties: &str) -> Option<String> {
     let result =
         property_value(properties, "Result").filter(|result| !matches!(*result, "" | "success"))?;
-    // The exit code or the signal; 0 where it was not the main process that failed.
+    // `ExecMainStatus` holds the exit code or signal, and is 0 if the failure was not in the main process.
     let has_number = matches!(result, "exit-code" | "signal" | "core-dump");
     let number =
         property_value(properties, "ExecMainStatus").filter(|number| has_number && *number != "0");

@@ -44,7 +44,7 @@ impl SystemdHost {
         let wants_drop_in = match request.action {
             Action::Start => true,
             Action::Stop => false,
-            // The unit may have been running before the cluster probed it.
+            // Monitors install the drop-in too, because the unit may have been running before the cluster probed it.
             Action::Monitor if request.is_recurring() && !is_unmanaged => true,
             _ => return,
         };
@@ -77,7 +77,7 @@ impl SystemdHost {
     pub(super) fn warn_if_enabled(&self, request: &Request, unit: &str, properties: &str) {
         let is_enabled = property_value(properties, "UnitFileState")
             .is_some_and(|state| state.starts_with("enabled"));
-        // A clone is meant to run on many hosts.
+        // Do not warn about a clone, which is meant to run on many hosts.
         if !is_enabled || request.is_recurring() || request.meta.contains_key("clone_max") {
             return;
         }

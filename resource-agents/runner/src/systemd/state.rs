@@ -12,15 +12,15 @@ pub(super) const PROPERTIES: &str = "Id,LoadState,ActiveState,SubState,Result,Ex
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UnitState {
     Active,
-    /// Starting or stopping: ask again.
+    /// The unit is starting or stopping, and must be queried again.
     Transitioning,
-    /// It has failed, and systemd is about to start it again by itself.
+    /// The unit has failed, and systemd is about to restart it.
     AutoRestarting,
     Inactive,
     NotFound,
 }
 
-/// A property, as `systemctl show` prints it.
+/// The value of one property in the output of `systemctl show`.
 pub(super) fn property_value<'a>(properties: &'a str, name: &str) -> Option<&'a str> {
     properties.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('='))
 }
@@ -43,10 +43,10 @@ pub(super) fn parse_state(properties: &str) -> UnitState {
     }
 }
 
-/// What a state means for an action; `None` when it is too early to say.
+/// Maps a unit's state to the action's OCF code; `None` while the state is still changing.
 pub(super) fn ocf_code_for(action: Action, state: UnitState) -> Option<OcfCode> {
     match (action, state) {
-        // `RestartSec` may be longer than a start may take, and another host may do better.
+        // Fail the start at once: `RestartSec` may exceed the start timeout, and another host may succeed.
         (Action::Start, UnitState::AutoRestarting) => Some(OcfCode::Error),
         (_, UnitState::Transitioning | UnitState::AutoRestarting) => None,
         (Action::Stop, UnitState::Inactive | UnitState::NotFound) => Some(OcfCode::Success),

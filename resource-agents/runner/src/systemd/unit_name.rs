@@ -1,6 +1,6 @@
 //! Names of units.
 
-/// The unit that a resource means. A plain name means a service.
+/// The full systemd unit name of a resource. A name without a unit type gets `.service`.
 pub(super) fn full_unit_name(name: &str) -> String {
     const KINDS: [&str; 8] =
         ["service", "socket", "mount", "timer", "path", "target", "slice", "device"];
@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plain_name_is_a_service() {
+    fn a_unit_name_without_a_type_defaults_to_service() {
         assert_eq!(full_unit_name("haproxy"), "haproxy.service");
         assert_eq!(
             full_unit_name("dbus-org.freedesktop.login1"),

@@ -5,7 +5,7 @@ use super::SystemctlCall;
 use super::cgroups::UnitCgroups;
 use super::state::{UnitState, parse_state, property_value, split_units};
 
-/// A unit that is to stop, and all that stops with it.
+/// A unit that is being stopped, with the `PartOf=` units that stop with it.
 pub(super) struct UnitsToStop {
     pub(super) units: Vec<String>,
     pub(super) cgroups: UnitCgroups,
@@ -54,7 +54,7 @@ pub(super) fn combined_stop_state(output: &str) -> UnitState {
         _ if is_any(UnitState::Transitioning) || is_any(UnitState::AutoRestarting) => {
             UnitState::Transitioning
         }
-        // An active part of a real service is only a helper, which a timer may have restarted.
+        // An active `PartOf=` unit counts only for a wrapper; elsewhere it is a helper that a timer may restart.
         _ if is_any(UnitState::Active) && is_wrapper(output) => UnitState::Active,
         _ => own,
     }

@@ -84,7 +84,7 @@ fn db_and_pg_setup() -> ClusterSetup {
 }
 
 #[test]
-fn bad_disks_fence_and_stop_nothing() {
+fn disk_faults_cause_no_fencing_and_stop_no_resource() {
     assert_survives_disk_faults(&db_and_pg_setup());
 }
 

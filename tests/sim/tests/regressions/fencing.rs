@@ -91,7 +91,7 @@ fn the_stop_of_a_fence_device_waits_for_its_start() {
 }
 
 #[test]
-fn a_dc_that_resumes_fences_no_node_for_distrusting_it() {
+fn a_dc_that_resumes_fences_no_node_for_keeping_it_on_probation() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.hosts[N1].card = BmcBehaviour::Refusing;
         s.shut_down(N3)?;
@@ -141,7 +141,7 @@ fn a_fencing_request_survives_the_end_of_the_previous_boot() {
 }
 
 #[test]
-fn a_surviving_node_gets_time_to_trust_its_unstable_peers() {
+fn a_surviving_node_gets_time_to_readmit_its_flapping_peers() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.pause(N1, 15 * SECOND);
         s.hosts[N1].card = BmcBehaviour::Refusing;

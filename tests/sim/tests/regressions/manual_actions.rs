@@ -129,7 +129,7 @@ fn finalize_upgrade(world: &mut rota_sim::world::World) {
 }
 
 #[test]
-fn activation_restarts_nothing_and_keeps_the_running_definitions() {
+fn finalizing_an_upgrade_restarts_nothing_and_keeps_the_running_definitions() {
     let mut world = world_before_finalize();
     let calls = world.expect.calls;
     finalize_upgrade(&mut world);
@@ -148,7 +148,7 @@ fn activation_restarts_nothing_and_keeps_the_running_definitions() {
 }
 
 #[test]
-fn activation_during_a_transition_is_safe() {
+fn finalizing_an_upgrade_during_a_transition_is_safe() {
     for delay in [0, 1, 2, 3, 5, 8, 13, 40, 300] {
         let mut world = world_before_finalize();
         world.run_admin_action(AdminAction::Edit(0));

@@ -36,7 +36,7 @@ fn check_requests(hosts: usize, requests: &[(usize, usize)], fenced: usize) {
 }
 
 #[test]
-fn slow_crossed_requests_fence_one_node() {
+fn slow_mutual_fencing_requests_fence_only_one_node() {
     for hosts in [2, 3, 5] {
         check_requests(hosts, &[(N1, N2), (N2, N1)], 1);
         check_requests(hosts, &[(N2, N1), (N1, N2)], 1);

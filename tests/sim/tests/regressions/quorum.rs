@@ -46,7 +46,7 @@ fn a_minority_retries_a_failed_stop() {
 }
 
 #[test]
-fn quorum_may_return_for_a_moment() {
+fn an_isolated_node_stops_its_resource_although_quorum_returned_briefly() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
         s.break_fencing();

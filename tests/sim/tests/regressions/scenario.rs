@@ -415,7 +415,7 @@ fn a_scenario_that_does_not_occur_fails() {
 
 #[test]
 #[should_panic(expected = "the outcome expected at")]
-fn a_missing_outcome_fails() {
+fn a_scenario_fails_if_its_expected_outcome_does_not_occur() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.assert_soon(|s| s.active_hosts("db").is_empty());
         Ok(())

@@ -55,7 +55,7 @@ pub struct CorosyncConf {
     values: Vec<(String, String)>,
     /// The entries of the node list.
     nodes: Vec<BTreeMap<String, String>>,
-    /// Where the file and the CIB disagree.
+    /// Messages about differences between corosync.conf and the CIB.
     pub remarks: Vec<String>,
 }
 
@@ -159,7 +159,7 @@ impl CorosyncConf {
         }
     }
 
-    /// A line for each option that has no effect here.
+    /// A warning for each configured Corosync option that has no effect in Rota.
     pub(super) fn ignored_option_warnings(&self) -> impl Iterator<Item = String> {
         IGNORED_OPTIONS.iter().filter_map(|(option, harmless, advice)| {
             let (_, value) =
@@ -168,12 +168,12 @@ impl CorosyncConf {
         })
     }
 
-    /// The hosts' names.
+    /// The node names in the Corosync node list.
     pub(super) fn node_names(&self) -> impl Iterator<Item = &str> {
         self.nodes.iter().filter_map(node_name)
     }
 
-    /// The commands that make a cluster of the same hosts on the same networks.
+    /// The commands that create a Rota cluster with the nodes and networks of this corosync.conf.
     pub fn setup_commands(&self) -> Vec<String> {
         let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
         let cluster = quote(named.map_or("NAME", |(_, value)| value));
@@ -184,7 +184,7 @@ impl CorosyncConf {
         self.node_names().enumerate().map(line).collect()
     }
 
-    /// The command by which a host joins.
+    /// The `rota cluster join` command to run on node `name`.
     pub(super) fn join_command(&self, name: &str) -> String {
         format!("rota cluster join LINE {}", self.host_options(name))
     }
@@ -201,7 +201,7 @@ impl CorosyncConf {
     }
 }
 
-/// Before Corosync 3 a host was called by its first address.
+/// A node's `name`, or else its `ring0_addr`, which served as the name before Corosync 3.
 fn node_name(node: &BTreeMap<String, String>) -> Option<&str> {
     node.get("name").or_else(|| node.get("ring0_addr")).map(String::as_str)
 }

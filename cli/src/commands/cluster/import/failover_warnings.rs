@@ -1,4 +1,4 @@
-//! Failures that the Pacemaker cluster survives today, and that Rota handles differently.
+//! Import warnings about failures that Pacemaker survives but Rota handles differently.
 
 use rota_cib::Config;
 use rota_cib::evaluate::{RuleContext, resolve};
@@ -15,7 +15,7 @@ const NO_POWER_FENCING_WARNING: &str = "no automatic failover: with two nodes, t
     off its peer, and this configuration cannot do that. Enable fencing with a power device, or add a witness";
 const IGNORE_QUORUM_WARNING: &str = "no effect: no-quorum-policy=ignore does not let a partition without quorum start or recover resources";
 
-/// A line for each loss of protection, and for each setting that would not work.
+/// Warnings about failover protection that the import would lose, and settings that would not work.
 pub fn import_warnings(config: &Config) -> Vec<String> {
     const STORAGE_OR_WATCHDOG: [&str; 4] =
         ["fence_scsi", "fence_mpath", "fence_sbd", "fence_watchdog"];

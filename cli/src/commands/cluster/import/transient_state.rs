@@ -8,10 +8,10 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::status_view::node_id;
 
-/// The state in an exported CIB.
+/// The tickets, transient node attributes and fail counts in an exported CIB.
 pub struct TransientState<'c> {
     tickets: &'c [TicketState],
-    /// Node, name and value.
+    /// The transient node attributes, each as `[node, name, value]`.
     attributes: Vec<[&'c Text; 3]>,
     fail_counts: Vec<[&'c Text; 3]>,
     /// Whether the file was written in maintenance mode. Otherwise its tickets and promotion scores may be stale.
@@ -19,7 +19,7 @@ pub struct TransientState<'c> {
 }
 
 impl<'c> TransientState<'c> {
-    /// Collects the state, without Pacemaker's own bookkeeping.
+    /// Collects tickets, transient attributes and fail counts, omitting Pacemaker's internal attributes.
     pub fn from_cib(cib: &'c Cib, in_maintenance: bool) -> Self {
         let all = cib.status.nodes.iter().flat_map(|node| {
             let pairs = node.attributes.iter().flat_map(|set| &set.pairs);
@@ -36,7 +36,7 @@ impl<'c> TransientState<'c> {
         Self { tickets: &cib.status.tickets, attributes, fail_counts, in_maintenance }
     }
 
-    /// What is carried over and what is not.
+    /// One line per ticket, attribute and fail count, saying whether it is imported.
     pub fn describe(&self) -> Vec<String> {
         let verb = if self.in_maintenance {
             "carried over"
@@ -60,8 +60,8 @@ impl<'c> TransientState<'c> {
         tickets.chain(attributes).chain(counts).collect()
     }
 
-    /// Writes what the cluster does not have yet, so that a repeated import keeps newer values. Returns the changes
-    /// that remove it again.
+    /// Writes only the attributes and tickets that the cluster lacks, so that a repeated import keeps newer values.
+    /// Returns the changes that undo the writes.
     pub fn restore(&self, client: &mut Client, current: &Cib) -> Result<Vec<Change>, Error> {
         let mut undo = Vec::new();
         if !self.in_maintenance {

@@ -1,5 +1,5 @@
-//! Keeps a renamed node on its fence device plugs. Without a host map the plug is the old name, and the device may not
-//! know the new one, or use it for another machine.
+//! Keeps a renamed node on its fence device plugs. Without a host map, the plug name is the node name, and the device
+//! may not know the new name or may use it for another machine.
 //!
 //! Parameters can be overridden, referenced and inherited from templates, so devices are resolved as the daemon
 //! resolves them, before and after the rename.
@@ -19,7 +19,7 @@ use crate::error::Error;
 /// Edits `after` so that `new` has the plugs of `old`, and all other nodes keep theirs.
 ///
 /// # Errors
-/// When that cannot be done.
+/// When a fence device would still switch a different plug after the rename.
 pub(super) fn preserve_plugs(
     before: &Config,
     after: &mut Config,
@@ -58,7 +58,7 @@ pub(super) fn preserve_plugs(
     }
 }
 
-/// All devices, disabled ones included, in a cluster that has `node`.
+/// Resolves all fence devices, including disabled ones, as if `node` were a cluster node.
 fn resolve_fence_devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
     let mut config = config.clone();
     config.nodes.push(rota_cib::node::Node { uname: node.into(), ..Default::default() });
@@ -88,7 +88,7 @@ fn mapped_nodes(device: &Device) -> impl Iterator<Item = &str> {
     names.keys().map(|name| name.as_str())
 }
 
-/// Adds an entry to all maps of a device, or gives it one.
+/// Appends `entry` to each `pcmk_host_map` of the device, creating the parameter if there is none.
 fn add_host_map_entry(config: &mut Config, device: &Device, entry: &str) {
     let Some(primitive) = primitives_mut(config).find(|one| one.id == device.id.0) else { return };
     let pairs = primitive.parameters.iter_mut().flat_map(|set| &mut set.pairs);
@@ -101,7 +101,7 @@ fn add_host_map_entry(config: &mut Config, device: &Device, entry: &str) {
         let id = Some(format!("{}-instance_attributes", primitive.id).into());
         primitive.parameters.push(NvSet { id, ..NvSet::default() });
     }
-    // A map alone would restrict the device to the mapped hosts.
+    // Keep `pcmk_host_check=dynamic-list`: a host map alone would restrict the device to the mapped hosts.
     let needs_dynamic_list = matches!(device.targets, Targets::Listed(_))
         && primitive.parameters.iter().all(|set| set.get(HOST_CHECK_PARAM).is_none());
     let Some(set) = primitive.parameters.first_mut() else { return };
@@ -119,8 +119,8 @@ fn add_host_map_entry(config: &mut Config, device: &Device, entry: &str) {
     }
 }
 
-/// A Redfish plug must name a system unless it equals `nodename`. The old name was only a default, and must not
-/// become binding through the map.
+/// Sets a Redfish device's `nodename` to the old node name. Otherwise the new host map entry would require a Redfish
+/// system of that name: only a plug equal to `nodename` need not match a system.
 fn pin_redfish_nodename(config: &mut Config, device: &Device, old: &str) {
     if device.agent != redfish::NAME || device.params.iter().any(|(name, _)| name == NODE_NAME) {
         return;
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn every_node_keeps_its_plug() {
+    fn every_node_keeps_its_fence_plug_after_a_rename() {
         let cases: [(&[&str], &[&str], &str); 11] = [
             (&[], &["map=N1:4"], "4 - -"),
             (&[], &["list=N1"], "n1 - -"),

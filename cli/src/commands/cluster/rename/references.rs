@@ -29,7 +29,7 @@ pub(super) fn rename_references(config: &mut Config, old: &str, new: &str) {
         let Constraint::Location(location) = constraint else { continue };
         location.node.iter_mut().for_each(replace_name);
         location.rules.iter_mut().for_each(|rule| rename_in_rule(rule, &replace_name));
-        // Bans are looked up by id.
+        // Also rename the constraint id, because bans are looked up by an id that contains the node name.
         if let Some(ban) = location.id.strip_suffix(&format!("-on-{old}")) {
             location.id = format!("{ban}-on-{new}").into();
         }
@@ -43,20 +43,21 @@ pub(super) fn rename_references(config: &mut Config, old: &str, new: &str) {
     sets.flat_map(|set| &mut set.pairs).for_each(|pair| rename_in_device_param(pair, &is_old, new));
 }
 
-/// Whether [`rename_references`] would find `node`; `other` is the other name of the renaming, and may differ only in case.
+/// Whether `config` has a reference to `node` that [`rename_references`] would change to `other`. The two names may
+/// differ only in case.
 pub(super) fn references_node(config: &Config, node: &str, other: &str) -> bool {
     let mut renamed = config.clone();
     rename_references(&mut renamed, node, other);
     renamed != *config
 }
 
-/// The items that may still refer to the node, for the user to review. Its node id changes too.
+/// The configuration items that may still refer to the node's old name or old node id, for the user to review.
 pub(super) fn remaining_references(config: &Config, old: &str, new: &str) -> Vec<String> {
     let patterns = config.fencing_topology.iter().filter(|level| {
         matches!(&level.target, LevelTarget::Pattern(one) if is_match(one, old) != is_match(one, new))
     });
     let patterns = patterns.map(|level| format!("{} (its pattern)", level.id));
-    // There the old name is kept on purpose, as in a host map.
+    // Ignore the `nodename` of Redfish devices, which deliberately keeps the old name, as host maps do.
     let mut rest = config.clone();
     for device in
         primitives_mut(&mut rest).filter(|one| one.agent.as_deref() == Some(redfish::NAME))

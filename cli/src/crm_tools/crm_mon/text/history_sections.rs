@@ -77,7 +77,7 @@ fn fail_count_suffix(count: &FailCount) -> String {
     format!("{number}{last}")
 }
 
-/// Formats a duration like `crm_mon`, which uses a unit only above one of it (`60s`, `1m30s`, `60m`).
+/// Formats a duration like `crm_mon`, which uses a unit only when the duration exceeds it (`60s`, `1m30s`, `60m`).
 fn format_interval(ms: u32) -> String {
     let units = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m")];
     let mut rest = ms;
@@ -96,7 +96,7 @@ fn format_interval(ms: u32) -> String {
     }
 }
 
-/// A failure with all that is known of it.
+/// Formats a failed operation with all recorded details.
 fn detailed_failure(failure: &FailedOperation<'_>) -> String {
     let op = failure.op;
     let key = op.key.as_deref().unwrap_or_default();

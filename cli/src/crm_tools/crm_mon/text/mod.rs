@@ -22,7 +22,7 @@ use history_sections::{
 pub const RENDER_OPTIONS: DisplayOptions =
     DisplayOptions { in_old_words: true, ..DisplayOptions::ALL };
 
-/// The whole text.
+/// Renders the complete text output of `crm_mon`.
 pub fn render_text(view: &StatusView, display: &MonitorOptions) -> String {
     let mut blocks: Vec<String> = Vec::new();
     let sections = &display.sections;
@@ -197,7 +197,7 @@ fn render_node_list(view: &StatusView, display: &MonitorOptions) -> String {
     out
 }
 
-/// A node's name with its number, or for a guest with its host.
+/// A node's name with its id, or a guest node's name with its host.
 fn detailed_node_name(node: &Node) -> String {
     match &node.container {
         Some((_, host)) => format!("{}@{}", node.name, host.as_deref().unwrap_or_default()),
@@ -206,7 +206,7 @@ fn detailed_node_name(node: &Node) -> String {
     }
 }
 
-/// The instances active on a node, in the node's order. A bundle's connection resource is omitted.
+/// The instances active on a node, ordered as in its operation history. A bundle's connection resource is omitted.
 pub fn instances_on_node<'v>(view: &'v StatusView, node: &Node) -> Vec<&'v Instance> {
     let each = view.snapshot.resources.iter().flat_map(|shown| match shown {
         ResourceStatus::Bundle(bundle) => {

@@ -81,15 +81,15 @@ pub(super) fn bans_element(view: &StatusView) -> Option<Element> {
 
 /// A constraint that keeps a resource off a node.
 pub struct Ban {
-    /// The constraint.
+    /// The id of the location constraint.
     pub id: Text,
-    /// The resource.
+    /// The id of the banned resource.
     pub resource: Text,
-    /// The node.
+    /// The node that the resource is banned from.
     pub node: Text,
-    /// The score.
+    /// The constraint's score, which is negative.
     pub weight: i32,
-    /// Whether only the promoted role is kept off.
+    /// Whether the ban applies only to the promoted role.
     pub promoted_only: bool,
 }
 

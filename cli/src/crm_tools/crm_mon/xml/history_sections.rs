@@ -104,7 +104,7 @@ pub(super) fn failures_element(view: &StatusView) -> Option<Element> {
         if let Some(at) = op.last_rc_change {
             xml.set("last-rc-change", &format_iso8601(at));
             for (name, time) in [("queued", op.queue_time_ms), ("exec", op.exec_time_ms)] {
-                // The schema requires them even if they were not measured.
+                // The XML schema requires both times, so write 0 for a time that was not measured.
                 xml.set(name, &time.unwrap_or_default().to_string());
             }
             xml.set("interval", &op.interval_ms.to_string());
@@ -115,7 +115,7 @@ pub(super) fn failures_element(view: &StatusView) -> Option<Element> {
     Some(section).filter(|section| !section.children.is_empty())
 }
 
-/// A `fence_event_element` element.
+/// Builds the `fence_event` XML element for a completed fencing attempt.
 pub fn fence_event_element(event: &rota_status::FencingReport, origin: &str) -> Element {
     let status = if event.proven { "success" } else { "failed" };
     let mut xml = element("fence_event", &[("status", status)]);

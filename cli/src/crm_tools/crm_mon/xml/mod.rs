@@ -1,5 +1,5 @@
-//! The XML of `crm_mon`: one element a line and attributes in a fixed order, since agents and
-//! monitors read it with grep and sscanf.
+//! The XML output of `crm_mon`. It has one element per line and a fixed attribute order, because agents and monitoring
+//! tools parse it with grep and sscanf.
 
 mod attributes_and_bans;
 mod history_sections;
@@ -23,7 +23,7 @@ const fn bool_str(value: bool) -> &'static str {
     if value { "true" } else { "false" }
 }
 
-/// The output of `-X`.
+/// Renders the legacy XML format of `crm_mon -X`.
 pub fn render_legacy_xml(view: &StatusView, display: &MonitorOptions) -> String {
     let mut root = element("crm_mon", &[("version", PACEMAKER_VERSION)]);
     root.children = section_elements(view, display);

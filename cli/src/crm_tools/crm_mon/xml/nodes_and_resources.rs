@@ -94,7 +94,7 @@ fn instance_element(view: &StatusView, instance: &Instance) -> Element {
     xml
 }
 
-/// The attributes that all collective resources have.
+/// Sets the `managed` and `disabled` attributes on the element of a group or clone.
 fn set_collective_attributes(xml: &mut Element, collective: &CollectiveInfo) {
     xml.set("managed", bool_str(collective.managed));
     xml.set("disabled", bool_str(collective.is_disabled()));
@@ -164,7 +164,7 @@ fn resource_element(
 /// The `resources` element.
 pub fn resources_element(view: &StatusView, display: &MonitorOptions) -> Option<Element> {
     let mut all = element("resources", &[]);
-    // When grouped by node, active resources are already listed there.
+    // When grouping by node, omit active resources, which are already listed under their nodes.
     let is_listed = |status: &&ResourceStatus| match status.is_active() {
         true => !display.group_by_node,
         false => display.show_inactive,

@@ -1,4 +1,4 @@
-//! The attributes of an element: checked, decoded, and taken out one by one.
+//! Validates and decodes an XML element's attributes, which readers then consume by name.
 
 use std::borrow::Cow;
 
@@ -29,7 +29,7 @@ fn needs_no_decoding(raw: &str) -> bool {
     !super::has_byte(raw, |b| (b == b'&') | (b < b' '))
 }
 
-/// Names and values.
+/// The names and decoded values of an element's attributes.
 type AttributeList<'e> = Vec<(&'e str, Cow<'e, str>)>;
 
 /// Fast path for valid attributes of the form ` name="value"` that need no decoding. A large document has a million,
@@ -59,7 +59,7 @@ fn parse_fast_path(mut raw: &str) -> Option<AttributeList<'_>> {
 fn parse_slow_path<'e>(element: &'e Element<'_>) -> ReadResult<AttributeList<'e>> {
     let mut list = AttributeList::new();
     let mut attributes = element.start_tag.attributes();
-    // Names are compared below, where the number of attributes is limited.
+    // Disable quick-xml's duplicate check; the loop below does its own and limits the attribute count.
     attributes.with_checks(false);
     for attribute in attributes {
         let attribute = attribute.map_err(|e| attribute_error(element, &e))?;
@@ -105,10 +105,10 @@ fn attribute_error(element: &Element<'_>, error: &AttrError) -> OffsetError {
     OffsetError::new(element.offset, Problem::Malformed(error.to_string().into()))
 }
 
-/// The attributes of one element. Readers take out what they know and say what becomes of the
-/// rest: [`Attrs::finish`] or [`Attrs::into_remaining`].
+/// The attributes of one element. A reader takes those it knows, then rejects the rest with [`Attrs::finish`] or keeps
+/// them with [`Attrs::into_remaining`].
 pub(super) struct Attrs<'e> {
-    /// Names and values not taken yet.
+    /// The attributes that have not been consumed yet.
     pub(super) remaining: AttributeList<'e>,
     element: &'e str,
     offset: usize,
@@ -123,18 +123,18 @@ impl<'e> Attrs<'e> {
         Ok(Self { remaining, element: element.name(), offset: element.offset, strict })
     }
 
-    /// Takes out the value of `name`.
+    /// Removes the attribute `name` and returns its value.
     pub(super) fn take(&mut self, name: &str) -> Option<Cow<'e, str>> {
         let index = self.remaining.iter().position(|(known, _)| *known == name)?;
         Some(self.remaining.remove(index).1)
     }
 
-    /// Takes out the value of `name` as text.
+    /// Removes the attribute `name` and returns its value as owned text.
     pub(super) fn take_text(&mut self, name: &str) -> Option<Text> {
         self.take(name).map(Text::from)
     }
 
-    /// Takes out the value of `name`, which must be there.
+    /// Removes and returns the attribute `name`. Fails if it is missing.
     pub(super) fn required(&mut self, name: &'static str) -> ReadResult<Text> {
         self.take_text(name).ok_or_else(|| {
             let element = self.element.into();
@@ -142,14 +142,14 @@ impl<'e> Attrs<'e> {
         })
     }
 
-    /// Takes out the id, which must be there and unique.
+    /// Removes and returns the `id` attribute. Fails if it is missing or a duplicate.
     pub(super) fn id(&mut self, doc: &mut XmlReader<'_>) -> ReadResult<Text> {
         let id = self.required("id")?;
         doc.register_id(&id, self.offset)?;
         Ok(id)
     }
 
-    /// Takes out the id, which must be unique if it is there.
+    /// Removes and returns the `id` attribute, if present. Fails if it is a duplicate.
     pub(super) fn optional_id(&mut self, doc: &mut XmlReader<'_>) -> ReadResult<Option<Text>> {
         let id = self.take_text("id");
         if let Some(id) = &id {
@@ -172,7 +172,7 @@ impl<'e> Attrs<'e> {
         }
     }
 
-    /// As [`Self::take_parsed`], and the value must be there.
+    /// Like [`Self::take_parsed`], but a missing attribute is an error.
     pub(super) fn require_parsed<T>(
         &mut self,
         name: &'static str,
@@ -195,19 +195,20 @@ impl<'e> Attrs<'e> {
         Some(parsed)
     }
 
-    /// Takes out a role. An old role name also stays for [`Self::into_remaining`], so that it reads back as written.
+    /// Removes and parses a role attribute. A legacy value (`Master`, `Slave`) is left for [`Self::into_remaining`], so
+    /// that it is written back unchanged.
     pub(super) fn role(&mut self, name: &str) -> Option<Role> {
         let is_old =
             |(known, value): &(_, Cow<'_, str>)| *known == name && is_old_role_name(name, value);
         let Some(index) = self.remaining.iter().position(is_old) else {
             return self.take_if_valid(name, Role::parse);
         };
-        // The writer puts it elsewhere, so its position must not matter.
+        // Move the role attribute to the end: the writer reorders it, so its position must not matter.
         self.remaining[index..].rotate_left(1);
         Role::parse(&self.remaining.last()?.1)
     }
 
-    /// Takes out the score.
+    /// Removes and parses the `score` attribute.
     pub(super) fn score(&mut self) -> ReadResult<Option<Score>> {
         self.take_parsed("score", "a whole number, INFINITY or -INFINITY", parse_score)
     }
@@ -227,7 +228,7 @@ impl<'e> Attrs<'e> {
         self.remaining.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
     }
 
-    /// Checks that everything was taken.
+    /// In strict mode, fails if any attribute was not consumed.
     pub(super) fn finish(self) -> ReadResult<()> {
         match self.remaining.first() {
             Some((name, _)) if self.strict => {

@@ -1,4 +1,4 @@
-//! Sets of names and values, and rules: they occur in most sections.
+//! Reads name-value sets and rules, which occur in most CIB sections.
 
 use super::super::error::Problem;
 use super::reader::{Element, ReadResult, XmlReader};
@@ -7,7 +7,7 @@ use crate::constraint::old_role_names::is_old_role_name;
 use crate::nvset::{NvPair, NvSet};
 use crate::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, Rule, ValueKind};
 
-/// The sets in a section that holds nothing else.
+/// Reads a section that contains only name-value sets.
 pub(super) fn read_nv_sets<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -29,7 +29,7 @@ pub(super) fn read_nv_sets<'a>(
     Ok(sets)
 }
 
-/// One set of names and values.
+/// Reads one name-value set.
 pub(super) fn read_nv_set<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<NvSet> {
     let mut a = doc.attributes(element)?;
     let mut set = NvSet {
@@ -53,7 +53,7 @@ pub(super) fn read_nv_set<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) ->
             set.rule = Some(read_rule(doc, &child)?);
             Ok(())
         }
-        // The oldest schema wrapped the pairs.
+        // The oldest schema wraps the pairs in an `attributes` element.
         "attributes" => doc.for_each_child(&child, |doc, inner| {
             set.pairs.push(read_nv_pair(doc, &inner)?);
             Ok(())
@@ -212,7 +212,7 @@ fn read_operation_test<'a>(
     Ok(condition)
 }
 
-/// All attributes of an element without children, as written; its id, if any, is claimed.
+/// Reads all attributes of a childless element verbatim, and registers its id for the duplicate check.
 pub(super) fn read_plain_attributes<'a>(
     doc: &mut XmlReader<'a>,
     element: &Element<'a>,

@@ -1,4 +1,4 @@
-//! The `constraints` section.
+//! Reads the `constraints` section.
 
 use super::common::{read_location_rule, read_rule};
 use super::reader::{Element, ReadResult, XmlReader};
@@ -8,7 +8,7 @@ use crate::constraint::{
 use crate::rule::Rule;
 use crate::value::parse_score;
 
-/// All constraints in written order.
+/// Reads all constraints in document order.
 pub(super) fn read_constraints<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,

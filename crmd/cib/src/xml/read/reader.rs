@@ -1,4 +1,4 @@
-//! Walking through a document: elements and limits. Knows XML, knows nothing of a CIB.
+//! A generic XML element reader that enforces size limits. It has no knowledge of the CIB schema.
 
 use std::hash::{BuildHasher, Hasher};
 
@@ -14,11 +14,11 @@ use crate::Text;
 /// The result type of the readers.
 pub(super) type ReadResult<T> = Result<T, OffsetError>;
 
-/// A document being read.
+/// The parser state for one XML document.
 pub(super) struct XmlReader<'a> {
     reader: Reader<&'a [u8]>,
     depth: usize,
-    /// Ids claimed so far; none are collected while `check_ids` is off.
+    /// The ids seen so far, for detecting duplicates. None are collected while `check_ids` is false.
     ids: FxHashSet<Text>,
     /// Whether ids must be unique here (in the configuration, unless `validate-with="none"`).
     pub(super) check_ids: bool,
@@ -32,7 +32,7 @@ pub(super) struct Element<'a> {
     /// The tag as it is written.
     pub(super) start_tag: BytesStart<'a>,
     is_empty: bool,
-    /// Byte of the document where the tag starts.
+    /// The byte offset of the start tag in the document.
     pub(super) offset: usize,
 }
 
@@ -42,7 +42,7 @@ impl Element<'_> {
         self.start_tag.name().0
     }
 
-    /// A problem with this element.
+    /// Returns `problem` as an error located at this element.
     pub(super) fn error<T>(&self, problem: Problem) -> ReadResult<T> {
         Err(OffsetError::new(self.offset, problem))
     }
@@ -51,11 +51,11 @@ impl Element<'_> {
 /// The size of the cache for repeated long strings, such as digests.
 const INTERN_CACHE_SLOTS: usize = 4096;
 
-/// Texts up to this length are stored in place, so sharing them gains nothing.
+/// The longest string that `Text` stores inline. Interning such strings would save nothing.
 const INLINE_TEXT_BYTES: usize = 23;
 
 impl<'a> XmlReader<'a> {
-    /// A walk that starts before the root.
+    /// Creates a reader positioned before the root element.
     pub(super) fn new(document: &'a str) -> Self {
         Self {
             reader: Reader::from_str(document),
@@ -71,7 +71,7 @@ impl<'a> XmlReader<'a> {
         usize::try_from(self.reader.buffer_position()).unwrap_or(usize::MAX)
     }
 
-    /// The root element.
+    /// Reads the start tag of the root element.
     pub(super) fn root(&mut self) -> ReadResult<Element<'a>> {
         match self.next()? {
             Token::Element(root) => Ok(root),
@@ -88,7 +88,7 @@ impl<'a> XmlReader<'a> {
         }
     }
 
-    /// Gives each element inside `parent` to `child`, which must read it to its end.
+    /// Calls `child` for each child element of `parent`. The callback must consume the whole element.
     pub(super) fn for_each_child(
         &mut self,
         parent: &Element<'_>,
@@ -120,7 +120,7 @@ impl<'a> XmlReader<'a> {
         })
     }
 
-    /// An element that the schema does not know there: an error, or passed over if not strict.
+    /// Handles an element that is not allowed in `parent`: fails in strict mode, and skips it otherwise.
     pub(super) fn unknown_element(
         &mut self,
         element: &Element<'a>,
@@ -134,7 +134,7 @@ impl<'a> XmlReader<'a> {
         self.skip(element)
     }
 
-    /// Passes over an element and all inside.
+    /// Skips an element and all of its descendants.
     pub(super) fn skip(&mut self, element: &Element<'a>) -> ReadResult<()> {
         self.for_each_child(element, |doc, child| doc.skip(&child))
     }
@@ -190,7 +190,7 @@ impl<'a> XmlReader<'a> {
         Attrs::parse(element, self.strict)
     }
 
-    /// A text that shares its memory with earlier equal ones, if it is long.
+    /// Interns `text`, so that equal long strings share one allocation.
     pub(super) fn intern(&mut self, text: &str) -> Text {
         if text.len() <= INLINE_TEXT_BYTES {
             return Text::from(text);
@@ -209,7 +209,7 @@ impl<'a> XmlReader<'a> {
         }
     }
 
-    /// Notes an id; an error if another element has it.
+    /// Records an id for the duplicate check. Fails if another element already has it.
     pub(super) fn register_id(&mut self, id: &Text, offset: usize) -> ReadResult<()> {
         if self.check_ids && !self.ids.insert(id.clone()) {
             return Err(OffsetError::new(offset, Problem::DuplicateId(id.clone())));
@@ -236,7 +236,7 @@ fn expect_blank(text: &str, offset: usize) -> ReadResult<()> {
     Err(OffsetError::new(offset, Problem::StrayText(excerpt(text))))
 }
 
-/// The beginning of a text, for a message.
+/// Truncates `text` to 40 characters for an error message.
 pub(super) fn excerpt(text: &str) -> Text {
     text.chars().take(40).collect()
 }

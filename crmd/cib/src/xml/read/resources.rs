@@ -1,4 +1,4 @@
-//! The `resources` section.
+//! Reads the `resources` section.
 
 use super::super::error::Problem;
 use super::common::{read_nv_set, read_plain_attributes};
@@ -10,7 +10,7 @@ use crate::resource::{
 };
 use crate::{Config, Text};
 
-/// Resources and templates, into `config`.
+/// Reads all resources and templates into `config`.
 pub(super) fn read_resources<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -91,7 +91,7 @@ fn read_operations<'a>(
     let mut a = doc.attributes(element)?;
     into.id = a.optional_id(doc)?.or(into.id.take());
     into.id_ref = a.take_text("id-ref").or(into.id_ref.take());
-    // The oldest schema had further attributes here, which nothing ever read.
+    // Ignore the remaining attributes: the oldest schema allowed more on `operations`, all unused.
     a.remaining.clear();
     doc.for_each_child(element, |doc, child| {
         if child.name() != "op" {

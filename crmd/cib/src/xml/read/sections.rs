@@ -1,4 +1,4 @@
-//! The smaller sections: nodes, fencing topology, tags, access rules, alerts.
+//! Reads the nodes, fencing topology, tags, ACL and alerts sections.
 
 use super::common::{read_nv_set, read_plain_attributes};
 use super::reader::{Element, ReadResult, XmlReader};
@@ -9,7 +9,7 @@ use crate::node::{Node, NodeKind};
 use crate::tag::Tag;
 use crate::value::parse_score;
 
-/// The `nodes` section.
+/// Reads the `nodes` section.
 pub(super) fn read_nodes<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -52,7 +52,7 @@ fn read_node<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<N
     Ok(node)
 }
 
-/// The `fencing-topology` section.
+/// Reads the `fencing-topology` section.
 pub(super) fn read_topology<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -95,7 +95,7 @@ fn read_level<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<
     Ok(Level { id, target, index, devices: devices.collect() })
 }
 
-/// The `tags` section.
+/// Reads the `tags` section.
 pub(super) fn read_tags<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -116,7 +116,7 @@ pub(super) fn read_tags<'a>(
     Ok(tags)
 }
 
-/// The ids in elements of the given names, which are all that `parent` may hold.
+/// Collects the `id` of each child of `parent`. Only child elements listed in `names` are allowed.
 fn read_references<'a>(
     doc: &mut XmlReader<'a>,
     parent: &Element<'a>,
@@ -138,7 +138,7 @@ fn read_references<'a>(
     })
 }
 
-/// The `acls` section.
+/// Reads the `acls` section.
 pub(super) fn read_acls<'a>(doc: &mut XmlReader<'a>, section: &Element<'a>) -> ReadResult<Acls> {
     doc.attributes(section)?.finish()?;
     let mut acls = Acls::default();
@@ -192,7 +192,7 @@ fn read_acl_subject<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadR
     Ok(subject)
 }
 
-/// A permission as written before schema 2.0: the kind is the element's name.
+/// Reads an ACL permission from before schema 2.0, whose element name is the kind (read, write or deny).
 fn read_old_permission<'a>(
     doc: &mut XmlReader<'a>,
     element: &Element<'a>,
@@ -210,8 +210,7 @@ fn read_old_permission<'a>(
     Ok(permission)
 }
 
-/// A user as written before schema 2.0, who may have permissions without a role: they become a
-/// role of the user's own.
+/// Reads an `acl_user` from before schema 2.0. The user's direct permissions are moved into a generated role.
 fn read_old_acl_user<'a>(
     doc: &mut XmlReader<'a>,
     element: &Element<'a>,
@@ -247,7 +246,7 @@ fn read_old_acl_user<'a>(
     Ok(())
 }
 
-/// The `alerts` section.
+/// Reads the `alerts` section.
 pub(super) fn read_alerts<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,

@@ -4,7 +4,7 @@ use super::common::read_nv_set;
 use super::reader::{Element, ReadResult, XmlReader};
 use crate::status::{NodeState, OperationRecord, ResourceHistory, Status, TicketState};
 
-/// The whole section.
+/// Reads the node states and tickets of the `status` section.
 pub(super) fn read_status<'a>(
     doc: &mut XmlReader<'a>,
     section: &Element<'a>,
@@ -115,7 +115,7 @@ fn read_history<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResul
         if child.name() != "lrm_rsc_op" {
             return doc.skip(&child);
         }
-        // Most have one record; a vector would make room for four of half a kilobyte each.
+        // Most histories have one record; by default `Vec` would allocate four, of about 500 bytes each.
         history.operations.reserve_exact(usize::from(history.operations.is_empty()));
         history.operations.push(read_record(doc, &child)?);
         Ok(())
@@ -124,8 +124,7 @@ fn read_history<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResul
     Ok(history)
 }
 
-/// One recorded operation. Large clusters have hundreds of thousands of them, so attributes are
-/// matched by name in the order in which they come.
+/// Reads an operation record in one pass over its attributes, because large clusters have hundreds of thousands.
 fn read_record<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<OperationRecord> {
     let attributes = doc.attributes(element)?;
     let mut r = OperationRecord { call_id: -1, rc: 193, op_status: -1, ..Default::default() };

@@ -1,4 +1,4 @@
-//! The `constraints` section.
+//! Writes the `constraints` section.
 
 use super::sections::write_rule;
 use super::writer::XmlWriter;
@@ -9,7 +9,7 @@ use crate::constraint::{
 };
 use crate::rule::Rule;
 
-/// All constraints in their order.
+/// Writes all constraints in configuration order.
 pub(super) fn write_constraints(out: &mut XmlWriter, constraints: &[Constraint]) {
     out.start("constraints");
     for item in constraints {
@@ -18,7 +18,7 @@ pub(super) fn write_constraints(out: &mut XmlWriter, constraints: &[Constraint])
     out.end("constraints");
 }
 
-/// One constraint.
+/// Writes the XML element of one constraint.
 pub(super) fn write_constraint(out: &mut XmlWriter, constraint: &Constraint) {
     match constraint {
         Constraint::Location(c) => write_location(out, c),
@@ -37,7 +37,7 @@ pub(super) fn write_role(
     out.opt_raw_attr(name, role.map(|role| role_as_written(name, role, other)));
 }
 
-/// The attributes without a field, except the role names that [`write_role`] writes.
+/// Writes the attributes that have no typed field, except the legacy role names that [`write_role`] writes.
 pub(super) fn write_other_attributes(out: &mut XmlWriter, other: &[(Text, Text)]) {
     for attribute in other.iter().filter(|(name, value)| !is_old_role_name(name, value)) {
         out.attrs(std::slice::from_ref(attribute));

@@ -1,4 +1,4 @@
-//! The `resources` section.
+//! Writes the `resources` section.
 
 use super::sections::write_nv_sets;
 use super::writer::XmlWriter;
@@ -7,7 +7,7 @@ use crate::resource::{
     Bundle, Clone_, CloneChild, Group, Operation, Operations, Primitive, Resource,
 };
 
-/// Templates first, then resources.
+/// Writes the `resources` element, with templates before resources.
 pub(super) fn write_resources(out: &mut XmlWriter, config: &Config) {
     out.start("resources");
     for template in &config.templates {
@@ -19,7 +19,7 @@ pub(super) fn write_resources(out: &mut XmlWriter, config: &Config) {
     out.end("resources");
 }
 
-/// One resource.
+/// Writes the XML element of one resource.
 pub(super) fn write_resource(out: &mut XmlWriter, resource: &Resource) {
     match resource {
         Resource::Primitive(p) => write_primitive(out, "primitive", p),

@@ -1,4 +1,4 @@
-//! Sets of names and values, rules, and the smaller sections.
+//! Writes name-value sets, rules, and the nodes, fencing topology, tags, ACL and alerts sections.
 
 use super::constraints::{write_other_attributes, write_role};
 use super::writer::XmlWriter;
@@ -10,7 +10,7 @@ use crate::nvset::NvSet;
 use crate::rule::{AttributeTest, BooleanOp, Condition, DateTest, Rule, ValueKind};
 use crate::tag::Tag;
 
-/// Sets of names and values, each as an element of this name.
+/// Writes each name-value set as an element called `name`.
 pub(super) fn write_nv_sets(out: &mut XmlWriter, name: &str, sets: &[NvSet]) {
     for set in sets {
         out.start(name);
@@ -97,7 +97,7 @@ fn write_date_test(out: &mut XmlWriter, test: &DateTest) {
     out.end("date_expression");
 }
 
-/// The `nodes` section.
+/// Writes the `nodes` section.
 pub(super) fn write_nodes(out: &mut XmlWriter, nodes: &[Node]) {
     out.start("nodes");
     for node in nodes {
@@ -115,7 +115,7 @@ pub(super) fn write_nodes(out: &mut XmlWriter, nodes: &[Node]) {
     out.end("nodes");
 }
 
-/// The `fencing-topology` section, if there are levels.
+/// Writes the `fencing-topology` section, unless it is empty.
 pub(super) fn write_topology(out: &mut XmlWriter, levels: &[Level]) {
     if levels.is_empty() {
         return;
@@ -139,7 +139,7 @@ pub(super) fn write_topology(out: &mut XmlWriter, levels: &[Level]) {
     out.end("fencing-topology");
 }
 
-/// Elements that only refer to an id.
+/// Writes one `<name id="…"/>` element for each id.
 fn write_references(out: &mut XmlWriter, name: &str, ids: &[Text]) {
     for id in ids {
         out.start(name);
@@ -148,7 +148,7 @@ fn write_references(out: &mut XmlWriter, name: &str, ids: &[Text]) {
     }
 }
 
-/// The `tags` section, if there are tags.
+/// Writes the `tags` section, unless it is empty.
 pub(super) fn write_tags(out: &mut XmlWriter, tags: &[Tag]) {
     if tags.is_empty() {
         return;
@@ -163,7 +163,7 @@ pub(super) fn write_tags(out: &mut XmlWriter, tags: &[Tag]) {
     out.end("tags");
 }
 
-/// The `acls` section, if there is something in it.
+/// Writes the `acls` section, unless it is empty.
 pub(super) fn write_acls(out: &mut XmlWriter, acls: &Acls) {
     if *acls == Acls::default() {
         return;
@@ -189,7 +189,7 @@ pub(super) fn write_acls(out: &mut XmlWriter, acls: &Acls) {
     out.end("acls");
 }
 
-/// The `alerts` section, if there are alerts.
+/// Writes the `alerts` section, unless it is empty.
 pub(super) fn write_alerts(out: &mut XmlWriter, alerts: &[Alert]) {
     if alerts.is_empty() {
         return;

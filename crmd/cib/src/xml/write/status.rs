@@ -1,10 +1,10 @@
-//! The `status` section.
+//! Writes the `status` section.
 
 use super::sections::write_nv_sets;
 use super::writer::XmlWriter;
 use crate::status::{NodeState, OperationRecord, ResourceHistory, Status, TicketState};
 
-/// The whole section.
+/// Writes the `status` element with its node states and tickets.
 pub(super) fn write_status(out: &mut XmlWriter, status: &Status) {
     out.start("status");
     for node in &status.nodes {

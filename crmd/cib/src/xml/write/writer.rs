@@ -1,4 +1,4 @@
-//! Tags, attributes, indentation, escapes.
+//! A low-level XML writer that handles tags, attributes, indentation and escaping.
 
 use crate::xml::attribute_names::is_name_char;
 use std::fmt::{Display, Write as _};
@@ -13,16 +13,16 @@ use crate::{Score, Text};
 pub(super) struct XmlWriter {
     text: String,
     depth: usize,
-    /// Whether a start tag still lacks its end, because attributes may follow.
+    /// Whether the current start tag still lacks its closing `>`, so that attributes can be added.
     tag_is_open: bool,
-    /// The element that was begun last, and its id.
+    /// The name of the most recently started element, for error messages.
     current_element: String,
     current_id: String,
     tag_offset: usize,
-    /// Whether this is a dry run for [`Self::first_unwritable`], which keeps only the current tag's names. Every change is
-    /// checked this way.
+    /// Whether the writer only checks text for [`Self::first_unwritable`], as it does for every CIB change. A dry run
+    /// keeps only the current tag's attribute names.
     is_dry_run: bool,
-    /// The first text that had to be substituted.
+    /// The location of the first text that XML could not represent.
     first_unwritable: Option<UnwritableText>,
 }
 
@@ -31,7 +31,7 @@ pub(super) struct XmlWriter {
 pub struct UnwritableText {
     /// The element, with its id if it has one.
     pub element: String,
-    /// The attribute.
+    /// The name of the attribute that cannot be written.
     pub attribute: String,
     /// A description of the invalid character or name.
     pub what: String,
@@ -107,7 +107,7 @@ impl XmlWriter {
         }
     }
 
-    /// An attribute.
+    /// Writes an attribute, escaping its value.
     pub(super) fn attr(&mut self, name: &str, value: &str) {
         // Fast path for nearly all attributes.
         if is_plain_name(name)
@@ -160,20 +160,20 @@ impl XmlWriter {
         self.first_unwritable.get_or_insert(UnwritableText { element, attribute, what: problem });
     }
 
-    /// An attribute, if there is a value.
+    /// Writes an attribute if `value` is present.
     pub(super) fn opt_attr(&mut self, name: &str, value: &Option<Text>) {
         if let Some(value) = value {
             self.attr(name, value);
         }
     }
 
-    /// An attribute whose value has nothing to escape.
+    /// Writes an attribute whose value needs no escaping.
     pub(super) fn raw_attr(&mut self, name: &str, value: impl Display) {
         // Writing into a String cannot fail.
         let _ = write!(self.text, " {name}=\"{value}\"");
     }
 
-    /// A number, if there is one.
+    /// Writes an attribute without escaping, if `value` is present.
     pub(super) fn opt_raw_attr(&mut self, name: &str, value: Option<impl Display>) {
         if let Some(value) = value {
             self.raw_attr(name, value);
@@ -185,7 +185,7 @@ impl XmlWriter {
         self.opt_raw_attr(name, value);
     }
 
-    /// The attribute `score`, if there is one.
+    /// Writes the `score` attribute, if there is a score.
     pub(super) fn score(&mut self, score: Option<Score>) {
         self.opt_raw_attr("score", score);
     }
@@ -193,7 +193,7 @@ impl XmlWriter {
     /// Writes preserved attributes, skipping any that the element already has.
     pub(super) fn attrs(&mut self, attributes: &[(Text, Text)]) {
         for (name, value) in attributes {
-            // This cannot match inside a value, where quotes are escaped.
+            // The search for ` name="` cannot match inside a value, where quotes are escaped.
             if self.text[self.tag_offset..].contains(&format!(" {name}=\"")) {
                 self.record_unwritable(
                     name,
@@ -205,7 +205,7 @@ impl XmlWriter {
         }
     }
 
-    /// A whole element without elements inside.
+    /// Writes a complete element that has no children.
     pub(super) fn empty_element(&mut self, name: &str, attributes: &[(Text, Text)]) {
         self.start(name);
         self.attrs(attributes);

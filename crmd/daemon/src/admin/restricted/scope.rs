@@ -12,14 +12,14 @@ use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_node::state::{ClusterState, RemoteNode};
 
-/// Attributes that the cluster sets, or that make it fence or shut down a node.
+/// Prefixes of attributes that remote nodes may not set: cluster-owned ones, and fencing or shutdown triggers.
 const RESERVED_PREFIXES: [&str; 5] =
     ["terminate", "shutdown", "fail-count-", "last-failure-", NETWORK_ATTRIBUTE];
 
-/// The permissions of one node.
+/// The read and write permissions of one remote node.
 pub struct RemoteScope {
     caller: RemoteNode,
-    /// The bundle that it is a replica of.
+    /// The caller's bundle, if the caller is a bundle replica.
     bundle: Option<Bundle>,
 }
 
@@ -37,8 +37,8 @@ impl RemoteScope {
         &self.caller.node.name
     }
 
-    /// The nodes, the properties and the resources that were run or probed on the caller. Agents get their
-    /// secrets as parameters, so none is shown here.
+    /// The part of the CIB that the remote node may read: nodes, properties, and the resources run or probed on it.
+    /// Secrets are redacted, because agents receive them as parameters.
     pub fn readable_cib(&self, state: &ClusterState) -> Cib {
         let rows =
             state.instance_table().into_iter().flat_map(|table| table.rows_on(self.caller.node.id));
@@ -92,8 +92,8 @@ impl RemoteScope {
 
     /// Whether the caller may set this attribute of a node.
     ///
-    /// The replicas of a bundle run one service, whose agent elects its first member through the others'
-    /// attributes. With `container-attribute-target=host`, those are attributes of the members.
+    /// Bundle replicas may set each other's attributes, because their agent uses them to elect a bootstrap instance.
+    /// With `container-attribute-target=host`, these are attributes of the cluster members.
     pub fn may_set_attribute(&self, node: &NodeName, name: &str, state: &ClusterState) -> bool {
         let is_builtin = name.starts_with('#') && !name.starts_with("#health");
         if is_builtin || RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
@@ -120,7 +120,7 @@ impl RemoteScope {
             }
     }
 
-    /// Whether the caller may make this change, which is then signed with its name.
+    /// Whether the remote node may make `change`. Also records that node as the origin of a configuration edit.
     pub fn may_change(&self, change: &mut Change, state: &ClusterState) -> bool {
         match change {
             Change::SetAttribute(request) => {
@@ -136,7 +136,7 @@ impl RemoteScope {
         }
     }
 
-    /// The agents of Redis and MySQL record their primary in the cluster property `RESOURCE_REPL_INFO`.
+    /// Whether `edit` only sets the property `RESOURCE_REPL_INFO`, where Redis and MySQL agents record the primary.
     fn is_replication_info(&self, edit: &Edit, state: &ClusterState) -> bool {
         let Some(inner) = self.bundle.as_ref().and_then(|it| it.primitive.as_ref()) else {
             return false;

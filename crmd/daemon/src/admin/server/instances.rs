@@ -1,4 +1,4 @@
-//! Answers queries of the instance table.
+//! Answers queries of the instance table (the recorded state of each resource instance on each node).
 
 use std::sync::Arc;
 

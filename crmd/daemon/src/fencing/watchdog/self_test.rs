@@ -11,10 +11,10 @@ use super::Watchdog;
 /// The timeout to request, in seconds.
 const TIMEOUT_S: u32 = 5;
 
-/// For devices that round up or count in coarse steps.
+/// Extra time to wait for the reset, for watchdogs that round up or count in coarse steps.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Returns only if the host was not reset.
+/// Arms the watchdog and waits for it to reset the host. Returns only if the host was not reset.
 pub fn run(device: &Path) -> Result<ExitCode> {
     let mut watchdog =
         Watchdog { path: Some(device.to_owned()), device: None, last_reported: None };
@@ -23,7 +23,7 @@ pub fn run(device: &Path) -> Result<ExitCode> {
         watchdog.stop();
         anyhow!("the watchdog cannot be used: {why}")
     })?;
-    // Closed without the magic character, the device must keep counting.
+    // Close the device without the magic character; the watchdog must keep counting down.
     watchdog.device = None;
     let device = device.display();
     println!("{device} is armed. This host should reset in {timeout_s} s.");

@@ -1,6 +1,6 @@
-//! `rotad reload`: replaces the running daemon, and returns when its successor serves.
+//! `rotad reload`: replaces the running daemon, and returns when the new daemon answers requests.
 //!
-//! During an upgrade this is the new program and the daemon is the old one. So it relies only on SIGHUP, and on
+//! During an upgrade, the reload command is newer than the running daemon. It therefore relies only on SIGHUP, and on
 //! `exec` closing the daemon's connections.
 
 use std::path::Path;
@@ -22,16 +22,16 @@ use crate::config;
 use crate::lifecycle::start;
 use crate::rpc::{RequestGate, connect_local};
 
-/// Covers the daemon's check of its successor and its wait for writes.
+/// How long the daemon may take to re-execute, including checking the new binary and draining writes.
 const EXEC_TIMEOUT: Duration = Duration::from_secs(45);
 
-/// The same for an early release, which checks for at most 5 s, waits for no writes, and only logs a refusal.
+/// The re-exec timeout for early releases, which check for at most 5 s, drain no writes, and only log a refusal.
 const LEGACY_EXEC_TIMEOUT: Duration = Duration::from_secs(7);
 
-/// Time for writes that began before there was a lock file.
+/// When reloading an early release, how long to wait for writes that began before the lock file existed.
 const LEGACY_GRACE: Duration = Duration::from_millis(500);
 
-/// Runs the command and prints why it failed.
+/// Runs `rotad reload`, and prints the error if it fails.
 pub fn run(config: &Path) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime
@@ -75,7 +75,7 @@ async fn reload(config: &Path) -> Result<()> {
         sleep(LEGACY_GRACE).await;
         (paused, LEGACY_EXEC_TIMEOUT)
     };
-    // Usually there is none.
+    // Remove the refusal file of an earlier reload; it usually does not exist.
     let _ = std::fs::remove_file(&refusal);
     kill(pid, Signal::SIGHUP).with_context(|| format!("could not send SIGHUP to process {pid}"))?;
     let mut sink = tokio::io::sink();
@@ -95,7 +95,7 @@ async fn reload(config: &Path) -> Result<()> {
 
 async fn connect(socket: &Path) -> Result<(UnixStream, Pid)> {
     let connection = UnixStream::connect(socket).await?;
-    // Zero would signal our own process group.
+    // Reject pid 0, for which `kill` would signal our own process group.
     let pid = connection.peer_cred()?.pid().filter(|pid| *pid > 0);
     Ok((
         connection,
@@ -119,7 +119,7 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
     let poll = async {
         loop {
             let reply = query_settings(socket).await.transpose()?;
-            // After the query: the answer may be from a daemon that the supervisor has restarted.
+            // Check the pid after the query: the reply may come from a daemon that the supervisor restarted.
             ensure!(kill(pid, None).is_ok(), "rotad exited; see its log ('journalctl -u rotad')");
             match reply {
                 Some(reply) => return Ok(reply),
@@ -131,7 +131,7 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
     timeout(START_TIMEOUT, poll).await.ok().with_context(timeout_message)?
 }
 
-/// Asks a question that the daemon's main loop answers.
+/// Queries the cluster settings. A reply proves that the daemon's event loop is running.
 async fn query_settings(socket: &Path) -> Option<Result<AgreedReply>> {
     match AdminClient::new(connect_local(socket).await?).agreed(AgreedRequest {}).await {
         Ok(reply) => Some(Ok(reply.into_inner())),

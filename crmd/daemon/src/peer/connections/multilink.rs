@@ -16,8 +16,8 @@ use crate::peer::client::Route;
 /// retransmit.
 const ROTATE_AFTER: Duration = Duration::from_millis(10);
 
-/// How long round robin skips a link whose stream broke while heartbeats passed. With a wrong MTU
-/// such a link reconnects at once and loses messages, which would get healthy nodes fenced.
+/// How long round robin skips a link whose stream broke while its heartbeats still worked. With a wrong MTU, such a
+/// link reconnects at once but loses messages, which would get healthy nodes fenced.
 const BACKOFF: Duration = Duration::from_secs(60);
 
 /// Limits the back-off to about 17 hours.
@@ -28,7 +28,7 @@ pub(super) struct Multilink {
     connector: Connector,
     mode: LinkMode,
     streams: BTreeMap<LinkId, PeerStream>,
-    /// Heartbeats detect a lost link sooner than its stream does.
+    /// The links that heartbeats report as down. Heartbeats detect this sooner than a link's stream does.
     lost_links: BTreeSet<LinkId>,
     backoffs: BTreeMap<LinkId, Backoff>,
     serial: Serial,
@@ -36,7 +36,7 @@ pub(super) struct Multilink {
 }
 
 impl Multilink {
-    /// Starts without streams.
+    /// Creates the multilink state for one peer, with no streams open yet.
     pub fn new(connector: Connector) -> Self {
         let serial = Serial { series: RandomState::new().hash_one(connector.peer), number: 0 };
         let (mode, streams, lost_links, backoffs, round_robin) = Default::default();
@@ -103,7 +103,7 @@ impl Multilink {
 /// Suspends a link after its stream broke.
 #[derive(Default)]
 struct Backoff {
-    /// The stream's break count when last checked.
+    /// The stream's disconnect count at the last check.
     disconnect_count: u32,
     /// The number of suspensions so far.
     suspension_count: u32,
@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_backoff_doubles_with_each_break() {
+    fn link_backoff_doubles_with_each_disconnect() {
         let (mut backoff, began) = (Backoff::default(), Instant::now());
         let mut at = |seconds, disconnects| {
             backoff.is_active(disconnects, began + Duration::from_secs(seconds))

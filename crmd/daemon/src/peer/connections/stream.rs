@@ -22,12 +22,12 @@ use crate::peer::keys::KeyManager;
 use crate::peer::timeouts::PeerTimeouts;
 use crate::peer::tls_errors::{self, WrongClock};
 
-/// Further messages are dropped. Raft messages and action requests are retransmitted.
+/// The capacity of a peer's send queue. Overflow is dropped; Raft messages and action requests are retransmitted.
 const QUEUE_MAX: usize = 4_096;
 
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
-/// A stream that lasted this long does not count against its link when it breaks.
+/// The uptime after which a stream is stable, so that a disconnect does not count as a failure of its link.
 const STABLE_AFTER: Duration = Duration::from_secs(10);
 
 /// Opens streams to one peer.
@@ -58,9 +58,9 @@ struct StreamHealth {
 /// The purpose of a stream.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum StreamRole {
-    /// Uses any link, so a failure means that the peer is unreachable.
+    /// The main stream, which fails over between links, so its failure means that the peer is unreachable.
     Main,
-    /// Uses one link of several.
+    /// A stream that is tied to one of the peer's links.
     PerLink,
 }
 
@@ -81,19 +81,19 @@ impl PeerStream {
         self.routes.borrow().first().copied()
     }
 
-    /// Whether it is connected.
+    /// Whether the stream is connected.
     pub fn is_open(&self) -> bool {
         self.health.is_open.load(Ordering::Relaxed)
     }
 
-    /// How often it broke after it had been connected.
+    /// How many times the stream has lost an established connection.
     pub fn disconnect_count(&self) -> u32 {
         self.health.disconnect_count.load(Ordering::Relaxed)
     }
 
-    /// Sends a message, unless too many wait.
+    /// Queues a message for the peer, or drops it if the queue is full.
     pub fn enqueue(&self, envelope: Envelope) {
-        // The peer is far behind or down.
+        // Drop the message if the queue is full: the peer is far behind or down.
         let _ = self.queue.try_send(envelope);
     }
 }
@@ -131,7 +131,7 @@ impl Connector {
             let route = failover.next_route(&routes);
             let connected = tokio::select! {
                 client = async { self.connect(route?, credentials, limits).await } => client,
-                // A long time limit must not delay the switch to a better link.
+                // Abandon the connection attempt if the routes change, so that a better link is used at once.
                 Ok(()) = route_updates.changed() => continue,
             };
             if let Some((route, client)) = route.zip(connected) {
@@ -168,7 +168,7 @@ impl Connector {
             if role == StreamRole::Main {
                 self.inputs.send(LoopInput::Event(Event::Unreachable(self.peer)));
             }
-            // Queued messages would be stale after the reconnect.
+            // Discard the queued messages, which would be stale after reconnecting.
             while outbox.try_recv().is_ok() {}
             if outbox.is_closed() {
                 return;
@@ -203,7 +203,7 @@ impl Connector {
         self.record_tls_failure(status);
     }
 
-    /// Records what a failure shows about keys and clocks.
+    /// Records whether a TLS failure indicates a rejected certificate, different keys or a wrong clock.
     fn record_tls_failure(&self, error: &(dyn Error + 'static)) {
         if tls_errors::is_certificate_rejected(error) {
             self.exclusion.record_rejection(self.peer, &self.directory, &self.inputs);
@@ -216,7 +216,7 @@ impl Connector {
     }
 }
 
-/// Tries the next link after each failure, because TCP may fail where heartbeats pass.
+/// Selects the next link after each failure, because TCP can fail on a link whose heartbeats still work.
 #[derive(Default)]
 struct RouteFailover {
     routes: Vec<Route>,
@@ -249,7 +249,7 @@ enum StreamEnd {
     Outdated,
     /// The peer rejected the stream.
     Refused(Status),
-    /// It broke, or another link is better.
+    /// The connection failed, or a better link became available.
     Broken,
 }
 

@@ -17,13 +17,14 @@ use tokio::time::Sleep;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
-/// Beyond this, each new connection evicts one. A member authenticates within milliseconds.
+/// The limit on unauthenticated connections, above which each new one evicts another. A member authenticates within
+/// milliseconds.
 const UNAUTHENTICATED_MAX: usize = 128;
 
-/// Longer than a join may wait for its commit.
+/// How long a connection may stay unauthenticated. This exceeds the commit timeout of a join.
 const AUTH_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A failed accept usually means that descriptors ran out, and would fail again at once.
+/// The delay after a failed accept. Usually file descriptors ran out, so an immediate retry would fail too.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// Tracks the unauthenticated connections of all links.
@@ -42,7 +43,7 @@ impl Default for ConnectionLimiter {
 struct PendingConnections {
     last_id: u64,
     node_addresses: BTreeSet<IpAddr>,
-    /// The oldest first.
+    /// The unauthenticated connections, oldest first.
     queue: VecDeque<PendingConnection>,
 }
 
@@ -54,8 +55,8 @@ struct PendingConnection {
 }
 
 impl PendingConnections {
-    /// A flood must not lock out a rejoining node. Evicts the oldest connection from a foreign
-    /// address, or else the oldest from the address that has the most.
+    /// Enforces the limit without letting a flood lock out a rejoining node. Evicts the oldest connection from a
+    /// non-member address, or else the oldest from the address with the most connections.
     fn evict(&mut self) {
         if self.queue.len() <= UNAUTHENTICATED_MAX {
             return;
@@ -86,7 +87,7 @@ impl ConnectionHandle {
         self.source.to_canonical()
     }
 
-    /// Exempts the connection from the limits.
+    /// Marks the connection as authenticated, which exempts it from the timeout and from eviction.
     pub fn mark_authenticated(&self) {
         let mut pending = self.limiter.pending.lock().unwrap_or_else(PoisonError::into_inner);
         let index = pending.queue.iter().position(|entry| entry.id == self.id);
@@ -113,7 +114,7 @@ impl ConnectionLimiter {
             loop {
                 let accepted = tokio::select! {
                     accepted = listener.accept() => accepted,
-                    // Release the address.
+                    // The receiver was dropped, so close the listener to release its address.
                     () = sender.closed() => return,
                 };
                 match accepted {
@@ -182,8 +183,8 @@ impl AuthDeadline {
 }
 
 impl Connection {
-    /// Called for writes too: a client that does not read would block the server before its next
-    /// read.
+    /// Fails if the connection has expired or was evicted. Writes must check too, because a client that does not read
+    /// would block the server before its next read.
     fn check_deadline(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if let Some(unauthenticated) = &mut self.auth_deadline
             && let Poll::Ready(end) = unauthenticated.poll(context)
@@ -290,7 +291,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_flood_keeps_no_node_out() {
+    async fn connection_flood_does_not_lock_out_members() {
         let nodes = [[127, 0, 0, 2], [127, 0, 0, 3]];
         // First from a foreign address, then from a node's address.
         for attacker in [[127, 0, 0, 9], nodes[1]] {

@@ -21,9 +21,9 @@ use crate::rpc::RequestGate;
 
 /// Admits hosts that present a valid join token.
 pub struct JoinService {
-    /// The event loop.
+    /// The event loop's input queue.
     pub inputs: InputSender,
-    /// The keys to pass on.
+    /// The cluster keys that a joining node receives.
     pub keys: Arc<KeyManager>,
     /// Keeps a join from overlapping with a reload.
     pub gate: Arc<RequestGate>,
@@ -31,10 +31,10 @@ pub struct JoinService {
     pub join_lock: Arc<Mutex<()>>,
 }
 
-/// After this time the host may retry, here or at another member.
+/// How long a join waits for its commit. Afterwards the host may retry, at this or another member.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A request holds only a name, addresses and a certificate request.
+/// The size limit of a join request, which holds only a name, addresses and a certificate request.
 const JOIN_REQUEST_MAX: usize = 64 << 10;
 
 impl JoinService {
@@ -75,7 +75,7 @@ impl Join for JoinService {
 
         let witness = request.witness;
         if witness {
-            // Only waits; the node itself rejects the request and names the old members.
+            // Wait for witness support. If it is missing, the node rejects the join and names the old members.
             self.inputs.await_feature_level(WITNESSES).await;
         }
         let _no_reload = self.gate.begin_write()?;
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_large_request_is_not_read() {
+    async fn oversized_join_request_is_rejected() {
         let host = tempfile::tempdir().unwrap();
         let mut new_node =
             rota_wire::join::join_client::JoinClient::new(join_service(host.path()).into_server());

@@ -117,7 +117,7 @@ impl Peer for PeerService {
                         }
                     }
                 }
-                // A message type from a newer release.
+                // Ignore an unknown message type from a newer release.
                 None => continue,
             };
             self.dedup

@@ -1,21 +1,22 @@
-//! Which of several digests is the cluster's.
+//! Chooses the reference digest when replicas report different state digests.
 
 use std::collections::BTreeMap;
 
 use rota_ids::NodeId;
 
-/// One replica's part in a comparison.
+/// One replica's state digest, counted as a vote when replicas are compared.
 #[derive(Clone, Copy)]
 pub(super) struct Ballot {
     pub digest: [u8; 16],
-    /// Whether an earlier comparison found it diverged.
+    /// Whether an earlier comparison found that this replica had diverged.
     pub diverged: bool,
-    /// Whether it began this comparison.
+    /// Whether this replica is the leader that started the comparison.
     pub leads: bool,
 }
 
-/// The digest of a majority of the `nodes`. Without one, and once no more ballots are expected, that
-/// of the most replicas in good standing; the leader breaks a tie, as its state is being acted on.
+/// Returns the digest that a majority of the `nodes` report. Without a majority, once no more votes are expected,
+/// returns the most common digest among non-diverged replicas. The leader breaks ties, because the cluster acts on its
+/// state.
 pub(super) fn reference_digest(
     ballots: &BTreeMap<NodeId, Ballot>,
     nodes: usize,
@@ -30,7 +31,7 @@ pub(super) fn reference_digest(
     }
     let ranked = tally.iter().map(|(id, &(all, good, leads))| (2 * all > nodes, good, leads, *id));
     let (is_majority, good, _, digest) = ranked.max()?;
-    // Diverged replicas must not clear each other while a sound one may be offline.
+    // Diverged replicas must not declare each other correct while a correct replica may be offline.
     (is_majority || is_complete && (good > 0 || ballots.len() >= nodes)).then_some(digest)
 }
 
@@ -50,21 +51,21 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_overrules_the_leader_and_earlier_verdicts() {
+    fn majority_digest_overrules_the_leader_and_earlier_divergence() {
         assert_eq!(winner("abb", 3, false), Some('b'));
         assert_eq!(winner("aBB", 3, true), Some('b'));
         assert_eq!(winner("A", 1, true), Some('a'));
     }
 
     #[test]
-    fn the_leader_breaks_a_tie_only_when_no_ballot_is_outstanding() {
+    fn leader_breaks_a_digest_tie_only_after_all_replies() {
         assert_eq!(winner("ab", 3, false), None);
         assert_eq!(winner("ab", 3, true), Some('a'));
         assert_eq!(winner("AB", 2, true), Some('a'));
     }
 
     #[test]
-    fn a_diverged_minority_never_clears_itself() {
+    fn diverged_minority_never_provides_the_reference_digest() {
         assert_eq!(winner("Ab", 3, true), Some('b'));
         assert_eq!(winner("AAb", 5, true), Some('b'));
         assert_eq!(winner("A", 2, true), None);

@@ -1,7 +1,7 @@
 //! Saves pending power-ons in the runtime state before a device gets the power-off.
 //!
-//! Otherwise, one of two nodes whose daemon died after powering off its peer would restart without quorum, and all
-//! resources would stay down.
+//! Without the saved power-ons, a daemon in a two-node cluster that died after powering off its peer would restart
+//! without quorum, and all resources would stay down.
 
 use rota_ids::{Moment, WallTime};
 use rota_replica::LogIndex;
@@ -11,15 +11,16 @@ use super::{PendingPowerOns, RebootStage};
 use crate::limits::{POWER_ON_REPEAT_WINDOW_S, POWER_ON_SAVE_INTERVAL_S, POWER_ON_TAKEOVER_DELAY};
 use crate::protocol::message::FenceDeviceRequest;
 
-/// The saved power-ons.
+/// The pending power-ons in the form that is saved for a restarted daemon.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SavedPowerOns {
     #[serde(rename = "debts")]
     power_ons: Vec<SavedPowerOn>,
-    /// When they were saved.
+    /// When the power-ons were saved.
     #[serde(rename = "at")]
     saved_at: WallTime,
-    /// The applied index at that time. The log is replayed at each start, and earlier entries concern earlier fencing.
+    /// The applied Raft index when the power-ons were saved. The log is replayed at each start, and entries before this
+    /// index concern earlier fencing operations.
     #[serde(rename = "applied")]
     applied_index: u64,
 }
@@ -37,8 +38,8 @@ struct SavedPowerOn {
 }
 
 impl PendingPowerOns {
-    /// Loads the state of an earlier incarnation. Old state is ignored, because the host may be under maintenance by
-    /// now.
+    /// Loads the power-ons that the previous daemon saved. Expired ones are ignored, because the host may be under
+    /// maintenance by now.
     pub fn from_saved(saved: SavedPowerOns, now: Moment, wall: WallTime) -> Self {
         let is_new = wall.0.abs_diff(saved.saved_at.0) <= POWER_ON_REPEAT_WINDOW_S.unsigned_abs();
         let loaded_at = (is_new && !saved.power_ons.is_empty()).then_some(now);

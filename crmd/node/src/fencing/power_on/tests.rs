@@ -108,7 +108,7 @@ fn power_on_after_a_cancelled_power_off_is_repeated_a_limited_number_of_times() 
 }
 
 #[test]
-fn a_node_that_is_to_stay_off_stays_off() {
+fn a_node_fenced_with_the_off_action_is_not_powered_on() {
     let mut owed = PendingPowerOns::default();
     owed.record_power_off(off(false), at(0));
     assert_eq!(begun(&mut owed, 600), None);
@@ -235,7 +235,7 @@ fn a_supply_that_may_be_off_is_switched_on_although_the_host_is_reachable() {
 
 /// Otherwise both PDUs could report off although the host never lost power.
 #[test]
-fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
+fn a_power_supply_stays_off_while_the_other_power_off_is_pending() {
     let (mut owed, mut todo) = (PendingPowerOns::default(), Vec::new());
     owed.record_power_off(off_by("strip-a"), at(0));
     for seconds in [0, 30] {

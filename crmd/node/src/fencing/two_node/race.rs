@@ -32,13 +32,13 @@ pub struct FenceRace {
     peer_name: NodeName,
     incarnation: Incarnation,
     started_at: Moment,
-    /// When a device first responded. A power-off sent before would hit whenever the network returns.
+    /// When a fence device first responded. A power-off sent earlier could take effect whenever the network returns.
     first_response_at: Option<Moment>,
     turn: FenceSlotSchedule,
     /// Whether the peer stays off, in place of a reboot.
     stays_off: bool,
     has_begun: bool,
-    /// The first attempt, which also identifies the ARP check.
+    /// The ID of the race's first device attempt, which also identifies its ARP check.
     first_attempt: AttemptId,
     /// The result of the ARP check.
     arp_result: Option<IsolatedHost>,
@@ -71,7 +71,7 @@ impl FenceRace {
         }
     }
 
-    /// Records a power status query.
+    /// Records that a power status query was sent to `device` and awaits its reply.
     pub fn await_status(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
         if !device.detects_unreachable() {
             self.first_response_at = Some(self.started_at);
@@ -86,12 +86,12 @@ impl FenceRace {
         }
     }
 
-    /// Whether the peer is to be powered on again.
+    /// Whether the peer will be powered on again after the power-off.
     pub fn reboots(&self) -> bool {
         !self.stays_off
     }
 
-    /// Takes a device's reply.
+    /// Handles a fence device's reply to a status query or a fencing attempt.
     pub fn device_replied(
         &mut self,
         attempt: AttemptId,
@@ -110,7 +110,7 @@ impl FenceRace {
         }
     }
 
-    /// One of the errors, if all queries have ended without reaching their device.
+    /// Returns one failed reply if all power status queries have ended without reaching their device.
     pub fn devices_unreachable(&self) -> Option<&Reply> {
         let have_all_failed = !self.has_begun
             && self.first_response_at.is_none()
@@ -130,7 +130,7 @@ impl FenceRace {
         let responded =
             if self.queries.is_empty() { Some(self.started_at) } else { self.first_response_at };
         responded.is_some_and(|at| {
-            // The peer may have sent its power-off at once, because this node failed the ARP check.
+            // If this node failed the ARP check, wait: the peer may have sent its power-off at once.
             let gives_way = self.arp_result == Some(IsolatedHost::Caller)
                 && now.since(at) < 2 * RACE_SECOND_SLOT_DELAY;
             !gives_way
@@ -166,7 +166,7 @@ impl FenceRace {
         self.fencer.step(now, Event::Asked { request, chance: RandomFraction(0) }, effects);
     }
 
-    /// Devices that have powered off another host than the peer.
+    /// The fence devices that powered off a host other than the peer.
     pub fn miswired_devices(&self) -> impl Iterator<Item = WrongTargetDevice> {
         self.fencer.wrong_target_devices()
     }

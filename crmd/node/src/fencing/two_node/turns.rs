@@ -13,9 +13,9 @@ use crate::event::Effect;
 use crate::fencing::configured;
 use crate::protocol::level::INSTANCE_TABLE;
 
-/// This node's turn. The preferred node is the one that `pcmk_delay_base` protects, else the one that
-/// `priority-fencing-delay` favours, else the one with the lower ID.
-pub(super) fn own_turn(
+/// Computes the time slots in which this node may fence its peer. The preferred node is the one that `pcmk_delay_base`
+/// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
+pub(super) fn own_fence_slot_schedule(
     (peer, peer_name): (NodeId, &NodeName),
     was_dc: bool,
     trusted_devices: impl Fn(&NodeName) -> Vec<Device>,

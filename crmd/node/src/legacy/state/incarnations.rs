@@ -107,7 +107,7 @@ impl ClusterState {
             Notifications::new(self).remove_node(&name);
         }
         if lost.is_some() && !returned {
-            fencing::record_cost(self, &name, at);
+            fencing::attribute_fencing_to_failed_stops(self, &name, at);
             let proof = Proof::NewBoot { seen: life };
             news.push(StateChange::Ended { node: name.clone(), proof });
         }
@@ -157,7 +157,7 @@ impl ClusterState {
         }
         // The end of an old boot does not affect a node that has rejoined in a new one.
         if present.is_none_or(|now| now.boot == life.boot) {
-            fencing::record_cost(self, target, at);
+            fencing::attribute_fencing_to_failed_stops(self, target, at);
             Notifications::new(self).remove_node(target);
             self.node_event(node, NodeEvent::Fenced(life), at);
             self.legacy.powered_off(target);

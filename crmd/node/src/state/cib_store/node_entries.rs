@@ -1,4 +1,4 @@
-//! Keeps the CIB's nodes in line with the roster.
+//! Keeps the CIB's node entries in line with the roster (the list of nodes that have joined the cluster).
 //!
 //! An imported or restored configuration may name unknown nodes, which would be scheduled, waited for and fenced. It
 //! may also lack existing ones.

@@ -27,7 +27,7 @@ pub(crate) struct InstanceReader<'a> {
 }
 
 impl<'a> InstanceReader<'a> {
-    /// None below feature level 31.
+    /// Returns `None` below feature level 31, where the instance table is not active.
     pub fn new(state: &'a ClusterState) -> Option<Self> {
         Some(Self::from_parts(state.instance_table()?, &state.cib, &state.view, state.directory()))
     }
@@ -47,7 +47,7 @@ impl<'a> InstanceReader<'a> {
         is_target_lost: bool,
     ) -> Result<(), ApplyError> {
         let DispatchRequest { key, intent, limits } = request;
-        // A daemon that has not registered may be about to ask for probes.
+        // Hold activations while a member's daemon is unregistered, because it may be about to request probes.
         let unregistered = self.unregistered_members().find(|node| limits.probed_on.contains(node));
         let verdict = match (unregistered.filter(|_| intent.op.is_activation()), intent.op) {
             (Some(node), _) => Err(Refusal::NotProbed(node)),
@@ -140,7 +140,7 @@ impl<'a> InstanceReader<'a> {
             && healthy(Role::Started).any(is_eligible)
     }
 
-    /// The rows that a change affects, even if the status section stays as it is.
+    /// The instance table rows that a CIB change affects, even if it leaves the status section unchanged.
     pub fn rows_affected_by(&self, change: &Change) -> Vec<Key> {
         let table = self.table;
         let mut keys = match change {
@@ -169,14 +169,14 @@ impl<'a> InstanceReader<'a> {
         keys
     }
 
-    /// Refreshing such an instance releases it from the cluster, whether it runs or not.
+    /// Whether an instance is an idle, unmanaged orphan. A refresh makes the cluster forget it, even if it is running.
     pub(super) fn is_unmanaged_orphan(&self, key: &Key, at: WallTime) -> bool {
         const STOPS_ORPHANS: [&str; 2] = ["stop-removed-resources", "stop-orphan-resources"];
         let row = self.table.get(key);
         let is_idle = row.is_some_and(|row| {
             !row.is_receiving() && row.pending.iter().all(|intent| intent.op.is_probe_or_monitor())
         });
-        // UTC, so that all replicas agree.
+        // Evaluate rules in UTC, so that all replicas get the same result.
         let stops_orphans = cib::property_by_aliases(self.cib, &STOPS_ORPHANS, at, &zone::UTC);
         let is_unmanaged = stops_orphans.is_some_and(|value| parse_bool(&value) == Some(false))
             || cib::is_maintenance_mode(self.cib, at, &zone::UTC)

@@ -42,7 +42,7 @@ pub(super) fn dampen(
         let change = AttributeReader::new(state).cib_change(node, &request.name, value)?;
         apply_write(state, &Entry::Change(change), at, state_changes)?;
     }
-    // "If this causes the value or dampening to change, the attribute will also be written."
+    // attrd_updater(8): "If this causes the value or dampening to change, the attribute will also be written."
     if has_new_delay { flush_dampened(state, &request.name, at, state_changes) } else { Ok(()) }
 }
 
@@ -128,7 +128,7 @@ pub(crate) fn change_cib_all(
     changes.iter().try_for_each(|change| change_cib(state, change, at).map(drop))
 }
 
-/// The news for a CIB change; none for an attribute that the scheduler does not read.
+/// The state change to report for a CIB change; `None` for an attribute that the scheduler does not read.
 pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<StateChange> {
     if let Change::SetAttribute(AttributeChange { name, value: NewValue::Set(_), .. }) = change
         && *name == cib::UNFENCED_ATTRIBUTE

@@ -1,4 +1,4 @@
-//! Applies fencing requests, results and verdicts.
+//! Applies fencing requests, job results and fencing confirmations.
 
 use rota_cib::change::Change;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent};
@@ -31,7 +31,7 @@ pub(super) fn add_request(
     if state.node_named(target).is_none() {
         return Err(ApplyError::UnknownNode { node: target.clone() });
     }
-    // A node that has just started does not know the target's incarnation yet.
+    // Fill in the target's incarnation, which a requester that has just started does not know yet.
     request.life = request.life.or_else(|| state.member_incarnation(target));
     apply_node_event(state, target, NodeEvent::Requested(&request), at);
     state_changes.push(StateChange::FenceAsked(target.clone()));
@@ -58,15 +58,14 @@ pub(super) fn cancel_request(
     Ok(())
 }
 
-/// An event for an unknown node is ignored.
+/// Applies a lifecycle event to the named node, and ignores it if the node is unknown.
 fn apply_node_event(state: &mut ClusterState, name: &NodeName, event: NodeEvent<'_>, at: WallTime) {
     if let Some(node) = state.node_named(name).map(|node| node.id) {
         Lifecycle::new(state).apply(node, event, at);
     }
 }
 
-/// Applies a watchdog change. A node that gets no leases cannot change it, because others are waiting for its
-/// timeout.
+/// Applies a watchdog change, unless the node gets no leases: other nodes are then waiting for its timeout.
 pub(super) fn update_watchdog(
     state: &mut ClusterState,
     node: NodeId,
@@ -91,13 +90,13 @@ pub(super) fn apply_verdict(
     state.watchdogs.check_verdict(node, state.node_state(node), verdict)?;
     let present = state.incarnation_of(node);
     let Some(incarnation) = verdict.incarnation else {
-        return apply_without_incarnation(state, node, verdict, at, state_changes);
+        return apply_fencing_without_incarnation(state, node, verdict, at, state_changes);
     };
     // A manual confirmation can be outdated. If the incarnation has returned, deleting its history would start its
     // resources a second time.
     let is_manual = matches!(verdict.proof, Proof::Administrator { .. });
     let unclean = state.node_state(node).lost().or_else(|| state.departed_with_resources(node));
-    // An unreachable member whose copy runs on another machine.
+    // An unreachable member also counts as unclean if a copy of it runs on another machine.
     let copy = verdict.in_place_of;
     let is_displaced = |incarnation: &Incarnation| {
         copy.is_some_and(|new| new.boot.is_other_machine(incarnation.boot))
@@ -117,7 +116,7 @@ pub(super) fn apply_verdict(
     }
     // The end of an old boot does not affect a node that has rejoined in a new one.
     if present.is_none_or(|now| now.boot == incarnation.boot) {
-        record_cost(state, target, at);
+        attribute_fencing_to_failed_stops(state, target, at);
         Notifications::new(state).remove_node(target);
         Lifecycle::new(state).apply(node, NodeEvent::Fenced(incarnation), at);
         Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
@@ -131,17 +130,17 @@ pub(super) fn apply_verdict(
     Ok(())
 }
 
-/// Whether the node has a later boot that is a member, is lost, or has left resources running. A verdict can be
-/// delayed by a partition, and must not release what waits for the later boot.
+/// Whether the node has a later boot that is a member, is lost, or has left resources running. A partition can delay a
+/// fencing confirmation, which must then not unblock recovery from the later boot.
 fn is_earlier_boot(state: &ClusterState, node: NodeId, incarnation: Incarnation) -> bool {
     let newer = state.node_state(node).lost().or_else(|| state.incarnation_of(node));
     let left = state.departed_with_resources(node);
     newer.or(left).is_some_and(|newer| newer.boot != incarnation.boot)
 }
 
-/// Applies a verdict that names no incarnation. It does not end one that has begun since, for example while the
-/// verdict waited for quorum.
-fn apply_without_incarnation(
+/// Applies a fencing confirmation that names no incarnation. It does not end an incarnation that began later, for
+/// example while the confirmation waited for quorum.
+fn apply_fencing_without_incarnation(
     state: &mut ClusterState,
     node: NodeId,
     verdict: &Verdict,
@@ -162,7 +161,11 @@ fn apply_without_incarnation(
 
 /// Attributes a node's fencing to the resources that failed to stop there. Call it before the node's history is
 /// deleted.
-pub(crate) fn record_cost(state: &mut ClusterState, node: &NodeName, at: WallTime) {
+pub(crate) fn attribute_fencing_to_failed_stops(
+    state: &mut ClusterState,
+    node: &NodeName,
+    at: WallTime,
+) {
     let exemptions = state.fencing_exemptions();
     state.fencing_costs.record_fencing(node, &state.cib, &exemptions, at);
 }

@@ -1,4 +1,4 @@
-//! Applies memberships.
+//! Applies committed membership changes to the cluster state.
 
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ pub(super) fn apply(
     Ok(())
 }
 
-/// Drops from a proposed membership the nodes that were removed meanwhile, which later memberships would wait for,
-/// and the ended incarnations, which would be fenced again.
+/// Drops removed nodes and ended incarnations from a proposed membership. Otherwise later memberships would wait for
+/// the removed nodes, and the ended incarnations would be fenced again.
 fn without_stale_members(state: &ClusterState, view: &View) -> View {
     let mut view = view.clone();
     view.members.retain(|node, incarnation| {
@@ -119,7 +119,7 @@ pub(super) fn join(
         Notifications::new(state).remove_node(&name);
     }
     if lost.is_some() && !returned {
-        fencing::record_cost(state, &name, at);
+        fencing::attribute_fencing_to_failed_stops(state, &name, at);
         let proof = Proof::NewBoot { seen: incarnation };
         state_changes.push(StateChange::Ended { node: name.clone(), proof });
     }

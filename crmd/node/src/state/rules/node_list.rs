@@ -52,7 +52,7 @@ pub(crate) fn remove_node(
     if let Some(left) =
         state.name_of(node).and_then(|name| state.resources_left_running().remove(name))
     {
-        // The cluster would forget these resources and start them a second time.
+        // Refuse the removal, or the cluster would forget these resources and start them a second time.
         let resources = left.into_iter().map(|history| history.id).collect();
         return Err(ApplyError::ResourcesLeftRunning { resources });
     }

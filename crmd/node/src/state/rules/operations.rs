@@ -1,4 +1,4 @@
-//! Applies the intents and results of resource operations.
+//! Applies the logged requests and results of resource operations.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ pub(super) fn apply_late_result(
     propagate_result(state, &key, result, at, state_changes)
 }
 
-/// What a result changes outside the table.
+/// Applies a result's effects outside the instance table, such as fail counts, notifications and shutdown locks.
 fn propagate_result(
     state: &mut ClusterState,
     key: &Key,
@@ -85,7 +85,7 @@ fn propagate_result(
         ended,
     });
     if let Some(since) = cib::shutdown_lock_time(&state.cib, key.node, result) {
-        CibStore::new(state).project_row(key, Some(since), at);
+        CibStore::new(state).write_row_to_cib_history(key, Some(since), at);
     }
     let changes = if result.is_failure() {
         cib::count_failure(&state.cib, key.node, result).to_vec()
@@ -136,15 +136,16 @@ pub(super) fn apply_executor_event(
         ExecutorEvent::HistoryDeleted(name) => {
             change_cib(state, &history_deletion(node, name, OperationFilter::All), at)?;
             let rows = Instances::new(state).delete_history(&Key { node, name: name.clone() })?;
-            // The CIB has lost the histories of its numbered instances too.
-            rows.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
+            // Rewrite all of the resource's histories: the CIB deletion also removed its numbered instances.
+            rows.iter()
+                .for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
         }
     }
     state_changes.push(StateChange::Status);
     Ok(())
 }
 
-/// Lets a daemon run the node's intents. See [`ExecutorEvent::Registered`].
+/// Registers a daemon as the executor of the node's operations. See [`ExecutorEvent::Registered`].
 pub(super) fn register_executor(
     state: &mut ClusterState,
     (node, daemon): (NodeId, Incarnation),
@@ -163,8 +164,8 @@ pub(super) fn register_executor(
     Ok(())
 }
 
-/// Brings the CIB's operation history up to date with the rows that an entry has changed.
-pub(crate) fn project_changes(
+/// Updates the CIB's operation history from the instance table rows that a log entry has changed.
+pub(crate) fn write_changed_rows_to_cib(
     state: &mut ClusterState,
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
@@ -172,10 +173,10 @@ pub(crate) fn project_changes(
     if !state.instance_table().is_some_and(InstanceTable::has_changes) {
         return;
     }
-    remote_nodes::end_stopped_guests(state, at, state_changes);
+    remote_nodes::mark_stopped_guests_fenced(state, at, state_changes);
     let changed = Instances::new(state).take_changes();
-    changed.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
-    // First, so that the DC dispatches nothing more from a transition that does not know.
+    changed.iter().for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
+    // Report a missing probe first, so that the DC dispatches nothing more from its outdated transition.
     if InstanceReader::new(state).is_some_and(|it| changed.iter().any(|key| it.lacks_probe(key))) {
         state_changes.insert(0, StateChange::Doubt);
     }

@@ -154,8 +154,8 @@ fn connect(
         let mut running = hello.running.clone();
         running.retain(|name, _| match table.get(&Key { node, name: name.clone() }) {
             Some(row) => row.possible_definitions().next().is_none(),
-            // Its stop would hand the node the parameters of a resource that it may not run. Probes find
-            // the others.
+            // Accept only orphans; probes find configured resources. Stopping one would give the node the parameters of
+            // a resource that it may not run.
             None => !is_configured(state, name),
         });
         operations::register_executor(state, (node, daemon), hello.reprobe, &running, at)?;
@@ -212,9 +212,9 @@ fn set_network(
     change_cib(state, &cib::set_remote_network(node, name, is_up), at).map(drop)
 }
 
-/// A guest is off once no instance of the resource that it runs in may be active: that stop, or the
-/// fencing of its host, is the guest's fencing.
-pub(super) fn end_stopped_guests(
+/// Marks a guest node as fenced once no instance of the resource that it runs in may be active. Stopping that resource,
+/// or fencing its host, is the guest's fencing.
+pub(super) fn mark_stopped_guests_fenced(
     state: &mut ClusterState,
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
@@ -233,7 +233,7 @@ pub(super) fn end_stopped_guests(
         }
         Notifications::new(state).remove_node(name);
         Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
-        // These changes have no precondition.
+        // Ignore the result: marking a node as down has no precondition that could fail.
         let _ = membership::mark_down(state, node, name, at);
     }
     let changes: RemoteChanges =

@@ -1,10 +1,11 @@
 //! Determines which node attributes can affect scheduling.
 //!
-//! Agents may write attributes on every monitor, and scheduling for each would be wasteful. In doubt, an attribute
-//! counts: an extra run costs only time, while a missed one can cost a service.
+//! Agents may write attributes on every monitor, and scheduling after each write would be wasteful. If in doubt, an
+//! attribute counts as relevant: an extra scheduler run costs only time, but a missed one can cause an outage.
 //!
-//! This is the rules' own copy of `rota_policy::depends_on_attribute`. It decides only whether a write triggers scheduling,
-//! so an attribute that the scheduler starts to read must be added here, and needs no feature level.
+//! This module is the state machine's own copy of `rota_policy::depends_on_attribute`. It decides only whether a write
+//! triggers scheduling, so an attribute that the scheduler starts to read must be added here, and needs no feature
+//! level.
 
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;

@@ -156,7 +156,8 @@ fn apply_to_promotion(
         && is_on_banned_node(world, primary)
         && world.rscs[dependent].role != Role::Promoted
     {
-        // Do not promote next to it. (`crm_simulate` also demotes the current instance, leaving none promoted.)
+        // Do not promote beside a primary on a banned node. (`crm_simulate` also demotes the current instance, leaving
+        // none promoted.)
         -INF
     } else {
         sum(promotion, if promoted { coloc.score } else { -coloc.score })
@@ -216,7 +217,7 @@ fn colocate_with_clone(
     }
 }
 
-/// Whether each instance of the dependent's clone is to be with one of the primary's.
+/// Whether each instance of the dependent's clone is paired with one instance of the primary (`interleave`).
 fn is_interleaved(world: &Assignment<'_>, dependent: ResourceIdx, primary: ResourceIdx) -> bool {
     world.instance_owner(dependent).is_some_and(|owner| {
         match (world.max_per_node(owner), world.max_per_node(primary)) {

@@ -1,7 +1,7 @@
 //! Colocation scores.
 //!
 //! `select` selects the colocations that apply to a resource. `preferences` adds the dependents' preferences before the
-//! primary is placed, and `follow` restricts the dependent afterwards.
+//! primary is placed, and `dependent` restricts the dependent afterwards.
 
 mod dependent;
 mod preferences;

@@ -32,7 +32,7 @@ pub(crate) fn has_influence(world: &Assignment<'_>, coloc: &Coloc) -> bool {
     coloc.influence || world.rscs[coloc.primary].running_on.is_empty()
 }
 
-/// The dependents' preferences, added to the scores of the primary before its choice.
+/// Adds the preferences of a colocation's dependent to the primary's scores, before the primary is placed.
 pub(crate) fn add_dependent_scores(
     world: &mut Assignment<'_>,
     state: &mut AssignState,
@@ -115,7 +115,7 @@ const MERGE_STEPS_MAX: u32 = 4000;
 /// The depth limit after [`MERGE_STEPS_MAX`] is exceeded: the resource itself and those directly colocated with it.
 const FALLBACK_DEPTH_MAX: u32 = 2;
 
-/// Runs a merge over all paths, or only over the short ones if there are too many.
+/// Runs a score merge over all colocation paths, or only over the short paths if there are too many.
 fn run_bounded_merge(
     state: &mut AssignState,
     source: ResourceIdx,
@@ -266,14 +266,14 @@ fn cached_colocations(
     Arc::clone(cached)
 }
 
-/// For each candidate: the best score of `source` in the same place, times the factor.
+/// Adds to each candidate node the best score of `source` on a matching node, scaled by the score factor.
 fn add_matching_scores(
     world: &Assignment<'_>,
     source: ResourceIdx,
     scores: &mut Scores,
     params: MergeParams<'_>,
 ) {
-    // A clone needs more than one node, so it never counts.
+    // A clone needs several nodes, so it is never treated as having only one node left.
     let has_one_node =
         !world.rscs[source].is_clone() && has_single_candidate(&world.placement[source].scores);
     for (nid, cand) in scores.all_mut().enumerate_mut() {
@@ -312,7 +312,7 @@ fn scale_score(factor: f32, score: i32) -> i32 {
     }
 }
 
-/// Whether exactly one candidate is not excluded.
+/// Whether exactly one candidate node has a non-negative score.
 fn has_single_candidate(allowed: &Scores) -> bool {
     allowed.iter().filter(|c| c.is_candidate && c.score >= 0).count() == 1
 }

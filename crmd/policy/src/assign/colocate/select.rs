@@ -1,4 +1,4 @@
-//! Which colocations count for a resource, and in which order.
+//! Selects and sorts the colocations that apply to a resource.
 
 use std::cmp::Ordering;
 
@@ -8,8 +8,8 @@ use crate::score::INF;
 
 /// The colocations in which a resource or one of its ancestors is the dependent.
 ///
-/// All members of a group share a node, so the first one takes the group's colocations and the other members' mandatory
-/// colocations with outside resources.
+/// All members of a group share a node, so the first member takes the group's colocations and the other members'
+/// mandatory colocations with outside resources.
 pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<usize> {
     let mut list = Vec::new();
     let mut at = rid;
@@ -134,7 +134,7 @@ enum ColocationSide {
     Dependent,
 }
 
-/// More important resources first, clones before others, then by name.
+/// Orders colocations by the resource on `side`: higher priority first, then clones before others, then by name.
 fn compare_colocations(
     world: &Assignment<'_>,
     a: usize,

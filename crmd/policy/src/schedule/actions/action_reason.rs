@@ -18,9 +18,9 @@ pub(crate) enum Dependency {
 /// Why an action is required or blocked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ActionReason {
-    /// An action of a resource.
+    /// The action depends on the given action of the named resource.
     ResourceAction(Dependency, Text, ActionKind),
-    /// A fencing action, a notification or another pseudo-action, by name.
+    /// The action depends on the named fencing action, notification or other pseudo-action.
     NamedAction(Dependency, Text),
     ColocatedWith(Text),
     DefinitionChanged,

@@ -17,10 +17,10 @@ pub(crate) enum ParamChange {
 /// Recurring operations, each with its interval, by resource and node.
 pub(crate) type RecurringOps = FxHashMap<(ResourceIdx, NodeIdx), Vec<(Text, u32)>>;
 
-/// Differences between history and configuration. They depend on placement, so they are not part of the facts.
+/// Differences between history and configuration. They depend on placement, so they are not in the scheduler input.
 #[derive(Default)]
 pub(crate) struct ConfigDrift {
-    /// What is to be done for parameters that have changed since a resource was started.
+    /// Whether each resource whose parameters changed since its start is reloaded or restarted.
     pub param_changes: FxHashMap<ResourceIdx, ParamChange>,
     /// Resources whose agent has changed. They must stop before they start anywhere.
     pub agent_changed: FxHashSet<ResourceIdx>,
@@ -32,6 +32,6 @@ pub(crate) struct ConfigDrift {
     pub active_ops: RecurringOps,
     /// Recurring operations whose last result has expired or is pending.
     pub expired_ops: RecurringOps,
-    /// Recurring operations that are in the history, as configured or not.
+    /// All recurring operations in the history, whether or not they match the configuration.
     pub recorded_ops: RecurringOps,
 }

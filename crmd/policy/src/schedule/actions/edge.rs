@@ -1,6 +1,6 @@
 //! Flags for the effects that an ordering has besides sequencing two actions.
 
-/// A set of effects.
+/// The effects of an ordering between two actions, as bit flags.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OrderFlags(u16);
 
@@ -38,7 +38,7 @@ pub const IMPLIES_THEN: OrderFlags = OrderFlags(1);
 pub const IMPLIES_FIRST: OrderFlags = OrderFlags(1 << 1);
 /// An unrunnable first action makes the second unrunnable.
 pub const BLOCKS_THEN: OrderFlags = OrderFlags(1 << 2);
-/// A restart: first is the stop, second the start of one resource.
+/// The ordering is a restart: the first action stops a resource, and the second starts it.
 pub const RESTART: OrderFlags = OrderFlags(1 << 3);
 /// The actions never run concurrently. They keep the given order unless that creates a cycle.
 pub const SERIALIZE: OrderFlags = OrderFlags(1 << 4);

@@ -78,7 +78,7 @@ impl ActionKind {
         }
     }
 
-    /// The verb that marks completion of a collective action: `Running` for `Start`, and so on.
+    /// The action kind that marks the completion of a group or clone action: `Running` for `Start`, and so on.
     pub fn completion(self) -> Option<Self> {
         match self {
             Self::Start => Some(Self::Running),
@@ -89,7 +89,7 @@ impl ActionKind {
         }
     }
 
-    /// The inverse of [`Self::completion`]. Other verbs are returned unchanged.
+    /// The inverse of [`Self::completion`]: `Start` for `Running`, and so on. Other kinds are returned unchanged.
     pub fn base_action(self) -> Self {
         match self {
             Self::Running => Self::Start,
@@ -100,7 +100,7 @@ impl ActionKind {
         }
     }
 
-    /// The verb for an action that an order constraint can name.
+    /// The action kind for an operation that an order constraint can name; `None` for other operations.
     pub fn from_kind(kind: OpKind) -> Option<Self> {
         match kind {
             OpKind::Start => Some(Self::Start),
@@ -112,18 +112,18 @@ impl ActionKind {
     }
 }
 
-/// How a collective action follows from its members.
+/// How the runnable flag of a collective (group or clone) action derives from its member actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MemberRule {
-    /// Not collective.
+    /// The action is not a group, clone or bundle action, and has no members.
     NotCollective,
-    /// Runnable when all members are (groups).
+    /// The action is runnable when all its members are. Used for groups.
     All,
-    /// Runnable when at least this many members are (clones).
+    /// The action is runnable when at least this many members are. Used for clones.
     AtLeast(usize),
 }
 
-/// An ordering.
+/// An ordering between two actions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Edge {
     /// The earlier action.
@@ -145,13 +145,13 @@ pub(crate) struct ActionDetails {
     pub migration_source: Option<NodeIdx>,
     /// Target node of a migration.
     pub migration_target: Option<NodeIdx>,
-    /// on / off / reboot.
+    /// For a fencing action, whether it is `on`, `off` or `reboot`.
     pub fence: Option<rota_transition::FenceAction>,
-    /// Key of a notification and environment for it.
+    /// Extra `CRM_meta_*` variables for the agent, which describe a notification.
     pub meta: Vec<(Text, Text)>,
 }
 
-/// An action.
+/// A candidate action, whose flags decide whether it enters the transition graph.
 #[derive(Clone, Debug)]
 pub(crate) struct DraftAction {
     /// The resource; `None` for node actions and named pseudo-actions.
@@ -176,7 +176,7 @@ pub(crate) struct DraftAction {
     pub members: Vec<ActionIdx>,
     /// How the action's flags derive from those of its members.
     pub member_rule: MemberRule,
-    /// Collective actions it is a member of.
+    /// The collective actions that this action is a member of.
     pub member_of: Vec<ActionIdx>,
     /// The action whose flags this one copies, as `running` copies `start`.
     pub flag_source: Option<ActionIdx>,
@@ -184,21 +184,21 @@ pub(crate) struct DraftAction {
     pub mirrored_by: Vec<ActionIdx>,
     /// Execution priority when concurrency is limited.
     pub priority: i32,
-    /// Whether it may become part of a live migration instead.
+    /// Whether a live migration may replace this start or stop.
     pub migratable: bool,
     /// Fields that only some kinds of action use.
     pub details: Option<Box<ActionDetails>>,
     /// The number of runnable predecessors that a one-or-more pseudo-action needs.
     pub min_runnable_inputs: usize,
-    /// In the graph although nothing requires it.
+    /// Whether the action enters the graph even if nothing requires it.
     pub always_in_graph: bool,
-    /// Whether `action_reason` says why the action is blocked, which takes precedence over why it is required.
+    /// Whether `reason` says why the action is blocked, which takes precedence over why it is required.
     pub has_blocking_reason: bool,
     /// Whether the action would change an unmanaged resource.
     pub unmanaged: bool,
     /// Whether this is the start of an unmanaged resource that already runs on the node.
     pub already_running: bool,
-    /// Like `already_running`, but outside a group. Such a start never becomes required.
+    /// Whether this is the start of an already running unmanaged resource outside a group. It never becomes required.
     pub never_required: bool,
     /// Whether this stop is blocked by another blocked stop.
     pub blocked_by_stop: bool,
@@ -211,7 +211,7 @@ pub(crate) struct DraftAction {
 pub(crate) struct Actions {
     /// All candidate actions.
     pub acts: Table<ActionIdx, DraftAction>,
-    /// Every ordering.
+    /// All orderings between actions.
     pub edges: Vec<Edge>,
     /// Actions of each resource.
     pub by_resource: Table<ResourceIdx, Vec<ActionIdx>>,
@@ -223,7 +223,7 @@ pub(crate) struct Actions {
     pub fence_by_node: FxHashMap<NodeIdx, ActionIdx>,
     /// Notifications about instances that were stopped by fencing.
     pub fencing_notifications: Vec<ActionIdx>,
-    /// The first action created after history and configuration were compared; see `sequence`.
+    /// The first action created after the history was compared with the configuration; see `graph::action_order`.
     pub first_after_drift_check: ActionIdx,
     /// The differences between history and configuration.
     pub drift: ConfigDrift,
@@ -231,7 +231,7 @@ pub(crate) struct Actions {
     outgoing_edges: Table<ActionIdx, Vec<u32>>,
     /// Incoming edges of each action, except those without effects.
     incoming_edges: Table<ActionIdx, Vec<u32>>,
-    /// For each action, the action that made it required (`false`) or unrunnable (`true`).
+    /// Maps `(action, false)` to the action that made it required, and `(action, true)` to the one that blocked it.
     pub caused_by: FxHashMap<(ActionIdx, bool), ActionIdx>,
     /// The two actions of the ordering that is being applied.
     current_edge: Option<(ActionIdx, ActionIdx)>,
@@ -257,7 +257,7 @@ impl Actions {
         aid
     }
 
-    /// The action of a resource on a node (or the one without node).
+    /// Finds a resource's non-recurring action of kind `verb` on `node`; `None` matches an action without a node.
     pub fn find(
         &self,
         rid: ResourceIdx,
@@ -270,7 +270,7 @@ impl Actions {
         })
     }
 
-    /// All actions of a resource with this verb.
+    /// All actions of kind `verb` of a resource.
     pub fn find_all(&self, rid: ResourceIdx, verb: ActionKind) -> Vec<ActionIdx> {
         self.by_resource[rid].iter().copied().filter(|&a| self.acts[a].kind == verb).collect()
     }

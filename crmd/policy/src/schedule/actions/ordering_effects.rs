@@ -20,7 +20,7 @@ struct EndpointFlags {
 }
 
 impl Actions {
-    /// Carries the effects of one ordering from either end to the other.
+    /// Propagates the required and runnable flags across one ordering, in both directions.
     pub(super) fn apply_ordering(&mut self, world: &Assignment<'_>, edge: Edge) {
         let kind = edge.flags;
         self.current_edge = Some((edge.first, edge.then));
@@ -105,7 +105,7 @@ impl Actions {
         }
     }
 
-    /// Makes an action unrunnable, sparing the members of a group or clone that are already running.
+    /// Makes an action unrunnable, except for the members of a group or clone that are already running.
     fn block_required_members(&mut self, aid: ActionIdx, reason: &ActionReason) {
         let mut members = self.acts[aid].members.clone();
         let all = members.len();
@@ -151,7 +151,7 @@ impl Actions {
             return;
         }
         let up = matches!(first.kind, ActionKind::Start | ActionKind::Promote | ActionKind::Running | ActionKind::Promoted)
-            // The start of a clone with notifications is complete once they have been sent.
+            // With clone notifications, a start is complete only once the notifications have been sent.
             || (first.kind == ActionKind::NotifyPseudo && first.flag_source.is_some_and(|all| self.acts[all].kind == ActionKind::Start));
         let is_dependency =
             up || (first.kind == ActionKind::Fence && edge.flags.has(edge::IMPLIES_THEN));
@@ -247,7 +247,7 @@ impl Actions {
         act.optional || act.members.iter().any(|&m| self.any_optional(m))
     }
 
-    /// Whether this is a clone's stop or demote with no instances to act on, which counts as complete.
+    /// Whether `aid` is a clone's stop or demote with no instances to act on, which counts as complete.
     fn is_empty_clone_stop(&self, aid: ActionIdx) -> bool {
         let act = &self.acts[self.acts[aid].flag_source.unwrap_or(aid)];
         matches!(act.kind, ActionKind::Stop | ActionKind::Demote)
@@ -255,8 +255,8 @@ impl Actions {
             && act.members.is_empty()
     }
 
-    /// Whether this is the start of an active clone in which no further instance starts. Dependents need no restart
-    /// then.
+    /// Whether `aid` is the start of an active clone in which no further instance starts, so dependents need no
+    /// restart.
     fn starts_no_instance(&self, aid: ActionIdx) -> bool {
         let act = &self.acts[self.acts[aid].flag_source.unwrap_or(aid)];
         let starts = |&m: &ActionIdx| !self.acts[m].optional && self.acts[m].runnable;
@@ -272,7 +272,7 @@ impl Actions {
         act.runnable || act.members.iter().any(|&m| self.any_runnable(m))
     }
 
-    /// Whether an action is optional as far as a node is concerned.
+    /// Whether an action is optional on `node`. For a clone action, only the instances on that node count.
     fn is_optional_on(
         &self,
         world: &Assignment<'_>,

@@ -4,7 +4,7 @@ use super::{ActionIdx, ActionKind, ActionReason, Actions, MemberRule, edge};
 use crate::assign::Assignment;
 
 impl Actions {
-    /// Builds the adjacency; edges added later do not take part.
+    /// Builds each action's lists of incoming and outgoing edges. Edges added later do not propagate flags.
     pub fn build_adjacency(&mut self) {
         self.outgoing_edges = self.acts.map(|_| Vec::new());
         self.incoming_edges = self.acts.map(|_| Vec::new());
@@ -24,7 +24,7 @@ impl Actions {
         }
     }
 
-    /// Requires an action (and, of a collective one, its members).
+    /// Marks an action as required, including the members of a collective action.
     pub fn require(&mut self, aid: ActionIdx, reason: Option<ActionReason>) {
         self.record_cause(aid, false, self.acts[aid].optional);
         if !self.acts[aid].members.is_empty() {
@@ -40,13 +40,13 @@ impl Actions {
             self.acts[aid].reason = reason;
         }
         if self.acts[aid].unmanaged && self.acts[aid].runnable {
-            // The action is required, but the resource is unmanaged.
+            // A required action on an unmanaged resource is blocked.
             self.acts[aid].runnable = false;
         }
         self.on_flags_changed(aid);
     }
 
-    /// Forbids an action (and, of a collective one, its members).
+    /// Marks an action as unrunnable, including the members of a collective action.
     pub fn mark_unrunnable(&mut self, aid: ActionIdx, reason: Option<ActionReason>) {
         self.record_cause(aid, true, self.acts[aid].runnable);
         if !self.acts[aid].members.is_empty() {
@@ -67,7 +67,7 @@ impl Actions {
         self.on_flags_changed(aid);
     }
 
-    /// Records which action caused this change. Members of a collective action get the same cause.
+    /// Records which action made `aid` required or unrunnable. Members of a collective action get the same cause.
     pub(super) fn record_cause(&mut self, aid: ActionIdx, unrunnable: bool, is_change: bool) {
         match self.current_edge {
             Some((first, then)) if aid == then => self.current_cause = Some(first),
@@ -146,7 +146,7 @@ impl Actions {
     fn copy_source_flags(&mut self, aid: ActionIdx) {
         let Some(source) = self.acts[aid].flag_source else { return };
         let (optional, mut runnable) = (self.acts[source].optional, self.acts[source].runnable);
-        // A group is done when all its members are.
+        // A group action can complete only if all of its member actions are runnable.
         let done = matches!(
             self.acts[aid].kind,
             ActionKind::Running | ActionKind::Stopped | ActionKind::Promoted | ActionKind::Demoted
@@ -154,7 +154,7 @@ impl Actions {
         if done && self.acts[source].member_rule == MemberRule::All {
             runnable &= self.acts[source].members.iter().all(|&m| self.acts[m].runnable);
         }
-        // A clone is running once one instance is. A cloned group needs all of its members.
+        // A clone counts as running once one instance runs. A group instance needs all of its members.
         let is_after = self.acts[aid].kind == ActionKind::Running
             || self.acts[aid].name.contains("post_notify");
         if is_after

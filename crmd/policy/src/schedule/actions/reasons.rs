@@ -80,7 +80,7 @@ impl Actions {
         }
     }
 
-    /// Why the first of an edge acts on the second.
+    /// The reason to report when an ordering's first action requires or blocks its second action.
     pub(super) fn edge_reason(
         &self,
         world: &Assignment<'_>,
@@ -99,8 +99,8 @@ impl Actions {
         {
             return own.clone();
         }
-        // Instances and bundles name the bundle's action; other resources name its completion. A whole clone or group
-        // names the completion only for a start.
+        // After a bundle, the reason of an instance or bundle names the bundle's action, and that of other resources
+        // its completion. A whole clone or group names the completion only for a start.
         let of_instances = |aid: ActionIdx| {
             self.acts[aid].rid.is_some_and(|r| {
                 let is_collective =

@@ -6,7 +6,7 @@ use crate::schedule::actions::{
     ActionIdx, ActionKind, ActionReason, Actions, DraftAction, new_action,
 };
 
-/// Makes (or finds) an action of a primitive.
+/// Finds or creates an action of a primitive.
 pub(crate) fn ensure_action(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -41,7 +41,7 @@ pub(crate) fn ensure_action(
     // An unmanaged resource is not restarted after fencing, so dependents cannot rely on it.
     let is_lost = runs && node.is_some_and(|nid| world.presence[nid].unclean);
     act.runnable &= !(act.unmanaged && verb == ActionKind::Start && is_lost);
-    // Stops and demotes may still be implied by fencing.
+    // Only starts and promotions are ruled out for good: fencing may still imply stops and demotes.
     act.never_runnable = !act.runnable && matches!(verb, ActionKind::Start | ActionKind::Promote);
     let aid = acts.add(act);
     if let Some(nid) = node {

@@ -7,7 +7,7 @@ use crate::model::{BundleConf, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, MemberRule, edge, new_action};
 use crate::schedule::remote::order_pairwise;
 
-/// Makes a bundle's actions and ties its parts together.
+/// Creates a bundle's pseudo-actions, and orders the actions of its parts.
 pub(super) fn create_actions(
     world: &Assignment<'_>,
     acts: &mut Actions,

@@ -28,7 +28,7 @@ fn create_pseudo_pair(
                 && member_rule == MemberRule::All
                 && world.placement[child].assigned.is_none();
             if missing {
-                // A member without a node: the group as a whole cannot start.
+                // A member without a node gets an unrunnable start, so that the group's start cannot complete.
                 let mut none = new_action(Some(child), verb, None);
                 none.runnable = false;
                 let none = acts.add(none);
@@ -91,7 +91,7 @@ pub(super) fn create_group_actions(
             edge::BLOCKS_THEN | edge::IMPLIES_THEN,
         );
         order_members(acts, pair[1], pair[0], ActionKind::Stop, edge::IMPLIES_FIRST);
-        // On a restart the later ones are down before the earlier ones come up.
+        // On a restart, later group members stop before earlier members start.
         for a in acts.find_all(pair[1], ActionKind::Stop) {
             for b in acts.find_all(pair[0], ActionKind::Start) {
                 acts.order(a, b, edge::BLOCKS_IF_REQUIRED);
@@ -106,7 +106,7 @@ pub(super) fn create_group_actions(
         );
         order_members(acts, pair[1], pair[0], ActionKind::Demote, edge::IMPLIES_FIRST);
     }
-    // Inactive members in between do not break the stop order, but a blocked stop beyond them blocks nothing.
+    // Keep the stop order across inactive members, but without letting a blocked stop block others.
     for (i, &later) in members.iter().enumerate() {
         for &earlier in &members[..i] {
             if i > 0 && members[i - 1] != earlier {
@@ -201,8 +201,8 @@ pub(crate) fn keep_partial_stops(acts: &mut Actions) {
     }
 }
 
-/// A cloned group with a blocked member never counts as stopped or demoted. The clone, and so its
-/// notifications, must then wait for the other members directly.
+/// Orders a clone's completion, and so its notifications, directly after the member actions of a cloned group that has
+/// a blocked member. Such a group never counts as stopped or demoted.
 pub(crate) fn order_clone_after_members(acts: &mut Actions) {
     let mut pairs = Vec::new();
     for clone in
@@ -221,7 +221,7 @@ pub(crate) fn order_clone_after_members(acts: &mut Actions) {
 }
 
 /// Starts the instances of `ordered` clones in sequence and stops them in reverse. Instances without actions are
-/// skipped, so this must run after the flags are settled.
+/// skipped, so this must run after the flags are propagated.
 pub(crate) fn sequence_ordered_clones(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         if !world.rscs[rid].clone_conf().is_some_and(|c| c.ordered) {

@@ -1,4 +1,4 @@
-//! For each resource the actions that bring it from where it is to where it should be.
+//! Creates the actions that bring each resource from its current state to its assigned node and role.
 
 mod action;
 mod bundle;

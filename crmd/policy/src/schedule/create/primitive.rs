@@ -1,4 +1,4 @@
-//! The actions of one primitive and their order among each other.
+//! Creates and orders the actions of one primitive.
 
 use rota_cib::constraint::Role;
 
@@ -92,9 +92,9 @@ fn stop_dangling_migrations(world: &Assignment<'_>, acts: &mut Actions, rid: Res
 enum MultiActiveRecovery {
     /// The resource is active at most once, or is unmanaged.
     NotNeeded,
-    /// Stop it on all nodes.
+    /// Stop the resource on all nodes.
     StopAll,
-    /// Stop it on all nodes except the assigned one.
+    /// Stop the resource on all nodes except its assigned node.
     StopUnexpected,
 }
 
@@ -247,7 +247,7 @@ fn schedule_stops(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx, 
                 acts.acts[demote].runnable = false;
             }
         }
-        // This includes the target of an abandoned migration.
+        // Stop the resource on each node, including the target of an abandoned migration.
         let stop = ensure_action(world, acts, rid, ActionKind::Stop, Some(nid), false);
         if !world.rscs[rid].is_managed() || world.rscs[rid].is_blocked() {
             acts.acts[stop].runnable = false;
@@ -274,7 +274,7 @@ fn schedule_start(
     }
 }
 
-/// Order among the actions of one primitive.
+/// Orders the actions of one primitive relative to each other.
 fn order_own_actions(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx) {
     let (starts, stops) =
         (acts.find_all(rid, ActionKind::Start), acts.find_all(rid, ActionKind::Stop));

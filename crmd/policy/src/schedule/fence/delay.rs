@@ -16,7 +16,8 @@ use crate::options::Options;
 /// Explained).
 ///
 /// The delay applies only if this partition is not a majority, the target is a full member with the highest total
-/// resource priority, and the totals are not all equal. A promoted instance with a non-zero priority counts one more.
+/// resource priority, and the totals are not all equal. A promoted instance with a non-zero priority adds 1 to its
+/// node's total.
 pub(crate) fn priority_delay_s(world: &WorkingSet<'_>, nid: NodeIdx) -> u32 {
     let delay = world.props.priority_fencing_delay_s;
     if delay == 0 || world.nodes[nid].kind != NodeType::Member {
@@ -39,7 +40,7 @@ pub(crate) fn priority_delay_s(world: &WorkingSet<'_>, nid: NodeIdx) -> u32 {
 /// `priority-fencing-delay` and the node priorities that it compares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PriorityFencing {
-    /// Zero where it is not set.
+    /// The value of `priority-fencing-delay`; zero if it is not set.
     pub delay: Duration,
     /// The total priority of the resources on each node.
     pub weights: BTreeMap<NodeName, i64>,

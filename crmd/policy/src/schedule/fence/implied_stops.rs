@@ -89,7 +89,7 @@ pub(super) fn order_starts_after_fencing(
             continue;
         }
         let waits = match rsc.meta.requires {
-            // Among thousands of compute hosts one is often lost, and its fence device may be dead.
+            // Unrelated resources do not wait for a remote node: among thousands, one is often lost and unfenceable.
             _ if world.nodes[nid].is_native_remote && !may_run_on(world, rid, nid) => false,
             Requires::Fencing | Requires::Unfencing => true,
             Requires::Quorum => {

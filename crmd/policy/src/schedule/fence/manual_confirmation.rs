@@ -1,4 +1,4 @@
-//! Fencing is enabled without a device or watchdog, so it needs manual confirmation.
+//! Scheduling when fencing is enabled without a device or watchdog, and so needs manual confirmation.
 //!
 //! Starts wait for the confirmation as usual. Meanwhile no resource is stopped to make room, so a lost node affects
 //! only its own resources ("Deliberate differences" in `docs/compatibility.md`).

@@ -8,7 +8,7 @@ use crate::assign::Assignment;
 use crate::model::{OrderConstraint, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, edge, new_action};
 
-/// The strength of an order as edge bits.
+/// Converts an order constraint's kind and symmetry into ordering flags.
 pub(super) fn order_flags(order: &OrderConstraint) -> edge::OrderFlags {
     let starts = |action: OpKind| action == OpKind::Start || action == OpKind::Promote;
     match order.kind {
@@ -37,7 +37,7 @@ pub(super) fn order_flags(order: &OrderConstraint) -> edge::OrderFlags {
     }
 }
 
-/// The first actions of an order. If one is `needed` but missing, an unrunnable placeholder is created.
+/// The actions on the `first` side of an order. If one is `needed` but missing, creates an unrunnable placeholder.
 pub(super) fn first_actions(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -68,8 +68,8 @@ pub(super) fn first_actions(
     vec![acts.add(placeholder)]
 }
 
-/// The second actions of an order. For a bundle this includes the containers' actions, which the order must affect even
-/// if the bundle's own action is already required.
+/// The actions on the `then` side of an order. For a bundle this includes the containers' actions, which the order must
+/// affect even if the bundle's own action is already required.
 pub(super) fn then_actions(
     world: &Assignment<'_>,
     acts: &Actions,

@@ -8,8 +8,8 @@ use crate::assign::Assignment;
 use crate::model::{NodeIdx, OrderConstraint, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, ActionReason, Actions, Dependency, edge};
 
-/// Instances of interleaved clones that have nothing on their node to start after, directly or
-/// because their counterpart is in the same position.
+/// The instances of interleaved clones that cannot start because the clone they depend on has no instance on their
+/// node, or has one that is itself unpaired.
 pub(crate) fn unpaired_instances(world: &Assignment<'_>) -> FxHashSet<ResourceIdx> {
     let mut unpaired = FxHashSet::default();
     let starts = |action: OpKind| action == OpKind::Start;
@@ -123,7 +123,7 @@ pub(super) fn order_interleaved(
         instances(world, order.first).into_iter().filter(|f| !unpaired.contains(f)).collect();
     let kind = order_flags(order);
     let starting = is_start_or_promote(first);
-    // The collective pseudo-actions are only sequenced.
+    // Order the two clones' pseudo-actions, without making one require or block the other.
     for a in completion_actions(world, acts, order.first, first) {
         for b in acts.find_all(order.then, then) {
             acts.order(a, b, edge::ORDER);

@@ -17,10 +17,10 @@ pub(crate) use self::interleave::unpaired_instances;
 use self::interleave::{is_interleaved, order_interleaved};
 pub(crate) use self::one_or_more::prune_one_or_more;
 use self::one_or_more::{
-    follows_clone_min_stop, min_instances, order_after_any, order_after_min_instances,
+    follows_clone_min_stop, min_instances, order_after_any_set_member, order_after_min_instances,
 };
 
-/// Applies all orders; `unpaired` are the instances that are [`unpaired_instances`].
+/// Applies all order constraints and implicit orderings. `unpaired` is the result of [`unpaired_instances`].
 pub(crate) fn apply_orders(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -30,7 +30,7 @@ pub(crate) fn apply_orders(
         apply_order(world, acts, order, unpaired);
     }
     for set in &world.constraints.any_of_orders {
-        order_after_any(world, acts, set);
+        order_after_any_set_member(world, acts, set);
     }
     order_colocations(world, acts);
     order_anti_colocations(world, acts);

@@ -75,7 +75,11 @@ pub(super) fn order_after_min_instances(
     }
 }
 
-pub(super) fn order_after_any(world: &Assignment<'_>, acts: &mut Actions, set: &AnyOfOrder) {
+pub(super) fn order_after_any_set_member(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    set: &AnyOfOrder,
+) {
     let key = format_smolstr!("one-or-more:{}", set.name);
     let pseudo = acts.pseudo_action(key, None);
     acts.acts[pseudo].min_runnable_inputs = 1;

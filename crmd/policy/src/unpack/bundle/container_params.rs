@@ -1,4 +1,4 @@
-//! How the container engine is called.
+//! Builds the parameters and command-line options for a bundle's container engine.
 
 use rota_cib::Text;
 use rota_cib::resource::Bundle;

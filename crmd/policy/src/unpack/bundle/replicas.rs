@@ -1,5 +1,5 @@
-//! The resources of a bundle: per replica a container, perhaps an address, a connection and an
-//! instance of what runs inside.
+//! Creates a bundle's resources. Each replica has a container and, as configured, a virtual IP, a connection and an
+//! instance of the bundled resource.
 
 use std::sync::Arc;
 
@@ -25,16 +25,16 @@ struct ReplicaTemplate<'a> {
     bundle: &'a Bundle,
     /// The bundle's index.
     rid: ResourceIdx,
-    /// Its meta attributes, which its parts get.
+    /// The bundle's meta attributes, which each replica's resources inherit.
     meta: NvPairs,
-    /// The clone of what runs inside.
+    /// The implicit clone of the bundled resource.
     clone: Option<ResourceIdx>,
     /// The address of each replica.
     addresses: Vec<Option<Text>>,
 }
 
-/// Makes the resources of a bundle: per replica a container, perhaps an address, a connection
-/// and an instance of what runs inside.
+/// Creates a bundle and the resources of its replicas: a container each and, as configured, a virtual IP, a connection
+/// and an instance of the bundled resource.
 pub(crate) fn unpack<'a>(builder: &mut ResourceBuilder<'_, 'a>, bundle: &'a Bundle) -> ResourceIdx {
     let value = |name: &str| get(&bundle.container, name);
     let number =

@@ -12,7 +12,7 @@ pub(super) fn unpack(world: &mut WorkingSet<'_>, c: &Colocation) {
         let is_tag_or_template =
             |world: &WorkingSet<'_>, id: &str| find_resource(world, id).is_none();
         if is_tag_or_template(world, rsc) && is_tag_or_template(world, with) {
-            // As Pacemaker has it, one end at most may be a tag or a template.
+            // As in Pacemaker, at most one side of a colocation may be a tag or a template.
             world.warnings.push(format!(
                 "colocation {} has no effect: both ends are tags or templates",
                 c.id

@@ -5,7 +5,7 @@ use rota_cib::Text;
 use crate::model::{BlockedPrimaryEffect, Coloc, ResourceKind, WorkingSet};
 use crate::score::INF;
 
-/// Members of a group stay together, and so do the parts of a replica.
+/// Adds the implicit colocations that keep group members, and the parts of a bundle replica, together.
 pub(super) fn add_colocations(world: &mut WorkingSet<'_>) {
     let colocation = |id, dependent, primary| Coloc {
         id: Text::new_static(id),
@@ -16,7 +16,7 @@ pub(super) fn add_colocations(world: &mut WorkingSet<'_>) {
         primary_role: None,
         node_attribute: None,
         influence: true,
-        // Orderings already cover group members, and a replica's IP address may start before its container.
+        // Do not block starts: orderings cover group members, and a replica's IP may start before its container.
         on_blocked_primary: BlockedPrimaryEffect::NoEffect,
     };
     for &(dependent, primary) in &world.implicit_colocations {

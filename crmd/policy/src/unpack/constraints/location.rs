@@ -74,8 +74,8 @@ fn is_unique_clone_child(world: &WorkingSet<'_>, id: &Text) -> bool {
     conf.is_some_and(|conf| conf.unique_requested)
 }
 
-/// Reduces constraints on the child of a unique clone to their bans. Pacemaker ignores them entirely, but the user may
-/// rely on a ban.
+/// Keeps only the bans of a location constraint that names the child of a unique clone. Pacemaker ignores such a
+/// constraint entirely, but the user may rely on a ban.
 fn retain_bans(world: &mut WorkingSet<'_>, first_index: usize, id: &Text) {
     let mut is_unchanged = true;
     for location in &mut world.constraints.locations[first_index..] {

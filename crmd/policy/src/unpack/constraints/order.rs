@@ -51,18 +51,19 @@ fn unpack_simple(world: &mut WorkingSet<'_>, c: &Order, kind: OrderKind, symmetr
 /// A resource and its action.
 type ResourceAction = (ResourceIdx, OpKind);
 
-/// How strict an order is.
+/// The `kind`, `symmetrical` and `require-all` settings of an order constraint.
 #[derive(Clone, Copy)]
 struct OrderOptions {
-    /// See [`OrderConstraint::kind`].
+    /// Whether the order is mandatory, optional or serializing; see [`OrderConstraint::kind`].
     kind: OrderKind,
     /// Whether the inverse order also applies.
     symmetrical: bool,
-    /// See [`OrderConstraint::require_all`].
+    /// Whether the order waits for all starting instances of a clone; see [`OrderConstraint::require_all`].
     require_all: bool,
 }
 
-/// See [`OrderConstraint::clone_min`]. Every order needs one instance, so `clone-min=1` adds nothing in a set.
+/// The `clone-min` that applies to an order; see [`OrderConstraint::clone_min`]. Every order needs one instance, so
+/// `clone-min=1` adds nothing in a resource set.
 fn effective_clone_min(world: &WorkingSet<'_>, c: &Order, first: ResourceIdx) -> usize {
     let min = world.rscs[first].clone_conf().map_or(0, |conf| conf.min);
     if min == 1 && !c.sets.is_empty() { 0 } else { min }

@@ -22,7 +22,7 @@ pub(super) fn find_resource(world: &WorkingSet<'_>, id: &str) -> Option<Resource
     world.clone_by_child_id.get(id).copied()
 }
 
-/// The resources behind an id: itself, those of a template, those of a tag.
+/// Expands an ID to resources: the resource itself, the resources that use a template, or the members of a tag.
 pub(super) fn expand_reference(world: &WorkingSet<'_>, id: &str) -> Vec<ResourceIdx> {
     if let Some(rid) = find_resource(world, id) {
         return vec![rid];
@@ -57,23 +57,23 @@ pub(super) fn resolve_set<'a>(
 
 /// A resource set with templates and tags expanded.
 pub(super) struct ExpandedSet {
-    /// Its members, as listed.
+    /// The set's resources, in listed order.
     pub members: Vec<ResourceIdx>,
-    /// Whether the constraint holds among them, too.
+    /// Whether the constraint also applies among the set's members.
     pub sequential: bool,
-    /// Whether all of them are needed, or one is enough.
+    /// Whether all members of the set are required, or any one is enough (`require-all`).
     pub require_all: bool,
     /// The role that the set applies to.
     pub role: Option<Role>,
-    /// The score among its members.
+    /// The colocation score among the set's members.
     pub score: Option<i32>,
     /// The action that the set applies to.
     pub action: Option<OpKind>,
-    /// Whether each depends on the next (`ordering=listed`), not on the one before.
+    /// Whether each member depends on the next member (`ordering=listed`) instead of the previous one.
     pub ordering_listed: bool,
-    /// The kind of order among its members.
+    /// The order kind that applies among the set's members.
     pub kind: Option<OrderKind>,
-    /// Its id.
+    /// The resource set's ID.
     pub id: Text,
 }
 

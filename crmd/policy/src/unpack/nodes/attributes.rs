@@ -1,4 +1,4 @@
-//! Attributes of nodes, permanent and transient, and capacity.
+//! Unpacks the permanent and transient attributes and the capacity of nodes.
 
 use rota_cib::status::NodeState;
 use rota_cib::value::lenient_integer;
@@ -7,7 +7,7 @@ use rota_cib::{Cib, Text};
 use crate::model::{Node, NodeType};
 use crate::nvset_resolver::{NvPairs, NvSetResolver, RuleInputs};
 
-/// Attributes, permanent and transient, and capacity.
+/// Unpacks a node's permanent and transient attributes and its capacity.
 pub(crate) fn unpack_attributes<'a>(
     node: &mut Node,
     cib: &'a Cib,
@@ -55,7 +55,7 @@ pub(crate) fn unpack_attributes<'a>(
     add_built_in_attributes(node, cib);
 }
 
-/// The attributes that every node has.
+/// Adds the built-in attributes that every node has, such as `#uname` and `#kind`.
 fn add_built_in_attributes(node: &mut Node, cib: &Cib) {
     node.attributes.insert("#uname".into(), node.name.clone());
     node.attributes.insert("#id".into(), node.id.clone());

@@ -1,4 +1,4 @@
-//! Configured nodes and their states become [`Node`]s.
+//! Unpacks the configured nodes and their states into [`Node`]s.
 
 mod attributes;
 mod state;
@@ -17,7 +17,7 @@ use crate::nvset_resolver::{NvPairs, NvSetResolver, RuleInputs};
 pub(crate) use self::attributes::unpack_attributes;
 use self::state::unpack_state;
 
-/// Compares names without regard to case, numbers in them by their value.
+/// Compares names case-insensitively, and the numbers within them by value (`node2` before `node10`).
 pub(crate) fn compare_names(a: &str, b: &str) -> Ordering {
     let (mut x, mut y) = (a.bytes().peekable(), b.bytes().peekable());
     loop {
@@ -51,7 +51,7 @@ pub(crate) fn compare_names(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// All nodes, sorted by name.
+/// Unpacks all nodes, sorted by name.
 pub(crate) fn unpack<'a>(
     cib: &'a Cib,
     opts: &Properties,
@@ -102,7 +102,7 @@ fn add_remote_nodes<'a>(
     for (name, guest) in remote_names(cib, values) {
         let at = *index_by_name.entry(name.clone()).or_insert(nodes.len());
         if let Some(node) = nodes.get_mut(at) {
-            // Configured as a node as well: keep its attributes.
+            // The node also has a `node` entry, so keep its attributes and change only its type and state.
             if guest {
                 node.kind = NodeType::Guest;
             } else {
@@ -138,7 +138,7 @@ fn add_remote_nodes<'a>(
     }
 }
 
-/// A node of which nothing is known.
+/// Creates a node with default state and no attributes.
 pub(crate) fn new_node(id: Text, name: Text, kind: NodeType) -> Node {
     Node {
         id,

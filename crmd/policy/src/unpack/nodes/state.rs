@@ -155,7 +155,7 @@ fn fence_reason(
     }
 }
 
-/// Adds up the colours of the health attributes.
+/// Sums the scores of a node's `#health` attributes according to `node-health-strategy`.
 pub(super) fn compute_health(node: &mut Node, opts: &Properties) {
     if opts.health == HealthStrategy::None {
         return;

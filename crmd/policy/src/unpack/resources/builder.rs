@@ -20,9 +20,9 @@ pub(crate) struct InheritedAttributes<'a> {
     pub params: Vec<Vec<&'a NvSet>>,
 }
 
-/// Makes the rows of resources.
+/// Adds the configured resources to the scheduler's resource table.
 pub(crate) struct ResourceBuilder<'w, 'a> {
-    /// The tables that are being filled.
+    /// The working set that is being filled.
     pub world: &'w mut WorkingSet<'a>,
     /// Templates by id.
     pub templates: FxHashMap<&'a str, &'a Primitive>,
@@ -114,7 +114,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
     ) -> NvPairs {
         let mut pairs = NvPairs::new();
         let context = RuleInputs { agent, ..RuleInputs::default() };
-        // Set scores apply across both. In a tie, the resource's own sets win.
+        // Set scores rank the resource's and the template's sets together. In a tie, the resource's sets win.
         let sets: Vec<_> = template.iter().flat_map(|t| &t.meta).chain(own).collect();
         self.world.resolver.resolve_into(&sets, None, &context, &mut pairs);
         for (name, value) in inherited {

@@ -1,4 +1,4 @@
-//! Clones with their instances.
+//! Unpacks clones and creates their instances.
 
 use std::iter::once;
 use std::sync::Arc;
@@ -78,7 +78,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
         let count = |score: Score| score.value().max(0) as usize;
         let promotable = c.written_as_master || options::PROMOTABLE.get_or_default(pairs);
         let per_node = count(options::CLONE_NODE_MAX.get_or_default(pairs));
-        // "Pacemaker Explained", "Clone Options": by default true where a node may have several.
+        // `globally-unique` defaults to true if `clone-node-max` > 1 ("Pacemaker Explained", "Clone Options").
         let unique_requested = options::GLOBALLY_UNIQUE.get(pairs).unwrap_or(per_node > 1);
         let unique = unique_requested && !self.lacks_unique_support(&c.child);
         let members = self.default_clone_max().max(1);
@@ -107,7 +107,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
         }
     }
 
-    /// Whether a service is cloned whose class cannot tell instances apart.
+    /// Whether the cloned resource has an agent class, such as `systemd`, that cannot support `globally-unique`.
     pub(super) fn lacks_unique_support(&self, child: &CloneChild) -> bool {
         let plain = |p: &Primitive| {
             let template =

@@ -1,4 +1,4 @@
-//! The configuration of a primitive, template and parents included.
+//! Unpacks a primitive's configuration, including what it inherits from its template and parents.
 
 use std::iter::once;
 
@@ -13,7 +13,7 @@ use crate::model::{OpConf, PrimitiveConf};
 use crate::nvset_resolver::{NvPairs, RuleInputs, depends_on_node, parse_millis};
 
 impl<'a> ResourceBuilder<'_, 'a> {
-    /// The configuration of a primitive, template and parents' parameters included.
+    /// Adds a primitive's configuration, with its template's and parents' parameters, and returns its index.
     pub fn add_primitive_conf(
         &mut self,
         p: &'a Primitive,
@@ -65,7 +65,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
         self.world.primitives.len() - 1
     }
 
-    /// Its own operations, then those of its template.
+    /// The primitive's own operations, followed by those of its template.
     fn all_operations(
         &self,
         conf: &PrimitiveConf<'a>,
@@ -76,7 +76,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
         for source in self.configured_operations(p) {
             add_operation(&mut ops, self.unpack_operation(conf, source));
         }
-        // Of a template's operations those of another name or role are taken over.
+        // Inherit a template operation unless the primitive has one with its name and its role or interval.
         let own = ops.len();
         let role_of = |op: &OpConf<'_>| op.role.unwrap_or(Role::Started);
         for source in template.map(|t| self.configured_operations(t)).unwrap_or_default() {

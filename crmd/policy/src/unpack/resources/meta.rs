@@ -39,7 +39,7 @@ pub(crate) fn parse_meta(
             None => opts.managed_default,
         },
         maintenance: options::MAINTENANCE.get_or_default(source),
-        // Negative stickiness would move the resource in every transition.
+        // Clamp stickiness at zero: a negative value would move the resource in every transition.
         stickiness: options::RESOURCE_STICKINESS
             .get(source)
             .map_or(stickiness, Score::value)

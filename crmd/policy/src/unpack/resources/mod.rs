@@ -1,4 +1,4 @@
-//! Configured resources become [`Rsc`]s; templates, defaults and parents filled in.
+//! Unpacks the configured resources into [`Rsc`]s, applying templates, defaults and inherited attributes.
 
 mod builder;
 mod clones;

@@ -1,4 +1,4 @@
-//! Resources as rows of the table.
+//! Adds resources to the scheduler's resource table.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use crate::model::{
     ResourceKind, Rsc, Scores, WorkingSet,
 };
 
-/// Marks a resource and its descendants as orphans. `stop-orphan-resources=false` spares deleted resources, but not
-/// instances beyond `clone-max`, or that limit would have no effect.
+/// Marks a resource and its descendants as orphans. `stop-orphan-resources=false` leaves deleted resources running, but
+/// not instances beyond `clone-max`, or that limit would have no effect.
 pub(crate) fn mark_orphan(world: &mut WorkingSet<'_>, rid: ResourceIdx) {
     world.rscs[rid].orphan = true;
     if !world.props.stop_orphans && world.rscs[rid].parent.is_none() {
@@ -23,21 +23,21 @@ pub(crate) fn mark_orphan(world: &mut WorkingSet<'_>, rid: ResourceIdx) {
     }
 }
 
-/// A resource to add to the table.
+/// A resource to add to the scheduler's resource table.
 pub(crate) struct NewResource<'t> {
-    /// Its configured name.
+    /// The resource's configured ID.
     pub id: &'t Text,
     /// The resource type.
     pub kind: ResourceKind,
-    /// Its definition in `WorkingSet::primitives`, if it is a primitive.
+    /// For a primitive, the index of its definition in `WorkingSet::primitives`.
     pub primitive_index: Option<usize>,
     /// The parent resource.
     pub parent: Option<ResourceIdx>,
-    /// Its meta attributes.
+    /// The resource's meta attributes.
     pub meta: Arc<MetaAttributes>,
 }
 
-/// Adds a resource to the tables.
+/// Adds a resource to the working set, and returns its index.
 pub(crate) fn add_resource(
     world: &mut WorkingSet<'_>,
     new: NewResource<'_>,
@@ -105,7 +105,7 @@ pub(crate) fn add_resource(
     rid
 }
 
-/// Nodes are added while resources are read, so the shared table may have to be extended.
+/// The shared initial scores for a new resource. They are rebuilt if nodes were added while reading resources.
 fn initial_scores(world: &mut WorkingSet<'_>) -> Scores {
     if world.initial_scores.ids().next_back() != world.nodes.ids().next_back() {
         let is_open = |node: &Node| world.props.symmetric && node.kind != NodeType::Ping;
@@ -126,6 +126,6 @@ pub(crate) struct CloneFlags {
     pub unique: bool,
     /// Whether clone notifications are enabled.
     pub notify: bool,
-    /// Whether it can be promoted.
+    /// Whether the clone is promotable.
     pub promotable: bool,
 }

@@ -20,7 +20,7 @@ struct Session {
 
 enum SessionState {
     Opened,
-    /// RAKP 2 sent to this user (by index).
+    /// RAKP 2 has been sent. Holds the index of the user's account.
     Challenged(usize),
     Live {
         keys: SessionKeys,
@@ -50,7 +50,7 @@ impl SessionHandler {
         fault
     }
 
-    /// What the BMC answers, if anything.
+    /// Handles one datagram, and returns the simulated BMC's response, if any.
     pub(super) async fn handle_datagram(
         &mut self,
         datagram: &[u8],
@@ -58,7 +58,7 @@ impl SessionHandler {
     ) -> Option<Vec<u8>> {
         let packet = match datagram.get(4) {
             Some(0) => return self.handle_ipmi_v15(datagram),
-            // The length of a signature is known once the session is.
+            // Parse with a signature length of 0 for now: the real length depends on the session.
             Some(_) => Packet::parse(datagram, 0)?,
             None => return None,
         };
@@ -77,7 +77,7 @@ impl SessionHandler {
         }
     }
 
-    /// IPMI 1.5 framing, in which clients ask what the BMC can do.
+    /// Answers a capability query, which clients send in IPMI 1.5 framing.
     fn handle_ipmi_v15(&self, datagram: &[u8]) -> Option<Vec<u8>> {
         let length = usize::from(*datagram.get(13)?);
         let reply = self.handle_sessionless(datagram.get(14..14 + length)?)?;
@@ -176,7 +176,7 @@ impl SessionHandler {
         let name = message.get(28..28 + length)?;
         let exchange = &mut session.exchange;
         exchange.console_random = message.get(8..24)?.try_into().ok()?;
-        // A new random number each time, as real BMCs do; the one before is forgotten.
+        // Replace the random number on each RAKP 1, as real BMCs do.
         exchange.bmc_random = random_bytes()?;
         exchange.role_and_user = [&message[24..25], &message[27..28], name].concat();
         let mut max_length = 8;
@@ -214,7 +214,7 @@ impl SessionHandler {
         let tag = *message.first()?;
         let id = u32::from_le_bytes(message.get(4..8)?.try_into().ok()?);
         let session = self.sessions.get_mut(&id)?;
-        // A repeat after success is ignored, as ipmi_sim does.
+        // Ignore a repeated RAKP 3 once the session is established, as ipmi_sim does.
         let SessionState::Challenged(user) = session.state else { return None };
         let account = &self.bmc.accounts[user];
         let exchange = &session.exchange;

@@ -9,7 +9,7 @@ use crate::node_attributes;
 use crate::ocf::Failure;
 use crate::process::run_checked;
 
-/// How long it may take to reach another node. Most of that is the tool's own start.
+/// The timeout of `rabbitmqctl ping`, which spends most of its time starting up.
 const PING_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Node<'_> {
@@ -27,7 +27,7 @@ impl Node<'_> {
             tool.args(["-n", &Server::node_name_for(peer), "ping"]);
             run_checked(&mut tool, PING_TIMEOUT.min(self.call.time_left())).is_ok()
         };
-        // Otherwise every failed attempt would leave another directory.
+        // Require a reachable peer first, or every failed attempt would leave another directory behind.
         if !peers.iter().any(is_reached) {
             return Err(peers_unreachable());
         }
