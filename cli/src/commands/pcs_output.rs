@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn status_filter_accepts_one_resource_or_one_node() {
+    fn status_filter_accepts_one_resource_and_an_optional_node() {
         let vip = StatusFilter { resource: Some("vip"), node: None };
         assert_eq!(parse_filter(&["vip"]), Some(vip));
         assert_eq!(

@@ -15,7 +15,7 @@ fn init_refuses_a_link_whose_port_is_in_use() {
 }
 
 #[test]
-fn slow_link_that_cannot_be_bound_is_reported_down_by_every_command() {
+fn slow_link_that_cannot_be_bound_is_down_in_status_link_list_and_cfgtool() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     hosts.set_up_two_nodes();
     let [own, other] = [0; 2].map(|_| format!("127.0.0.1:{}", rota_test_programs::reserve_port()));

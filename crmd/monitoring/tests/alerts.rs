@@ -143,7 +143,7 @@ fn floods_of_output_or_events_do_not_block() {
 }
 
 #[test]
-fn pacemaker_sample_alert_agents_run_unmodified() {
+fn pacemaker_sample_file_alert_agent_runs_unmodified() {
     let sample = Path::new("/usr/share/pacemaker/alerts/alert_file.sh.sample");
     if !sample.exists() {
         skip::missing(&format!("no {}", sample.display()));

@@ -123,7 +123,7 @@ fn static_files_and_documents_are_served() {
 
 /// What the page names must be served: each script and style, and each module that they import.
 #[test]
-fn every_file_referenced_by_the_web_ui_is_served() {
+fn every_script_and_stylesheet_referenced_by_the_web_ui_is_served() {
     let server = start_server(true);
     let mut wanted = vec!["".to_owned()];
     let mut seen: Vec<String> = Vec::new();

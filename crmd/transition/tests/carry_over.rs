@@ -76,7 +76,7 @@ fn abort_completes_a_begun_unit_and_drops_the_rest() {
 }
 
 #[test]
-fn an_abort_drops_a_unit_of_work_that_has_not_started() {
+fn draining_drops_a_unit_of_work_that_has_not_started() {
     let mut e = promotion_executor();
     step(&mut e, Input::Drain);
     assert!(e.is_finished());

@@ -157,7 +157,7 @@ async fn check_ipaddr2() {
 }
 
 #[tokio::test]
-async fn every_installed_agent_returns_valid_metadata() {
+async fn no_installed_agent_returns_invalid_metadata() {
     let fixture = RunnerFixture::new();
     let runner = system_agents_runner(&fixture);
     let mut read = 0;

@@ -139,7 +139,7 @@ async fn agent_finishes_normally_without_a_daemon() {
 }
 
 #[tokio::test]
-async fn an_adopted_agents_timeout_counts_from_its_start_not_from_the_daemon_restart() {
+async fn an_agent_adopted_after_a_daemon_restart_times_out_and_is_killed() {
     let fixture = orphaned_with_timeout(Duration::from_millis(1500));
     let begun = Instant::now();
     let (runner, mut recovered) = restart(&fixture);

@@ -11,7 +11,7 @@ const NODES: usize = 100;
 const WAIT_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[test]
-fn all_remote_nodes_reconnect_without_a_restart() {
+fn all_remote_nodes_reconnect_without_restarting_their_resources() {
     if should_skip() {
         return;
     }

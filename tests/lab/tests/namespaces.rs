@@ -238,7 +238,7 @@ fn descendants(pid: u32) -> Vec<u32> {
 
 /// Processes hold the namespaces, and those the links and mounts: all go when the test does.
 #[test]
-fn the_lab_is_cleaned_up_when_a_test_panics_or_is_killed() {
+fn no_lab_process_survives_when_a_test_panics_or_is_killed() {
     if should_skip() {
         return;
     }

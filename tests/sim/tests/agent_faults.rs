@@ -216,7 +216,7 @@ fn a_notification_that_cannot_be_executed_stops_nothing() {
 }
 
 #[test]
-fn a_hung_notification_delays_the_transition_by_at_most_its_timeout() {
+fn a_hung_notification_does_not_prevent_promotion_or_stop() {
     assert_survives_notify_fault(AgentFault::Hang);
 }
 

@@ -42,7 +42,7 @@ fn traffic_in_one_second(world: &mut World, changes: usize) -> Traffic {
 }
 
 #[test]
-fn failover_in_a_large_cluster_takes_no_longer_than_with_three_nodes() {
+fn failover_completes_within_a_second_in_small_and_large_clusters() {
     let sizes = std::env::var("ROTA_SIM_HOSTS").unwrap_or_else(|_| "3,9".to_owned());
     for hosts in sizes.split(',').map(|size| size.parse::<usize>().unwrap()) {
         let mut world = cluster_of_size(hosts);

@@ -112,7 +112,7 @@ fn make_leader(world: &mut World, host: usize) {
 
 /// The target's history does not show the resource.
 #[test]
-fn a_resource_counts_as_left_running_on_a_migration_target_that_shuts_down() {
+fn a_resource_runs_on_one_node_after_its_migration_target_leaves_in_maintenance_mode() {
     let (mut world, _, target) = cluster_in_migration(AgentFault::Lie, |_| {});
     world.run_admin_action(AdminAction::Maintenance(true));
     world.run_for(3 * SECOND);

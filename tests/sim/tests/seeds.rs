@@ -56,7 +56,7 @@ fn regression_seeds_pass_short_runs_with_options() {
 }
 
 #[test]
-fn regression_seeds_pass_runs_with_disk_faults() {
+fn fixed_seeds_pass_runs_with_disk_faults() {
     assert_program_succeeds(&[
         "--disks --hosts 3 --seeds 3 --minutes 5",
         "--disks --hosts 3 --short-logs --watchdog 10 --seed 4 --minutes 5",

@@ -558,7 +558,7 @@ fn a_node_that_was_just_switched_on_does_not_call_itself_online() {
 }
 
 #[test]
-fn a_node_that_lost_its_store_resynchronises_before_it_votes_again() {
+fn a_node_that_lost_its_store_resynchronises_and_becomes_a_voter_again() {
     let mut world = cluster();
     world.schedule(0, SimEvent::Client(ClientAction::Change));
     world.run_for(2 * SECOND);

@@ -277,7 +277,7 @@ fn the_last_host_that_is_stopped_is_not_reset() {
 }
 
 #[test]
-fn a_possible_migration_target_never_assumes_that_it_runs_no_resources() {
+fn an_isolated_host_is_reset_if_a_resource_may_migrate_to_it() {
     let (mut world, holder) = cluster(ClusterSetup { migratable: true, pieces: None, ..setup(3) });
     let since = world.now;
     isolate(&mut world, holder);

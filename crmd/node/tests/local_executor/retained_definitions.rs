@@ -158,7 +158,7 @@ fn a_negative_probe_keeps_the_parameters_of_a_queued_start() {
 /// A restart for new parameters was aborted after its demotion. The next promotion must not appear to have applied
 /// them.
 #[test]
-fn a_promotion_records_the_old_parameters_that_it_ran_with() {
+fn promotions_and_probe_results_keep_the_old_parameters_until_a_restart() {
     let make_op = |operation, ip: &str| {
         let (start, all) = (format!("digest of {ip}").into(), format!("all of {ip}").into());
         ResourceOp {

@@ -34,7 +34,7 @@ fn a_join_token_is_single_use_and_expires() {
 }
 
 #[test]
-fn a_node_name_or_id_is_never_assigned_twice() {
+fn a_duplicate_node_name_is_refused_and_a_removed_nodes_id_is_not_reused() {
     let mut log = TestCluster::new();
     assert!(matches!(log.admit("n2", 5), ProposalOutcome::Refused(_)));
     let ProposalOutcome::Admitted(n4) = log.admit("n4", 4) else { panic!("n4 is welcome") };
