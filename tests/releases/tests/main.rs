@@ -8,6 +8,7 @@ mod disk_stalls;
 mod divergence;
 mod fixtures;
 mod maintenance_procedures;
+mod parameter_changes;
 mod probes;
 mod record;
 mod restore;

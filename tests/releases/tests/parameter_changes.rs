@@ -1,0 +1,88 @@
+//! Mistyped, unusable and reassigned parameters.
+
+use std::fs;
+
+use crate::cluster::{Cluster, wait_until};
+
+/// Resource `x` holds address `a` on n1.
+fn cluster_with_service() -> Cluster {
+    let cluster = Cluster::empty();
+    cluster.sh(concat!(
+        "cp '",
+        env!("CARGO_MANIFEST_DIR"),
+        "/strict-agent' ocf/resource.d/t/strict"
+    ));
+    let cluster = cluster.with_nodes(&["n1", "n2"]);
+    cluster.run_and_settle("resource create x ocf:t:strict address=a op stop timeout=5min");
+    cluster.run_and_settle("constraint location x prefers n1");
+    cluster
+}
+
+fn holders(cluster: &Cluster, address: &str) -> Vec<&'static str> {
+    let holds = |node: &&str| cluster.path(&format!("services/{node}.{address}")).exists();
+    ["n1", "n2"].into_iter().filter(holds).collect()
+}
+
+/// With fencing enabled, the node would be fenced.
+fn has_failed_stop(cluster: &Cluster) -> bool {
+    cluster.status("n1")["failures"].as_array().unwrap().iter().any(|it| it["key"] == "x_stop_0")
+}
+
+#[test]
+fn a_rejected_value_fails_no_stop_and_its_correction_restores_the_service() {
+    let cluster = cluster_with_service();
+    for exit_code in [6, 2, 5] {
+        cluster.run_and_settle(&format!("resource update x reject={exit_code}"));
+        assert!(holders(&cluster, "a").is_empty());
+        assert!(!has_failed_stop(&cluster), "exit code {exit_code}");
+        cluster.run_and_settle("resource update x reject=");
+        assert_eq!(holders(&cluster, "a"), ["n1"], "exit code {exit_code}");
+    }
+}
+
+#[test]
+fn a_rejected_stop_fails_if_the_start_may_have_had_an_effect() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource update x reject=6");
+    cluster.sh("touch services/n1.a.start-fails");
+    cluster.run_and_settle("resource update x reject=5");
+    assert!(has_failed_stop(&cluster));
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+}
+
+#[test]
+fn a_refresh_discards_old_parameters_that_no_longer_work() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("property set maintenance-mode=true");
+    cluster.sh("mv services/n1.a services/n1.a.uninstalled");
+    cluster.run_and_settle("resource update x address=b");
+    cluster.run_and_settle("resource refresh x");
+    cluster.run_and_settle("property set maintenance-mode=false");
+    assert!(!has_failed_stop(&cluster));
+    assert_eq!(holders(&cluster, "b"), ["n1"]);
+}
+
+#[test]
+fn a_reassigned_address_starts_only_after_its_stop_under_the_old_resource() {
+    for release in ["resource update x address=c", "resource disable x"] {
+        let cluster = cluster_with_service();
+        cluster.run_and_settle("resource create y ocf:t:strict address=b");
+        cluster.run_and_settle("constraint location y prefers n2");
+        cluster.sh("touch services/n1.a.slow");
+        cluster.run_rota("n1", release);
+        wait_until("x is stopping", || cluster.path("services/n1.a.stopping").exists());
+        cluster.run_rota("n1", "resource update y address=a");
+        wait_until("y has stopped", || holders(&cluster, "b").is_empty());
+        // A resource of another agent does not wait. By the time it runs, y could have started too.
+        cluster.run_rota("n1", "resource create z ocf:t:service");
+        wait_until("z runs", || !holders(&cluster, "z").is_empty());
+        cluster.sh("rm services/n1.a.slow");
+        cluster.run_rota("n1", "wait");
+        assert_eq!(
+            fs::read_to_string(cluster.path("services/started-twice")).unwrap(),
+            "",
+            "{release}"
+        );
+        assert_eq!(holders(&cluster, "a"), ["n2"]);
+    }
+}
