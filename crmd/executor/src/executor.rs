@@ -310,6 +310,7 @@ impl Executor {
         self.wakeups.extend(slot.wake_at.map(|at| (at, instance.clone())));
         if slot.wake_at.is_none() && !slot.row.may_be_active() {
             self.slots.remove(instance);
+            self.is_dirty |= self.persistent.rejected.remove(instance).is_some();
         }
     }
 
@@ -379,10 +380,16 @@ impl Executor {
         self.outputs.push(Output::Call(run, Box::new(call)));
     }
 
-    fn handle_result(&mut self, now: Now, instance: &Text, outcome: AgentOutcome) {
+    fn handle_result(&mut self, now: Now, instance: &Text, mut outcome: AgentOutcome) {
         self.is_dirty |= self.persistent.jobs.contains_key(instance);
         self.changed_instances.insert(instance.clone());
         let next_run = self.next_run_id();
+        let PersistentState { jobs, rejected, .. } = &mut self.persistent;
+        if let Some(job) = jobs.get(instance).and_then(|jobs| jobs.front())
+            && let Some(definition) = job.track_rejection(rejected.remove(instance), &mut outcome)
+        {
+            rejected.insert(instance.clone(), definition);
+        }
         let Some(job) = self.current_job(instance) else { return };
         let (action, op) = (Arc::clone(&job.request), job.op);
         match job.advance(outcome) {

@@ -118,6 +118,35 @@ impl Job {
         })
     }
 
+    /// Follows the instance's rejected definition through the current call, and returns it if it remains rejected.
+    ///
+    /// Many agents validate their parameters before every action. One that has rejected a start has started nothing,
+    /// so its rejection of the stop or probe that follows means "stopped". The stop still runs, in case the agent can
+    /// clean up. Any other result ends this assumption.
+    pub fn track_rejection(
+        &self,
+        rejected: Option<Arc<Definition>>,
+        outcome: &mut AgentOutcome,
+    ) -> Option<Arc<Definition>> {
+        let is_rejection =
+            outcome.status == ExecStatus::Done && OcfCode::parse(outcome.rc).is_rejection();
+        match (self.op, &self.stage) {
+            (Op::Notify, _) => rejected,
+            (Op::Start, JobStage::Act(_)) if is_rejection => {
+                self.request.operation().map(Definition::from_op).map(Arc::new)
+            }
+            (Op::Stop | Op::Probe { .. }, _) if is_rejection && !self.was_running => {
+                if rejected.is_some() && rejected == self.definition() {
+                    let stopped =
+                        if self.op == Op::Stop { OcfCode::Success } else { OcfCode::NotRunning };
+                    outcome.rc = stopped.number();
+                }
+                rejected
+            }
+            _ => None,
+        }
+    }
+
     fn record_observation(
         &mut self,
         definition: Arc<Definition>,

@@ -21,6 +21,9 @@ pub struct PersistentState {
     /// The instances in `running` that may be promoted, and so must be demoted before they are stopped.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     promoted: BTreeSet<Text>,
+    /// The definitions that the agent has rejected in their start and in every call since, by instance.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) rejected: BTreeMap<Text, Arc<Definition>>,
     /// The operations of each instance other than monitors. The first one is running.
     pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
     /// Reports that are not known to be committed.

@@ -141,6 +141,11 @@ impl OcfCode {
     pub const fn is_unavailable(self) -> bool {
         matches!(self, Self::NotInstalled | Self::InvalidParameter)
     }
+
+    /// Whether the agent refuses to work with its parameters, on this node or on any.
+    pub const fn is_rejection(self) -> bool {
+        self.is_unavailable() || matches!(self, Self::NotConfigured)
+    }
 }
 
 /// Identifies a logged operation request by the DC's Raft term and a number within that term.

@@ -80,7 +80,9 @@ impl<D: Clone + PartialEq> Probe<D> {
         let is_corrected = self.is_refresh && configured.map(code) == Some(OcfCode::NotRunning);
         let is_absent = |call: &usize| match code(*call).role() {
             Some(role) => role == Role::Stopped,
-            None => !self.was_running && (code(*call).is_unavailable() || is_corrected),
+            // The administrator has replaced a definition under which nothing could stop the service any more.
+            None if self.was_running => is_corrected && code(*call).is_rejection(),
+            None => is_corrected || code(*call).is_unavailable(),
         };
         let retained = self.retained_definitions.iter().filter_map(call_of);
         let mut present: Vec<usize> = retained.filter(|call| !is_absent(call)).collect();

@@ -16,6 +16,8 @@ fn probe_combines_agent_results_into_one_outcome() {
         (Refresh, true, NotRunning, NotRunning, NotRunning, ""),
         (Refresh, true, Error, NotRunning, Error, "old"),
         (Refresh, false, Error, NotRunning, NotRunning, ""),
+        (Refresh, true, NotInstalled, NotRunning, NotRunning, ""),
+        (Refresh, true, NotInstalled, NotInstalled, NotInstalled, "old new"),
         (Refresh, true, Error, Error, Error, "old new"),
         (Unknown, true, Success, Success, Success, "old"),
         (Unknown, true, NotRunning, Success, Success, "new"),

@@ -99,9 +99,31 @@ impl WaitConditions<'_> {
                 && !self.other_transitions.relations().is_configured(&other.resource)
         };
         op.is_probe && self.concurrent_operations.iter().any(is_orphan_action)
+            || op.kind() == OpKind::Start && self.is_service_being_released(op)
             || is_activation(op.kind())
                 && (self.state.unregistered_members().next().is_some()
                     || waits_for_guest_stop(op, &self.concurrent_operations, self.state))
+    }
+
+    /// Whether another resource is still stopping what may be the service of this start: an instance of the same
+    /// agent that runs with the same parameters, or with parameters that its resource no longer has.
+    fn is_service_being_released(&self, start: &ResourceOp) -> bool {
+        let Some(table) = self.state.instance_table() else { return false };
+        self.requests.iter().any(|request| {
+            let is_other_stop = |op: &&ResourceOp| {
+                op.kind() == OpKind::Stop && op.primitive_id() != start.primitive_id()
+            };
+            let Some(stop) = request.message.operation().filter(is_other_stop) else {
+                return false;
+            };
+            let row = table.get(&Key { node: request.node, name: stop.resource.clone() });
+            row.into_iter().flat_map(Instance::possible_definitions).any(|running| {
+                // An agent without parameters finds its service by the resource ID.
+                running.has_same_agent(start)
+                    && !running.params.is_empty()
+                    && (running.params == start.params || running.params != stop.params)
+            })
+        })
     }
 
     /// Whether a node has outstanding results. It cannot leave yet, because a result may show an active resource.
