@@ -368,3 +368,67 @@ fn a_stop_drains_open_connections_and_delays_new_ones() {
         host.in_namespace(|| std::process::Command::new("nft").args(["list", "tables"]).output());
     assert_eq!(tables.unwrap().stdout, b"");
 }
+
+#[test]
+fn link_local_address_belongs_to_its_interface() {
+    let Some([host]) = create_hosts() else { return };
+    add_second_interface(&host);
+    for ip in ["fe80::1/64", "169.254.0.1/16"] {
+        let [first, second] = ["eth0", "eth1"].map(|nic| [("ip", ip), ("nic", nic)]);
+        assert_eq!(run_vip(&host, "start", &first), SUCCESS);
+        for (action, code) in
+            [("monitor", STOPPED), ("start", SUCCESS), ("stop", SUCCESS), ("monitor", STOPPED)]
+        {
+            assert_eq!(run_vip(&host, action, &second), code, "{action} {ip}");
+            assert_eq!(run_vip(&host, "monitor", &first), SUCCESS, "after {action} {ip}");
+        }
+    }
+}
+
+#[test]
+fn labels_and_route_metrics_are_not_parsed() {
+    let Some([host]) = create_hosts() else { return };
+    let mut add = std::process::Command::new("sh");
+    add.args(["-c", r"ip address add 10.0.0.50/24 dev eth0 label $(printf 'eth0:b\374ro')"]);
+    assert!(host.in_namespace(|| add.status().unwrap().success()));
+    host.run_ip("route replace 10.0.0.0/24 dev eth0 congctl reno");
+    for ip in [V4, "10.0.0.50"] {
+        for action in ["start", "monitor", "stop"] {
+            assert_eq!(run_vip(&host, action, &[("ip", ip)]), SUCCESS, "{action} {ip}");
+        }
+        assert!(!has_address(&host, ip));
+    }
+}
+
+#[test]
+fn drain_of_a_link_local_address_ignores_other_interfaces() {
+    let Some([host, client]) = create_hosts() else { return };
+    add_second_interface(&host);
+    client.in_namespace(|| {
+        host.run_ip(&format!("link set far netns {} name eth1 up", nix::unistd::gettid()))
+    });
+    let listener = host.in_namespace(|| TcpListener::bind("[::]:80").unwrap());
+    let connect = |nic: &str| {
+        let link = client.run_ip(&format!("-oneline link show {nic}"));
+        let address = format!("[fe80::1%{}]:80", link.split(':').next().unwrap()).parse().unwrap();
+        client.in_namespace(|| TcpStream::connect_timeout(&address, Duration::from_secs(1)))
+    };
+    let parameters =
+        |nic| [("ip", "fe80::1/64"), ("nic", nic), ("drain", "600"), ("CRM_meta_timeout", "60000")];
+    let [_other, drained] = ["eth0", "eth1"].map(|nic| {
+        client.run_ip(&format!("address add fe80::2/64 dev {nic} nodad"));
+        assert_eq!(run_vip(&host, "start", &parameters(nic)), SUCCESS);
+        (connect(nic).unwrap(), listener.accept().unwrap())
+    });
+    std::thread::scope(|scope| {
+        let stop = scope.spawn(|| run_vip(&host, "stop", &parameters("eth1")));
+        while connect("eth1").is_ok() {
+            listener.accept().unwrap();
+        }
+        assert!(connect("eth0").is_ok() && !stop.is_finished());
+        drop(drained);
+        let closed_at = std::time::Instant::now();
+        assert_eq!(stop.join().unwrap(), SUCCESS);
+        assert!(closed_at.elapsed() < Duration::from_secs(15));
+    });
+}

@@ -3,11 +3,11 @@
 //! New connections are dropped, not refused: the client retransmits its SYN and then reaches the
 //! node that has taken over.
 
-use std::net::IpAddr;
 use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use super::netlink::AssignedAddress;
 use super::settings::split_list;
 use crate::node_attributes::log_and_ignore;
 use crate::ocf::{AgentCall, Failure};
@@ -55,25 +55,29 @@ impl Drain {
         Ok((!timeout.is_zero()).then_some(Self { timeout, ports }))
     }
 
-    /// Blocks new connections to `ips` and waits for the open ones. Keep the filter until the
+    /// Blocks new connections to `addresses` and waits for the open ones. Keep the filter until the
     /// addresses are removed.
     ///
     /// # Errors
     /// When `nft` or `ss` fails.
-    pub fn run(&self, call: &AgentCall, ips: &[IpAddr]) -> Result<SynFilter, Failure> {
-        // Drain for at most half of the remaining time, because a stop timeout gets the node fenced.
+    pub fn run(
+        &self,
+        call: &AgentCall,
+        addresses: &[AssignedAddress],
+    ) -> Result<SynFilter, Failure> {
+        // A stop that times out has the node fenced.
         let limit = self.timeout.min(call.time_left() / 2);
         let name = call.resource().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
         let table = format!("rota_drain_{name}");
-        nft(&self.nft_rules(&table, ips, limit + EXPIRY_MARGIN))?;
+        nft(&self.nft_rules(&table, addresses, limit + EXPIRY_MARGIN))?;
         let (filter, started_at) = (SynFilter(table), Instant::now());
-        while started_at.elapsed() < limit && self.has_connections(ips)? {
+        while started_at.elapsed() < limit && self.has_connections(addresses)? {
             sleep(POLL_INTERVAL);
         }
         Ok(filter)
     }
 
-    fn nft_rules(&self, table: &str, ips: &[IpAddr], expiry: Duration) -> String {
+    fn nft_rules(&self, table: &str, addresses: &[AssignedAddress], expiry: Duration) -> String {
         let ports: Vec<String> = self.ports.iter().map(u16::to_string).collect();
         let ports = if ports.is_empty() {
             String::new()
@@ -84,22 +88,35 @@ impl Drain {
             "add table inet {table}; delete table inet {table}; add table inet {table}; \
              add chain inet {table} input {{ type filter hook input priority -10; }};"
         );
-        for (number, ip) in ips.iter().enumerate() {
+        for (number, address) in addresses.iter().enumerate() {
+            let ip = address.ip;
+            let interface = if address.is_link_local() {
+                format!("iif {}", address.link_index)
+            } else {
+                String::new()
+            };
             let (protocol, kind) = if ip.is_ipv4() { ("ip", "ipv4") } else { ("ip6", "ipv6") };
             let (set, seconds) = (format!("address{number}"), expiry.as_secs());
             rules += &format!(
                 "add set inet {table} {set} {{ type {kind}_addr; flags timeout; }}; \
                  add element inet {table} {set} {{ {ip} timeout {seconds}s }}; \
-                 add rule inet {table} input {protocol} daddr @{set} {ports} \
+                 add rule inet {table} input {interface} {protocol} daddr @{set} {ports} \
                  tcp flags & (syn|ack) == syn drop;"
             );
         }
         rules
     }
 
-    fn has_connections(&self, ips: &[IpAddr]) -> Result<bool, Failure> {
+    fn has_connections(&self, addresses: &[AssignedAddress]) -> Result<bool, Failure> {
         let any = |terms: Vec<String>| format!("( {} )", terms.join(" or "));
-        let mut filter = any(ips.iter().map(|ip| format!("src [{ip}]")).collect());
+        let source = |address: &AssignedAddress| match address.ip {
+            // Only IPv6 binds a link-local connection to its interface.
+            ip if ip.is_ipv6() && address.is_link_local() => {
+                format!("( src [{ip}] and dev = {} )", address.link_index)
+            }
+            ip => format!("src [{ip}]"),
+        };
+        let mut filter = any(addresses.iter().map(source).collect());
         if !self.ports.is_empty() {
             let ports = self.ports.iter().map(|port| format!("sport = :{port}")).collect();
             filter = format!("{filter} and {}", any(ports));

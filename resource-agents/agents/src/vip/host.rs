@@ -30,7 +30,8 @@ impl Host {
         Ok(Self { links })
     }
 
-    /// Which of these addresses are on any interface. A loopback interface counts only if it is `nic`.
+    /// Which of these addresses are on any interface. A loopback interface counts only if it is `nic`. If `nic`
+    /// is set, a link-local address counts only there.
     pub fn assigned_addresses(
         &self,
         ips: &[IpAddr],
@@ -42,8 +43,10 @@ impl Host {
         })?;
         let is_ours = |assigned: &AssignedAddress| {
             let link = self.links.iter().find(|link| link.index == assigned.link_index);
-            ips.contains(&assigned.ip)
-                && link.is_none_or(|link| !link.is_loopback() || nic == Some(&link.name))
+            let is_named = link.is_some_and(|link| nic == Some(&link.name));
+            let is_scoped =
+                link.is_some_and(Link::is_loopback) || (nic.is_some() && assigned.is_link_local());
+            ips.contains(&assigned.ip) && (is_named || !is_scoped)
         };
         Ok(all.into_iter().filter(is_ours).collect())
     }

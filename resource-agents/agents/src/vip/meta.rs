@@ -47,7 +47,7 @@ pub const META: AgentMetadata = AgentMetadata {
             name: "nic",
             short: "Network interface",
             long: "Network interface, such as eth0. The default is the one with a direct route to \
-               the address.",
+               the address. Set it for a link-local address, which other interfaces may have too.",
             ..Parameter::TEXT
         },
         Parameter {

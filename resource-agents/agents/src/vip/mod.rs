@@ -152,8 +152,7 @@ fn drain(
     assigned.retain(|assigned| {
         host.link(assigned.link_index).is_ok_and(|link| link.down_reason().is_none())
     });
-    let reachable: Vec<IpAddr> = assigned.iter().map(|assigned| assigned.ip).collect();
-    if reachable.is_empty() { Ok(None) } else { drain.run(call, &reachable).map(Some) }
+    if assigned.is_empty() { Ok(None) } else { drain.run(call, &assigned).map(Some) }
 }
 
 /// Runs the tracking checks and publishes the score, if configured. Without `track_weight`, returns the first fault,

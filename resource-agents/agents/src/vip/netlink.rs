@@ -5,8 +5,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use netlink_packet_core::{
-    NLM_F_ACK, NLM_F_CREATE, NLM_F_DUMP, NLM_F_DUMP_INTR, NLM_F_EXCL, NLM_F_REQUEST, NetlinkHeader,
-    NetlinkMessage, NetlinkPayload,
+    DecodeError, NLM_F_ACK, NLM_F_CREATE, NLM_F_DUMP, NLM_F_DUMP_INTR, NLM_F_EXCL, NLM_F_REQUEST,
+    NetlinkDeserializable, NetlinkHeader, NetlinkMessage, NetlinkPayload, NlasIterator,
 };
 use netlink_packet_route::address::{AddressAttribute, AddressFlags, AddressMessage, CacheInfo};
 use netlink_packet_route::route::{RouteAttribute, RouteFlags, RouteMessage, RouteType};
@@ -141,12 +141,13 @@ fn send_request(message: Message, flags: u16) -> io::Result<Vec<Message>> {
         let length = (&socket).read(&mut buffer)?;
         let mut rest = &buffer[..length];
         while !rest.is_empty() {
-            let answer = NetlinkMessage::<Message>::deserialize(rest).map_err(io::Error::other)?;
+            let answer =
+                NetlinkMessage::<FilteredMessage>::deserialize(rest).map_err(io::Error::other)?;
             let length = (answer.header.length as usize).next_multiple_of(4);
             rest = rest.get(length..).unwrap_or_default();
             was_changed |= answer.header.flags & NLM_F_DUMP_INTR != 0;
             match answer.payload {
-                NetlinkPayload::InnerMessage(inner) => answers.push(inner),
+                NetlinkPayload::InnerMessage(FilteredMessage(inner)) => answers.push(inner),
                 NetlinkPayload::Error(error) if error.code.is_some() => {
                     return Err(error.to_io());
                 }
@@ -163,6 +164,37 @@ fn send_request(message: Message, flags: u16) -> io::Result<Vec<Message>> {
     }
 }
 
+/// A reply with only the attributes that the agent uses. The parser rejects some valid ones, such as a label that is
+/// not UTF-8, and an unrelated address must not fail a stop.
+struct FilteredMessage(Message);
+
+impl NetlinkDeserializable for FilteredMessage {
+    type Error = DecodeError;
+
+    fn deserialize(header: &NetlinkHeader, payload: &[u8]) -> Result<Self, DecodeError> {
+        // The libc crate has this only for glibc.
+        const RTA_VIA: u16 = 18;
+        // The attributes follow a `struct ifaddrmsg` or a `struct rtmsg`.
+        let (offset, used): (usize, &[u16]) = match header.message_type {
+            libc::RTM_NEWADDR => (8, &[libc::IFA_ADDRESS, libc::IFA_LOCAL]),
+            libc::RTM_NEWROUTE => {
+                (12, &[libc::RTA_OIF, libc::RTA_GATEWAY, RTA_VIA, libc::RTA_MULTIPATH])
+            }
+            _ => (payload.len(), &[]),
+        };
+        let (fixed, attributes) = payload.split_at(offset.min(payload.len()));
+        let mut filtered = fixed.to_vec();
+        for attribute in NlasIterator::new(attributes) {
+            let attribute = attribute?;
+            if used.contains(&attribute.kind()) {
+                let length = usize::from(attribute.length()).next_multiple_of(4);
+                filtered.extend(attribute.into_inner().iter().take(length));
+            }
+        }
+        Message::deserialize(header, &filtered).map(Self)
+    }
+}
+
 /// How many bits an address of this kind has.
 pub fn address_bits(ip: IpAddr) -> u8 {
     if ip.is_ipv4() { 32 } else { 128 }
@@ -173,6 +205,14 @@ fn family(ip: IpAddr) -> AddressFamily {
 }
 
 impl AssignedAddress {
+    /// Whether the address is unique only on its link.
+    pub fn is_link_local(&self) -> bool {
+        match self.ip {
+            IpAddr::V4(ip) => ip.is_link_local(),
+            IpAddr::V6(ip) => ip.is_unicast_link_local(),
+        }
+    }
+
     /// Whether `ip` is in the same network.
     pub fn is_same_subnet(&self, ip: IpAddr) -> bool {
         let number = |ip| match ip {
