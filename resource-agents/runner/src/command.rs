@@ -145,7 +145,7 @@ pub(crate) fn wrap_in_keeper(
 /// Maps an init script's exit code to an OCF code. In LSB Core 3.1 §20.2, `status` has its own codes, and those of
 /// other actions match OCF up to 7.
 pub(crate) fn lsb_code(action: Action, code: i32) -> i32 {
-    match (action, code) {
+    match (action.canonical(), code) {
         (Action::Monitor, 0) => OcfCode::Success.number(),
         // LSB status codes 1 to 3 all mean not running, with or without a leftover PID or lock file.
         (Action::Monitor, 1..=3) => OcfCode::NotRunning.number(),

@@ -7,18 +7,28 @@
 
 use std::path::Path;
 
-const NAME: &str = "50-rota.conf";
+/// The last drop-in by name wins, and `systemctl edit` writes `override.conf`.
+const NAME: &str = "zz-rota.conf";
+
+/// The name up to release 0.2.0, which remains after an upgrade without a reboot.
+const OLD_NAME: &str = "50-rota.conf";
 
 const ORDER: &str = "# The cluster runs this unit.\n[Unit]\nBefore=rota-units.target\n";
 
-/// The drop-in section that disables systemd's own restarts. It is valid only for services (systemd.service(5)).
-const NO_RESTART: &str = "[Service]\nRestart=no\n";
+/// Valid only for service units (systemd.service(5)).
+const NO_RESTART: &str = "[Service]\nRestart=no\nRestartForceExitStatus=\n";
+
+/// Whether the cluster has run the unit and has not yet stopped it successfully.
+pub(crate) fn is_installed(units: &Path, unit: &str) -> bool {
+    units.join(format!("{unit}.d")).join(NAME).exists()
+}
 
 /// Creates or removes the drop-in. Returns whether systemd needs a reload.
 pub(crate) fn set_installed(units: &Path, unit: &str, is_managed: bool) -> std::io::Result<bool> {
     let dir = units.join(format!("{unit}.d"));
     let path = dir.join(NAME);
-    if is_managed == path.exists() || !units.is_dir() {
+    let was_renamed = std::fs::rename(dir.join(OLD_NAME), &path).is_ok();
+    if (is_managed == path.exists() && !was_renamed) || !units.is_dir() {
         return Ok(false);
     }
     if is_managed {

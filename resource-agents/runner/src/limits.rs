@@ -36,5 +36,14 @@ pub const RECORD_BYTES: u32 = 1024 * 1024;
 /// The polling interval for an agent left by a crashed daemon.
 pub const ORPHAN_POLL: Duration = Duration::from_millis(20);
 
+/// How long a service must stay up for its start to succeed. systemd calls a simple service active once it has forked.
+pub(crate) const UNIT_UPTIME_MIN: Duration = Duration::from_secs(2);
+
+/// How often a stop job is submitted if it is lost or cancelled.
+pub(crate) const STOP_JOB_ATTEMPTS: usize = 3;
+
+/// How much `systemctl` may print; enough for a unit with a thousand parts.
+pub(crate) const SYSTEMCTL_BYTES: usize = 1024 * 1024;
+
 /// The polling interval for a unit that is starting or stopping.
 pub const UNIT_POLL: Duration = Duration::from_millis(250);

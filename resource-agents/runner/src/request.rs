@@ -191,7 +191,12 @@ impl Action {
         }
     }
 
-    /// Whether the action changes state, so that its result must survive a daemon crash. Others can be repeated.
+    /// The action whose rules apply to the result: `status` is a synonym of `monitor`.
+    pub(crate) fn canonical(self) -> Self {
+        if self == Self::Status { Self::Monitor } else { self }
+    }
+
+    /// Whether the result must survive a daemon crash. Other actions change nothing and can be repeated.
     pub fn is_mutating(self) -> bool {
         !matches!(self, Self::Monitor | Self::Status | Self::MetaData | Self::ValidateAll)
     }
@@ -275,6 +280,11 @@ impl Request {
             }
             _ => resource.into(),
         }
+    }
+
+    /// Whether this is a one-off monitor, for which "not running" is no failure.
+    pub(crate) fn is_probe(&self) -> bool {
+        self.action.canonical() == Action::Monitor && !self.is_recurring()
     }
 
     /// Whether this is a recurring operation.

@@ -286,10 +286,9 @@ impl Runner {
         }
         let class = request.agent.class();
         self.0.stuck_agents.record_if_activating(&request.resource, request.action, process.stuck);
-        let is_probe = request.action == Action::Monitor && !request.is_recurring();
         let outcome =
             build_outcome(started, process, |code| to_ocf_code(class, request.action, code));
-        let outcome = command::with_default_exit_reason(is_probe, outcome);
+        let outcome = command::with_default_exit_reason(request.is_probe(), outcome);
         self.0.stuck_agents.wait_until_exited(request, &outcome, started_at).await;
         self.0.stuck_agents.fail_if_stuck(&request.resource, request.action, outcome)
     }

@@ -92,7 +92,7 @@ impl StuckAgents {
         action: Action,
         outcome: Outcome,
     ) -> Outcome {
-        let is_down = match action {
+        let is_down = match action.canonical() {
             Action::Stop | Action::Demote => outcome.ocf_code() == OcfCode::Success,
             Action::Monitor => outcome.ocf_code() == OcfCode::NotRunning,
             _ => false,
@@ -159,6 +159,7 @@ mod tests {
         );
         assert_eq!(judge(Action::Monitor, OcfCode::Success).ocf_code(), OcfCode::Success);
         assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).ocf_code(), OcfCode::Error);
+        assert_eq!(judge(Action::Status, OcfCode::NotRunning).ocf_code(), OcfCode::Error);
         // The process is left unreaped, because a zombie must not count.
         hanging.kill().unwrap();
         std::thread::sleep(Duration::from_millis(200));

@@ -1,6 +1,7 @@
 //! Controls systemd units with `systemctl`, which waits for the job as an agent would.
 //!
-//! No keeper (helper process) is needed, because systemd runs the job and can always be queried for the unit's state.
+//! No keeper is needed, because systemd runs the job and the unit's state can be queried at any time.
+//! `systemctl show` reads the D-Bus properties over systemd's private socket, so it works without a bus daemon.
 
 use std::time::Duration;
 
@@ -11,27 +12,45 @@ use tokio::time::{Instant, sleep};
 use crate::child::{self, ExitKind, Invocation, ProcessResult, wall_now};
 use crate::command::{build_outcome, unimplemented_outcome};
 use crate::environment::environment;
-use crate::limits::{OUTPUT_BYTES, UNIT_POLL};
+use crate::limits::{OUTPUT_BYTES, SYSTEMCTL_BYTES, UNIT_POLL, UNIT_UPTIME_MIN};
 use crate::outcome::{Outcome, Status};
+use crate::recovery::monotonic_now;
 use crate::request::{Action, Class, Request};
 use crate::runner::Config;
 use crate::stuck_agents::StuckAgents;
 
-mod cgroups;
 mod dbus_signals;
 mod exit_reason;
 mod host;
 mod state;
+mod stop;
+mod survivors;
 mod unit_name;
 mod wrapper_units;
 
-use cgroups::UnitCgroups;
 use dbus_signals::SignalListener;
 pub(crate) use host::SystemdHost;
-use state::{PROPERTIES, ocf_code_for, property_value};
-use wrapper_units::UnitsToStop;
+use state::{
+    PROPERTIES, UnitState, event_time, failed_result, ocf_code_for, property_value, split_units,
+};
 
-/// The context of the `systemctl` calls for one request.
+/// The result of an action that systemd has responded to.
+struct Verdict {
+    code: OcfCode,
+    /// The exit reason, if the code is a failure.
+    reason: String,
+    /// The output of the last query.
+    properties: String,
+}
+
+impl Verdict {
+    fn into_failure(self, reason: String) -> Self {
+        Self { code: OcfCode::Error, reason, ..self }
+    }
+}
+
+/// The context of the `systemctl` calls for one request. An error is a call that failed, timed out or was cancelled,
+/// and ends the action.
 struct SystemctlCall<'a> {
     config: &'a Config,
     request: &'a Request,
@@ -51,16 +70,48 @@ impl SystemctlCall<'_> {
 
     /// The units' properties as `NAME=VALUE` lines, with an empty line between units. Retries on failure, because
     /// systemd drops its connections when it is upgraded.
-    async fn show_properties(&self, properties: &str, units: &[&str]) -> ProcessResult {
+    async fn query(&self, properties: &str, units: &[String]) -> Result<String, ProcessResult> {
         let properties = format!("--property={properties}");
-        let argv = [&["show", &properties, "--"], units].concat();
+        let mut argv = vec!["show", &properties, "--"];
+        argv.extend(units.iter().map(String::as_str));
         loop {
             let result = self.systemctl(&argv).await;
             let is_refused = matches!(result.end, ExitKind::Exited(code) if code != 0);
             if !is_refused || !is_systemd_running(self.config) || self.time_left() <= UNIT_POLL {
-                return result;
+                return if result.end == ExitKind::Exited(0) {
+                    Ok(result.stdout)
+                } else {
+                    Err(result)
+                };
             }
             sleep(UNIT_POLL).await;
+        }
+    }
+
+    /// Submits a job and waits for it. Returns `systemctl`'s message if it failed. That alone does not fail the action:
+    /// a removed unit is stopped, and a job continues when systemd drops its connections.
+    async fn run_job(&self, job: &str, units: &[String]) -> Result<Option<String>, ProcessResult> {
+        let mut argv = vec![job];
+        argv.extend(units.iter().map(String::as_str));
+        if self.request.action == Action::Stop && self.is_host_stopping().await {
+            // The unit's stop job is otherwise ordered after the daemon's exit (see `drop_in`).
+            argv.push("--job-mode=ignore-dependencies");
+        }
+        let result = self.systemctl(&argv).await;
+        match result.end {
+            ExitKind::Exited(0) => Ok(None),
+            ExitKind::Exited(_) | ExitKind::Signaled(_) => {
+                Ok(Some(exit_reason::last_error_line(&result.stderr)))
+            }
+            _ => Err(result),
+        }
+    }
+
+    /// Sleeps, unless the action is cancelled.
+    async fn sleep(&self, duration: Duration) -> Result<(), ProcessResult> {
+        match tokio::time::timeout(duration, self.cancel_signal.notified()).await {
+            Ok(()) => Err(ProcessResult::not_started(ExitKind::Cancelled)),
+            Err(_) => Ok(()),
         }
     }
 
@@ -78,9 +129,8 @@ pub(crate) async fn run(
 ) -> Outcome {
     let job = match request.action {
         Action::Start => Some("start"),
-        Action::Stop => Some("stop"),
         Action::Reload => Some("reload"),
-        Action::Monitor | Action::Status => None,
+        Action::Stop | Action::Monitor | Action::Status => None,
         Action::Promote
         | Action::Demote
         | Action::Notify
@@ -104,101 +154,129 @@ pub(crate) async fn run(
     }
     let started = wall_now();
     let call = SystemctlCall { config, request, cancel_signal: cancel, started_at: Instant::now() };
-    let stop_set = match request.action {
-        Action::Stop => UnitsToStop::collect(&call, &unit).await,
-        _ => UnitsToStop { units: vec![unit], cgroups: UnitCgroups::default() },
+    let verdict = match request.action {
+        Action::Stop => stop::stop_unit(&call, host.signals(), stuck, &unit).await,
+        _ => run_and_check(&call, host, job, &unit).await,
     };
-    let units: Vec<&str> = stop_set.units.iter().map(String::as_str).collect();
-    let no_response = || no_response_code(config, request.action);
-    let mut output = String::new();
-    if let Some(job) = job {
-        let mut argv = [&[job], units.as_slice()].concat();
-        if request.action == Action::Stop && call.is_host_stopping().await {
-            // During host shutdown, the stop job would otherwise wait for the daemon's exit (see `drop_in`).
-            argv.push("--job-mode=ignore-dependencies");
+    let ran = call.started_at.elapsed();
+    let Verdict { code, mut reason, properties } = match verdict {
+        Ok(verdict) => verdict,
+        Err(result) => {
+            let code = no_response_code(config, request.action).number();
+            return build_outcome(
+                started,
+                ProcessResult { ran, stdout: String::new(), ..result },
+                |_| code,
+            );
         }
-        let result = call.systemctl(&argv).await;
-        match result.end {
-            // The unit's state decides, not the exit status: a removed unit is stopped, and systemd drops its
-            // connections when it is upgraded.
-            ExitKind::Exited(_) | ExitKind::Signaled(_) => {
-                output = exit_reason::last_error_line(&result.stderr)
-            }
-            _ => {
-                return build_outcome(started, result, |_| no_response().number());
-            }
-        }
-    }
-    let (code, result, why) = wait_for_stable_state(&call, host.signals(), &units, &output).await;
-    if code == Some(OcfCode::Success) {
-        host.update_drop_in(config, request, units[0]);
+    };
+    if code == OcfCode::Success {
+        reason.clear();
+        host.update_drop_in(config, request, &unit);
         if request.is_recurring() {
-            host.signals().watch(&request.resource, &result.stdout);
+            host.signals().watch(&request.resource, &properties);
         }
-        stop_set.cgroups.record_surviving_process(&result.stdout, request, stuck).await;
     }
-    host.warn_if_enabled(request, units[0], &result.stdout);
-    let mut outcome = build_outcome(started, result, |_| code.unwrap_or_else(no_response).number());
-    if outcome.ocf_code() != OcfCode::Success && !why.is_empty() {
-        outcome.exit_reason = why;
-    }
-    outcome
+    host.warn_if_enabled(request, &unit, &properties);
+    let stdout = properties.chars().take(OUTPUT_BYTES).collect();
+    Outcome { started, exec_time: ran, stdout, ..Outcome::new(code, Status::Done, reason) }
 }
 
-/// Waits for the units to reach a stable state. Returns the result code, the last query and the exit reason. The code
-/// is `None` if the query failed or timed out.
+/// Runs the job, if any, and checks the unit. A service that has just started is checked twice.
+async fn run_and_check(
+    call: &SystemctlCall<'_>,
+    host: &SystemdHost,
+    job: Option<&str>,
+    unit: &str,
+) -> Result<Verdict, ProcessResult> {
+    let units = [unit.to_owned()];
+    let job_error = match job {
+        Some(job) => call.run_job(job, &units).await?,
+        None => None,
+    };
+    let first = wait_for_stable_state(call, host.signals(), &units, job_error.as_deref()).await?;
+    let needs_recheck = call.request.action == Action::Start
+        && first.code == OcfCode::Success
+        && wrapper_units::can_exit(&first.properties);
+    let Some(active_at) = event_time(&first.properties, "ActiveEnter").filter(|_| needs_recheck)
+    else {
+        return Ok(first);
+    };
+    // The reload for the drop-in overlaps with the wait.
+    host.update_drop_in(call.config, call.request, unit);
+    let remaining = (active_at + UNIT_UPTIME_MIN).saturating_sub(monotonic_now());
+    call.sleep(remaining.min(call.time_left() / 2)).await?;
+    let second = wait_for_stable_state(call, host.signals(), &units, None).await?;
+    let has_restarted = event_time(&second.properties, "ActiveEnter") != Some(active_at);
+    if second.code == OcfCode::Success && has_restarted {
+        return Ok(second.into_failure(format!("{unit} was restarted right after its start")));
+    }
+    Ok(second)
+}
+
+/// Waits until the units' state decides the action.
 async fn wait_for_stable_state(
     call: &SystemctlCall<'_>,
     signals: &SignalListener,
-    units: &[&str],
-    output: &str,
-) -> (Option<OcfCode>, ProcessResult, String) {
-    let action = call.request.action;
+    units: &[String],
+    job_error: Option<&str>,
+) -> Result<Verdict, ProcessResult> {
+    let (action, unit) = (call.request.action.canonical(), &units[0]);
     loop {
-        let mut result = call.show_properties(PROPERTIES, units).await;
-        result.ran = call.started_at.elapsed();
-        if result.end != ExitKind::Exited(0) {
-            return (None, result, String::new());
-        }
+        let properties = call.query(PROPERTIES, units).await?;
+        let parts = match action {
+            Action::Stop => String::new(),
+            _ => wrapper_units::query_parts(call, &properties).await?,
+        };
         let state = match action {
-            Action::Stop => wrapper_units::combined_stop_state(&result.stdout),
-            Action::Monitor => wrapper_units::effective_state(call, &result.stdout).await,
-            _ => state::parse_state(&result.stdout),
+            Action::Stop => wrapper_units::combined_stop_state(&properties),
+            Action::Monitor => wrapper_units::effective_state(&properties, &parts),
+            _ => state::parse_state(&properties),
         };
         if let Some(code) = ocf_code_for(action, state) {
-            if code == OcfCode::Success
-                && action != Action::Stop
-                && let Some(why) = wrapper_units::failed_part_reason(call, &result.stdout).await
-            {
-                return (Some(OcfCode::Error), result, why);
-            }
-            let why = failure_reason(call.request, units[0], &result.stdout, output);
-            return (Some(code), result, why);
-        }
-        if call.time_left() < UNIT_POLL {
-            let why = match output {
-                "" => String::new(),
-                output => format!("timed out; systemctl reported: {output}"),
+            let failure = match action {
+                Action::Monitor if state.is_down() => split_units(&properties)
+                    .chain(split_units(&parts))
+                    .find_map(survivors::surviving_main_process),
+                Action::Reload if job_error.is_some() => failed_result(&properties, "ReloadResult")
+                    .map(|result| format!("the reload of {unit} failed: {result}")),
+                _ => wrapper_units::failed_part_reason(&properties, &parts),
             };
-            return (None, ProcessResult { end: ExitKind::TimedOut, ..result }, why);
+            let code = if failure.is_some() { OcfCode::Error } else { code };
+            let reason = failure
+                .unwrap_or_else(|| failure_reason(call.request, unit, &properties, job_error));
+            return Ok(Verdict { code, reason, properties });
+        }
+        // Leave time for the next query, whose own timeout would give no reason.
+        if call.time_left() < 2 * UNIT_POLL {
+            let stderr = match state {
+                UnitState::Queued => format!("the job of {unit} is waiting for another unit"),
+                _ => job_error.unwrap_or_default().to_owned(),
+            };
+            return Err(ProcessResult { stderr, ..ProcessResult::not_started(ExitKind::TimedOut) });
         }
         signals.wait_for_change(UNIT_POLL).await;
     }
 }
 
 /// The exit reason to use if the action has failed.
-fn failure_reason(request: &Request, unit: &str, properties: &str, output: &str) -> String {
-    let is_probe = request.action == Action::Monitor && !request.is_recurring();
-    if is_probe {
+fn failure_reason(
+    request: &Request,
+    unit: &str,
+    properties: &str,
+    job_error: Option<&str>,
+) -> String {
+    if request.is_probe() {
         return String::new();
     }
     let recorded = exit_reason::recorded_failure(unit, properties);
-    recorded.unwrap_or_else(|| match request.action {
+    recorded.unwrap_or_else(|| match request.action.canonical() {
         Action::Monitor if property_value(properties, "LoadState") == Some("not-found") => {
             format!("there is no {unit} on this host")
         }
         Action::Monitor => format!("{unit} has exited or was stopped outside the cluster"),
-        _ => output.to_owned(),
+        Action::Start if job_error.is_none() => format!("{unit} exited right after its start"),
+        _ => job_error.unwrap_or_default().to_owned(),
     })
 }
 
@@ -214,7 +292,7 @@ pub(crate) async fn unit_overrides_script(
     }
     let call = SystemctlCall { config, request, cancel_signal: cancel, started_at: Instant::now() };
     let unit = unit_name::full_unit_name(request.agent.name());
-    let output = call.show_properties("LoadState,SourcePath", &[&unit]).await.stdout;
+    let output = call.query("LoadState,SourcePath", &[unit]).await.unwrap_or_default();
     // A unit generated from the script does not track whether the service is running.
     let is_generated = || {
         let source = property_value(&output, "SourcePath").unwrap_or_default();
@@ -253,7 +331,7 @@ async fn systemctl(
         program: config.systemctl.clone(),
         args: args.iter().map(Into::into).collect(),
         env: environment(config, request),
-        output_limit: OUTPUT_BYTES,
+        output_limit: SYSTEMCTL_BYTES,
     };
     child::run(invocation, timeout, cancel).await
 }

@@ -344,6 +344,7 @@ async fn init_script_exit_codes_are_translated() {
         let agent = format!("{class}:web");
         for (action, code) in [
             (Action::Monitor, OcfCode::NotRunning),
+            (Action::Status, OcfCode::NotRunning),
             (Action::Start, OcfCode::Ok),
             (Action::Monitor, OcfCode::Ok),
             (Action::Stop, OcfCode::Ok),

@@ -7,6 +7,7 @@ mod agent_execution;
 mod common;
 mod environment;
 mod real_agents;
+mod real_systemd;
 mod reload;
 mod restart;
 mod systemd_units;

@@ -101,7 +101,7 @@ async fn wrapper_unit_fails_only_if_no_part_is_running() {
 #[tokio::test]
 async fn recurring_monitor_installs_the_drop_in() {
     let fixture = RunnerFixture::new();
-    let drop_in = fixture.path("units/web.service.d/50-rota.conf");
+    let drop_in = fixture.path("units/web.service.d/zz-rota.conf");
     std::fs::create_dir_all(fixture.path("units")).unwrap();
     let runner =
         fixture.mock_systemd_runner("show*) echo LoadState=loaded; echo ActiveState=active;;");

@@ -63,9 +63,12 @@ impl SignalListener {
 
     /// Watches a resource's unit and its `PartOf=` units, so that the resource is reported when one stops.
     pub(super) fn watch(&self, resource: &Text, properties: &str) {
-        let units = property_value(properties, "Id").into_iter().chain(part_units(properties));
+        let units = property_value(properties, "Id")
+            .map(str::to_owned)
+            .into_iter()
+            .chain(part_units(properties));
         locked(&self.0.watched_units)
-            .insert(resource.clone(), units.map(unit_object_path).collect());
+            .insert(resource.clone(), units.map(|unit| unit_object_path(&unit)).collect());
     }
 
     /// Stops watching the resource.

@@ -1,12 +1,11 @@
 //! Builds the exit reason for a systemd unit that is not running.
 
-use super::state::property_value;
+use super::state::{failed_result, property_value};
 
 /// The failure that systemd recorded for a unit, if any.
 pub(super) fn recorded_failure(unit: &str, properties: &str) -> Option<String> {
-    let result =
-        property_value(properties, "Result").filter(|result| !matches!(*result, "" | "success"))?;
-    // `ExecMainStatus` holds the exit code or signal, and is 0 if the failure was not in the main process.
+    let result = failed_result(properties, "Result")?;
+    // The exit code or the signal; 0 where it was not the main process that failed.
     let has_number = matches!(result, "exit-code" | "signal" | "core-dump");
     let number =
         property_value(properties, "ExecMainStatus").filter(|number| has_number && *number != "0");

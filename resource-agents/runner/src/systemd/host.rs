@@ -41,7 +41,7 @@ impl SystemdHost {
     /// Installs or removes the unit's drop-in, and reloads systemd in the background.
     pub(super) fn update_drop_in(&self, config: &Config, request: &Request, unit: &str) {
         let is_unmanaged = request.meta.get("is_managed").is_some_and(|value| value == "false");
-        let wants_drop_in = match request.action {
+        let wants_drop_in = match request.action.canonical() {
             Action::Start => true,
             Action::Stop => false,
             // Monitors install the drop-in too, because the unit may have been running before the cluster probed it.

@@ -1,12 +1,16 @@
 //! Parses unit states and maps them to action results.
 
+use std::time::Duration;
+
 use rota_instance::OcfCode;
 
 use crate::request::Action;
 
 /// The properties queried for every action.
 pub(super) const PROPERTIES: &str = "Id,LoadState,ActiveState,SubState,Result,ExecMainStatus,\
-                                     ConsistsOf,RemainAfterExit,UnitFileState";
+                                     ConsistsOf,RemainAfterExit,UnitFileState,Job,ReloadResult,\
+                                     ExecMainPID,ExecMainCode,ExecMainStartTimestampMonotonic,\
+                                     ActiveEnterTimestampMonotonic";
 
 /// A simplified unit state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,15 +18,49 @@ pub(super) enum UnitState {
     Active,
     /// The unit is starting or stopping, and must be queried again.
     Transitioning,
-    /// The unit has failed, and systemd is about to restart it.
+    /// Inactive, with a job that waits for another unit.
+    Queued,
+    /// It has failed, and systemd is about to start it again by itself.
     AutoRestarting,
     Inactive,
     NotFound,
 }
 
-/// The value of one property in the output of `systemctl show`.
+impl UnitState {
+    /// Whether systemd is about to change the state.
+    pub(super) fn is_pending(self) -> bool {
+        matches!(self, Self::Transitioning | Self::Queued | Self::AutoRestarting)
+    }
+
+    /// Whether systemd regards the unit as stopped.
+    pub(super) fn is_down(self) -> bool {
+        matches!(self, Self::Inactive | Self::NotFound)
+    }
+}
+
+/// A property, as `systemctl show` prints it.
 pub(super) fn property_value<'a>(properties: &'a str, name: &str) -> Option<&'a str> {
     properties.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('='))
+}
+
+/// A numeric property. systemd uses 0 for "none".
+pub(super) fn nonzero_property(properties: &str, name: &str) -> Option<u64> {
+    property_value(properties, name)?.parse().ok().filter(|number| *number != 0)
+}
+
+/// The monotonic time of an event such as `ActiveEnter`, if it has occurred.
+pub(super) fn event_time(properties: &str, event: &str) -> Option<Duration> {
+    nonzero_property(properties, &format!("{event}TimestampMonotonic")).map(Duration::from_micros)
+}
+
+/// Whether the unit has a queued or running job.
+pub(super) fn has_job(properties: &str) -> bool {
+    nonzero_property(properties, "Job").is_some()
+}
+
+/// The value of `Result` or `ReloadResult`, if it is a failure.
+pub(super) fn failed_result<'a>(properties: &'a str, name: &str) -> Option<&'a str> {
+    property_value(properties, name).filter(|result| !matches!(*result, "" | "success"))
 }
 
 /// Splits the output of `systemctl show` into units.
@@ -37,6 +75,7 @@ pub(super) fn parse_state(properties: &str) -> UnitState {
         Some("active" | "reloading" | "refreshing") => UnitState::Active,
         Some("activating") if is_auto_restart() => UnitState::AutoRestarting,
         Some("activating" | "deactivating" | "maintenance") => UnitState::Transitioning,
+        _ if has_job(properties) => UnitState::Queued,
         // Checked last, because a unit file may be removed while its service is running.
         _ if property_value(properties, "LoadState") == Some("not-found") => UnitState::NotFound,
         Some(_) | None => UnitState::Inactive,
@@ -48,7 +87,7 @@ pub(super) fn ocf_code_for(action: Action, state: UnitState) -> Option<OcfCode> 
     match (action, state) {
         // Fail the start at once: `RestartSec` may exceed the start timeout, and another host may succeed.
         (Action::Start, UnitState::AutoRestarting) => Some(OcfCode::Error),
-        (_, UnitState::Transitioning | UnitState::AutoRestarting) => None,
+        (_, UnitState::Transitioning | UnitState::Queued | UnitState::AutoRestarting) => None,
         (Action::Stop, UnitState::Inactive | UnitState::NotFound) => Some(OcfCode::Success),
         (Action::Stop, UnitState::Active) => Some(OcfCode::Error),
         (_, UnitState::Active) => Some(OcfCode::Success),
