@@ -8,9 +8,8 @@ use rota_ids::{NodeId, NodeName, Text};
 use rota_replica::{LogStore, Members};
 
 use crate::controller::Controller;
-use crate::event::{ClientReply, Effect, Now};
 pub use crate::legacy::local;
-use crate::node::{Error, Node};
+use crate::node::Node;
 use crate::state::ClusterState;
 
 /// The default of `cluster-recheck-interval`. [`rota_policy::recheck_interval`] gives the
@@ -18,19 +17,6 @@ use crate::state::ClusterState;
 pub const RECHECK: Duration = Duration::from_secs(15 * 60);
 
 impl<S: LogStore> Node<S> {
-    /// [`Self::flush_effects`], with the refusals as effects without their kinds.
-    ///
-    /// # Errors
-    /// Every error is fatal for the node.
-    pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
-        let effects = self.flush_effects(now)?;
-        let refusals = self.take_refusals().into_iter();
-        Ok(refusals
-            .map(|(request, it)| Effect::Tell { request, told: ClientReply::Refused(it.message) })
-            .chain(effects)
-            .collect())
-    }
-
     /// The executor of a cluster below feature level 31; idle from then on.
     pub fn local(&self) -> &crate::legacy::local::Local {
         self.execution().legacy_executor()

@@ -3,6 +3,7 @@
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_protocol::refusal::RefusalKind;
 use rota_replica::{LogStore, Replica, Role};
 
 use crate::cib;
@@ -45,7 +46,8 @@ pub(crate) struct Context<S: LogStore> {
     pub proposals: Proposals,
     pub retries: RetryTimers,
     pub effects: Vec<Effect>,
-    pub refusals: Vec<(RequestId, RequestError)>,
+    /// The kinds of the refusals among the effects, for which the released [`ClientReply`] has no field.
+    pub refusal_kinds: Vec<(RequestId, RefusalKind)>,
 }
 
 impl<S: LogStore> Context<S> {
@@ -59,7 +61,7 @@ impl<S: LogStore> Context<S> {
             proposals: Proposals::new(config.me, config.life),
             retries: RetryTimers::default(),
             effects: Vec::new(),
-            refusals: Vec::new(),
+            refusal_kinds: Vec::new(),
             config,
         }
     }
@@ -152,7 +154,9 @@ impl<S: LogStore> Context<S> {
     }
 
     pub fn refuse(&mut self, request: RequestId, error: RequestError) {
-        self.refusals.push((request, error));
+        let refusal = error.to_refusal();
+        self.refusal_kinds.push((request, refusal.kind));
+        self.reply(request, ClientReply::Refused(refusal.message));
     }
 
     /// Refuses the queued writes of transient attributes, which must not wait for quorum.

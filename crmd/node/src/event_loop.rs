@@ -52,10 +52,7 @@ pub fn run_round(environment: &mut impl Environment) -> Result<(), Error> {
     let early = environment.node().map(|node| node.take_early_messages(now));
     execute_effects(environment, early.unwrap_or_default());
     while let Some(node) = environment.node() {
-        let (effects, has_more) = (node.flush_effects(now)?, node.has_more_effects());
-        for (request, refusal) in node.take_refusals() {
-            environment.refuse(request, refusal);
-        }
+        let (effects, has_more) = (node.flush(now)?, node.has_more_effects());
         execute_effects(environment, effects);
         if !has_more {
             break;
@@ -66,8 +63,13 @@ pub fn run_round(environment: &mut impl Environment) -> Result<(), Error> {
 
 fn execute_effects(environment: &mut impl Environment, effects: Vec<Effect>) {
     for effect in effects {
-        if environment.node().is_some() {
-            environment.carry_out(effect);
+        let Some(node) = environment.node() else { continue };
+        match effect {
+            Effect::Tell { request, told: ClientReply::Refused(message) } => {
+                let refusal = Refusal::new(node.refusal_kind(request), message);
+                environment.refuse(request, refusal);
+            }
+            other => environment.carry_out(other),
         }
     }
 }

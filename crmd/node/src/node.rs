@@ -9,7 +9,7 @@ mod requests;
 
 use std::collections::BTreeSet;
 
-use rota_protocol::refusal::Refusal;
+use rota_protocol::refusal::RefusalKind;
 use rota_replica::{self as replica, LogStore, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
@@ -176,14 +176,20 @@ impl<S: LogStore> Node<S> {
 
     /// Queues log writes, applies committed entries, and returns all effects in execution order. If
     /// [`Self::has_more_effects`], it returns only the answers to clients, so that they do not wait for the transition that
-    /// their change causes. Deliver [`Self::take_refusals`] before the effects.
+    /// their change causes.
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    pub fn flush_effects(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
+    pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
         // Bounds the flush loop: applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
         (self.cx.now, self.has_more_effects) = (now, false);
+        self.cx.refusal_kinds.retain(|(id, _)| {
+            self.cx
+                .effects
+                .iter()
+                .any(|it| matches!(it, Effect::Tell { request, .. } if request == id))
+        });
         for _ in 0..ROUNDS_MAX {
             let mut events = Vec::new();
             self.cx.replica.flush(&mut events)?;
@@ -192,7 +198,7 @@ impl<S: LogStore> Node<S> {
             self.proposer.answer_no_ops(&mut self.cx);
             let is_answer = |effect: &mut Effect| matches!(effect, Effect::Tell { .. });
             let answers: Vec<Effect> = self.cx.effects.extract_if(.., is_answer).collect();
-            if !answers.is_empty() || !self.cx.refusals.is_empty() {
+            if !answers.is_empty() {
                 self.has_more_effects = true;
                 return Ok(answers);
             }
@@ -209,9 +215,13 @@ impl<S: LogStore> Node<S> {
         Ok(effects)
     }
 
-    /// The client requests that were refused since the last call.
-    pub fn take_refusals(&mut self) -> Vec<(RequestId, Refusal)> {
-        self.cx.refusals.drain(..).map(|(request, error)| (request, error.to_refusal())).collect()
+    /// Why a request was refused by an effect of the last flush.
+    pub(crate) fn refusal_kind(&self, request: RequestId) -> RefusalKind {
+        self.cx
+            .refusal_kinds
+            .iter()
+            .find(|(id, _)| *id == request)
+            .map_or(RefusalKind::Other, |(_, kind)| *kind)
     }
 
     /// Expires Raft's peer contacts after a long event loop stall. Raft counts ticks, so it would otherwise rely on a
