@@ -5,6 +5,7 @@
 
 mod cluster;
 mod fence;
+mod on_fail;
 mod resource;
 
 pub use crate::compat::options_aliases::*;
@@ -12,6 +13,7 @@ pub use crate::typed_options::*;
 pub use crate::value::{parse_bool, parse_duration, parse_score};
 pub use cluster::CLUSTER;
 pub use fence::FENCE_DEVICE;
+pub use on_fail::FailurePolicy;
 pub use resource::{META, OPERATION};
 
 use crate::Text;

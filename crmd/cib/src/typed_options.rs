@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::constraint::Role;
 use crate::evaluate::ResolvedValues;
-use crate::options::{CLUSTER, META, OPERATION, OptionSpec, OptionType};
+use crate::options::{CLUSTER, FailurePolicy, META, OPERATION, OptionSpec, OptionType};
 use crate::value::{lenient_integer, lenient_score, parse_bool, parse_duration, parse_timeout};
 use crate::{Score, Text};
 
@@ -261,6 +261,9 @@ pub const INTERLEAVE: TypedOption<bool> = TypedOption::new(META, &["interleave"]
 
 /// `timeout`.
 pub const TIMEOUT: TypedOption<Duration> = TypedOption::new(OPERATION, &["timeout"], timeout_value);
+/// `on-fail`.
+pub const ON_FAIL: TypedOption<FailurePolicy> =
+    TypedOption::new(OPERATION, &["on-fail"], |_, text| FailurePolicy::parse(text));
 /// `enabled`.
 pub const ENABLED: TypedOption<bool> = TypedOption::new(OPERATION, &["enabled"], bool_value);
 /// `record-pending`.

@@ -190,3 +190,63 @@ fn misleading_meta_values_produce_warnings() {
     assert!(warnings(meta_xml("failure-timeout", "1h30m")).contains("failure-timeout"));
     assert_eq!(warnings(meta_xml("failure-timeout", "10 MIN")), "");
 }
+
+fn stop_xml(attributes: &str) -> String {
+    format!(r#"<operations><op id="s" name="stop" interval="0" {attributes}/></operations>"#)
+}
+
+/// The `on-fail` that the instance table receives with a stop.
+fn on_fail_of_stop(attributes: &str, default: &str) -> Option<String> {
+    let case = ClusterFixture {
+        primitive_body: meta_xml("target-role", "Stopped") + &stop_xml(attributes),
+        op_defaults: nvpair_xml("on-fail", default),
+        history: history_xml("start", 0, 10),
+        ..ClusterFixture::default()
+    };
+    let stop = case.plan().graph.actions.into_iter().find_map(|action| match action.task {
+        Task::Resource(op) if op.operation == "stop" => Some(op),
+        _ => None,
+    });
+    let mut meta = stop.unwrap().meta.into_iter();
+    meta.find(|(name, _)| name == "CRM_meta_on_fail").map(|(_, value)| value.to_string())
+}
+
+#[test]
+fn an_action_carries_the_on_fail_that_the_scheduler_applies() {
+    for inapplicable in ["ignore", "Ignore", "nothing", "demote", "standby"] {
+        assert_eq!(on_fail_of_stop("", inapplicable), None, "{inapplicable}");
+    }
+    assert_eq!(on_fail_of_stop("", "Fence").as_deref(), Some("fence"));
+    assert_eq!(on_fail_of_stop("on-fail='Ignore'", "block").as_deref(), Some("ignore"));
+}
+
+#[test]
+fn only_the_stop_operation_itself_can_ignore_a_failed_stop() {
+    let starts_again = |primitive_body: String| {
+        let case = ClusterFixture {
+            primitive_body,
+            op_defaults: nvpair_xml("on-fail", "ignore"),
+            history: history_xml("stop", 1, 10),
+            ..ClusterFixture::default()
+        };
+        case.timeout("start").is_some()
+    };
+    assert!(!starts_again(String::new()));
+    assert!(!starts_again(stop_xml("")));
+    assert!(starts_again(stop_xml("on-fail='ignore'")));
+}
+
+#[test]
+fn on_fail_is_case_insensitive() {
+    for (value, fences) in [("block", false), ("Block", false), ("FENCE", true)] {
+        let case = ClusterFixture {
+            options: nvpair_xml("stonith-enabled", "true"),
+            primitive_body: stop_xml(&format!("on-fail='{value}'")),
+            history: history_xml("stop", 1, 10),
+            ..ClusterFixture::default()
+        };
+        let actions = case.plan().graph.actions;
+        let is_fenced = actions.iter().any(|it| matches!(it.task, Task::Fence { .. }));
+        assert_eq!(is_fenced, fences, "{value}");
+    }
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rota_cib::options::FailurePolicy;
 use rota_executor::action_request::ActionRequest;
 use rota_executor::{Definition, Intent};
 use rota_ids::{Incarnation, NodeId, NodeName, OpKind, Text};
@@ -38,7 +39,8 @@ impl DispatchRequest {
             id: request.id.into(),
             op,
             definition: definition.map(Arc::new),
-            ignores_failure: matches!(request.on_fail(), Some("ignore" | "nothing")),
+            ignores_failure: request.on_fail().and_then(FailurePolicy::parse)
+                == Some(FailurePolicy::Ignore),
             is_stale: false,
             payload: Arc::new(request),
         };

@@ -24,6 +24,7 @@ mod random_faults;
 mod recovery_races;
 mod regressions;
 mod remotes;
+mod resource_options;
 mod role_failures;
 mod seeds;
 mod single_faults;

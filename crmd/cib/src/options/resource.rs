@@ -1,7 +1,7 @@
 //! Options of resources (meta attributes) and of their operations.
 
-use super::OptionSpec;
 use super::OptionType::{Choice, Duration, Integer, Score, Text, Truth};
+use super::{FailurePolicy, OptionSpec};
 
 /// Meta attributes of resources of all kinds.
 pub const META: &[OptionSpec] = &[
@@ -125,16 +125,7 @@ pub const OPERATION: &[OptionSpec] = &[
     ),
     OptionSpec::new(
         "on-fail",
-        Choice(&[
-            "ignore",
-            "block",
-            "demote",
-            "stop",
-            "restart",
-            "standby",
-            "fence",
-            "restart-container",
-        ]),
+        Choice(&FailurePolicy::NAMES),
         "",
         "The response to a failure; by default restart, and for a stop fence (block if fencing is disabled)",
     ),

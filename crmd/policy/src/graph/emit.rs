@@ -305,9 +305,14 @@ fn meta_variables(
         crate::nvset_resolver::get(&world.rscs[rid].meta.pairs, "container-attribute-target");
     meta.extend(target.map(|it| ("CRM_meta_container_attribute_target".into(), it.clone())));
     let options = world.op_conf(rid, name, act.interval_ms).into_iter().flat_map(|op| &op.options);
-    for (n, v) in options.filter(|(n, _)| n == "on-fail" || n == "role") {
-        meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));
-    }
+    meta.extend(options.filter_map(|(option, value)| match option.as_str() {
+        "on-fail" => {
+            let policy = world.failure_policy(rid, name, act.interval_ms)?;
+            Some(("CRM_meta_on_fail".into(), policy.as_str().into()))
+        }
+        "role" => Some(("CRM_meta_role".into(), value.clone())),
+        _ => None,
+    }));
     meta.extend(act.details.iter().flat_map(|extra| extra.meta.iter().cloned()));
     meta
 }

@@ -1,6 +1,7 @@
 //! Fail counts, and the clearing of failures that have expired or belong to an old definition.
 
 use rota_cib::Text;
+use rota_cib::options::FailurePolicy;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::value::lenient_integer;
 use rota_ids::OpKind;
@@ -9,7 +10,6 @@ use rustc_hash::FxHashMap;
 use super::on_fail::on_fail;
 use super::summary::{OnFail, status, target_rc};
 use crate::model::{FailCount, HistoryCleanup, NodeIdx, OpConf, ResourceIdx, Rsc, WorkingSet};
-use crate::nvset_resolver::get;
 
 /// Fail counts of one node.
 pub(super) struct FailCounts {
@@ -157,7 +157,9 @@ pub(super) fn has_blocking_failure(
     history: &ResourceHistory,
 ) -> bool {
     let Some(conf) = world.conf(rid) else { return false };
-    let blocks = |op: &&OpConf<'_>| get(&op.options, "on-fail").is_some_and(|v| v == "block");
+    let blocks = |op: &&OpConf<'_>| {
+        world.failure_policy(rid, &op.name, op.interval_ms) == Some(FailurePolicy::Block)
+    };
     conf.ops.iter().filter(blocks).any(|op| {
         history.operations.iter().any(|o| {
             o.operation == op.name

@@ -1,14 +1,13 @@
 //! Determines the response to a failed operation (`on-fail`).
 
 use rota_cib::constraint::Role;
+use rota_cib::options::FailurePolicy;
 use rota_cib::status::OperationRecord;
 use rota_ids::{NodeName, OpKind, Text};
 
 use super::migration::{unpack_failed_migrate_from, unpack_failed_migrate_to};
 use super::summary::{HistorySummary, OnFail, active_role, status};
 use crate::model::{BanReason, FencingExemption, NodeIdx, ResourceIdx, WorkingSet};
-use crate::nvset_resolver::get;
-use crate::options::LiveRule;
 
 /// The configured response to a failure, except where fencing would be useless or would cost quorum.
 pub(crate) fn on_fail(
@@ -67,51 +66,23 @@ fn was_not_executed(op: &OperationRecord) -> bool {
 
 /// The configured `on-fail` of an operation, or its default.
 fn configured_on_fail(world: &WorkingSet<'_>, rid: ResourceIdx, op: &OperationRecord) -> OnFail {
-    let kind = op.kind();
-    let conf = world.op_conf(rid, &op.operation, op.interval_ms);
-    let configured = match conf {
-        Some(conf) => get(&conf.options, "on-fail").cloned(),
-        // A default of `ignore` does not apply to stops, or a resource that failed to stop would also start elsewhere.
-        None => {
-            get(&world.op_defaults(rid, &op.operation, op.interval_ms), "on-fail").cloned().filter(
-                |policy| kind != OpKind::Stop || !matches!(policy.as_str(), "ignore" | "nothing"),
-            )
-        }
-    };
-    // The operations that allow `on-fail=demote` ("Pacemaker Explained", "Operation Properties").
-    let is_of_promoted = kind == OpKind::Promote
-        || kind == OpKind::Monitor
-            && op.interval_ms > 0
-            && conf.is_some_and(|conf| conf.role == Some(Role::Promoted));
     let fencing = world.props.fencing_enabled;
-    // Ignore values that are invalid for the action, so that a mistake does not leave a service down.
-    let value = match configured.as_deref() {
-        Some("block") => Some(OnFail::Block),
-        Some("fence") if fencing => Some(OnFail::Fence),
-        Some("fence") if kind == OpKind::Stop => Some(OnFail::Block),
-        Some("fence") => Some(OnFail::Stop),
-        Some("standby") if kind != OpKind::Stop => Some(OnFail::Standby),
-        // Ignoring a failed demote would allow a second promoted instance.
-        Some("ignore" | "nothing")
-            if kind == OpKind::Demote && world.options.applies(LiveRule::CompleteRecovery) =>
-        {
-            None
+    match world.failure_policy(rid, &op.operation, op.interval_ms) {
+        // Another stop cannot recover from a failed stop.
+        Some(FailurePolicy::Fence | FailurePolicy::Stop) if op.kind() == OpKind::Stop => {
+            if fencing { OnFail::Fence } else { OnFail::Block }
         }
-        Some("ignore" | "nothing") => Some(OnFail::Ignore),
-        Some("migrate" | "ban") => Some(OnFail::Ban),
-        Some("stop") => Some(OnFail::Stop),
-        Some("restart") => Some(OnFail::Recover),
-        Some("restart-container") if world.rscs[rid].container.is_some() => {
-            Some(OnFail::RestartContainer)
-        }
-        Some("demote") if is_of_promoted => Some(OnFail::Demote),
-        Some(_) | None => None,
-    };
-    // `on-fail=stop` cannot recover from a failed stop.
-    if kind == OpKind::Stop && value == Some(OnFail::Stop) {
-        return if fencing { OnFail::Fence } else { OnFail::Block };
+        Some(FailurePolicy::Fence) if fencing => OnFail::Fence,
+        Some(FailurePolicy::Fence | FailurePolicy::Stop) => OnFail::Stop,
+        Some(FailurePolicy::Restart) => OnFail::Recover,
+        Some(FailurePolicy::Block) => OnFail::Block,
+        Some(FailurePolicy::Standby) => OnFail::Standby,
+        Some(FailurePolicy::Ignore) => OnFail::Ignore,
+        Some(FailurePolicy::Ban) => OnFail::Ban,
+        Some(FailurePolicy::RestartContainer) => OnFail::RestartContainer,
+        Some(FailurePolicy::Demote) => OnFail::Demote,
+        Some(_) | None => default_on_fail(world, rid, op),
     }
-    value.unwrap_or_else(|| default_on_fail(world, rid, op))
 }
 
 /// The response to a failure if `on-fail` is not set.

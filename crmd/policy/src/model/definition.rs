@@ -106,6 +106,8 @@ pub(crate) struct OpConf<'a> {
     pub role: Option<Role>,
     /// Whether the operation is enabled.
     pub enabled: bool,
+    /// Whether the operation itself sets `on-fail`, rather than `op_defaults`.
+    pub sets_on_fail: bool,
     /// Options of the operation: attributes, meta sets, op_defaults.
     pub options: NvPairs,
     /// The configured element; `None` for an implicit operation.

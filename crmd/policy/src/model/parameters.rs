@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use rota_cib::Text;
-use rota_cib::options::TIMEOUT;
+use rota_cib::constraint::Role;
+use rota_cib::options::{FailurePolicy, ON_FAIL, TIMEOUT};
 use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 
 use crate::model::{NodeIdx, OpConf, ResourceIdx, WorkingSet};
 use crate::nvset_resolver::{NvPairs, RuleInputs, get, parse_timeout_millis, to_millis};
+use crate::options::LiveRule;
 
 /// An operation of a resource, with all that its parameters depend on.
 #[derive(Clone, Copy)]
@@ -88,6 +90,37 @@ impl<'a> WorkingSet<'a> {
         let defaults: Vec<_> = self.cib.config.op_defaults.iter().collect();
         self.resolver.resolve_into(&defaults, None, &context, &mut options);
         options
+    }
+
+    /// The `on-fail` of an operation, for the scheduler and the instance table alike. A value that is invalid for the
+    /// operation counts as unset, so that a mistake does not leave a service down.
+    pub(crate) fn failure_policy(
+        &self,
+        rid: ResourceIdx,
+        name: &str,
+        interval_ms: u32,
+    ) -> Option<FailurePolicy> {
+        let conf = self.op_conf(rid, name, interval_ms);
+        let policy = match conf {
+            Some(conf) => ON_FAIL.get(&conf.options),
+            None => ON_FAIL.get(&self.op_defaults(rid, name, interval_ms)),
+        }?;
+        let applies = match (policy, OpKind::from_name(name)) {
+            // A resource that failed to stop would also start elsewhere, so a default is not enough.
+            (FailurePolicy::Ignore, OpKind::Stop) => conf.is_some_and(|it| it.sets_on_fail),
+            // Ignoring a failed demote would allow a second promoted instance.
+            (FailurePolicy::Ignore, OpKind::Demote) => {
+                !self.options.applies(LiveRule::CompleteRecovery)
+            }
+            (FailurePolicy::Standby, OpKind::Stop) => false,
+            (FailurePolicy::RestartContainer, _) => self.rscs[rid].container.is_some(),
+            (FailurePolicy::Demote, OpKind::Monitor) => {
+                interval_ms > 0 && conf.is_some_and(|it| it.role == Some(Role::Promoted))
+            }
+            (FailurePolicy::Demote, kind) => kind == OpKind::Promote,
+            _ => true,
+        };
+        applies.then_some(policy)
     }
 
     /// Timeout of an operation in milliseconds, as configured or by default.

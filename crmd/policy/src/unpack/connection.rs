@@ -207,6 +207,7 @@ pub(crate) fn add_connection(
         interval_ms: interval,
         role: None,
         enabled: true,
+        sets_on_fail: false,
         options: vec![("timeout".into(), timeout.into())],
         source: None,
         is_duplicate: false,

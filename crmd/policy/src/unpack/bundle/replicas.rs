@@ -279,6 +279,7 @@ fn add_implicit_primitive(
             interval_ms,
             role: None,
             enabled: true,
+            sets_on_fail: false,
             options,
             source: None,
             is_duplicate: false,

@@ -4,7 +4,7 @@ use std::iter::once;
 
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
-use rota_cib::options::{ENABLED, ROLE};
+use rota_cib::options::{ENABLED, ON_FAIL, ROLE};
 use rota_cib::resource::{AgentClass, CloneChild, Operation, Primitive, Resource};
 use rota_cib::{Cib, Text};
 
@@ -114,6 +114,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
         };
         let sets: Vec<_> = source.meta.iter().collect();
         self.world.resolver.resolve_into(&sets, None, &context, &mut options);
+        let sets_on_fail = ON_FAIL.raw_value(&options).is_some();
         let defaults: Vec<_> = self.world.cib.config.op_defaults.iter().collect();
         self.world.resolver.resolve_into(&defaults, None, &context, &mut options);
         OpConf {
@@ -121,6 +122,7 @@ impl<'a> ResourceBuilder<'_, 'a> {
             interval_ms,
             role: ROLE.get(&options),
             enabled: ENABLED.get_or_default(&options),
+            sets_on_fail,
             options,
             source: Some(source),
             is_duplicate: false,

@@ -1,0 +1,85 @@
+//! The scheduler, the transition checker and the admission check agree on what resource options mean.
+
+use rota_cib::Config;
+use rota_cib::change::{Change, Configure};
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::resource::Resource;
+use rota_sim::agent_models::AgentModel;
+use rota_sim::agents::AgentFault;
+use rota_sim::bmc::BmcBehaviour;
+use rota_sim::clock::SECOND;
+use rota_sim::resources::{ResourceKind, ResourceSpec};
+use rota_sim::world::World;
+
+use crate::common::{
+    add_constraints, assert_no_violation, assert_within, cluster, log_tail, sole_host,
+};
+
+fn configure(world: &mut World, edit: impl FnOnce(&mut Config)) {
+    let before = world.cib().unwrap().config.clone();
+    let mut after = before.clone();
+    edit(&mut after);
+    let edits = rota_cib::change::diff(&before, &after);
+    world.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
+    world.run_for(10 * SECOND);
+}
+
+fn set_option(sets: &mut Vec<NvSet>, name: &str, value: &str) {
+    sets.retain(|set| set.id.as_deref() != Some(name));
+    sets.iter_mut().for_each(|set| set.pairs.retain(|it| it.name.as_deref() != Some(name)));
+    let pair = NvPair {
+        id: Some(format!("{name}-value").into()),
+        name: Some(name.into()),
+        value: Some(value.into()),
+        ..NvPair::default()
+    };
+    sets.push(NvSet { id: Some(name.into()), pairs: vec![pair], ..NvSet::default() });
+}
+
+/// Sets a meta attribute of a primitive or a top-level resource.
+fn set_meta(world: &mut World, id: &str, name: &str, value: &str) {
+    configure(world, |config| {
+        if let Some(top) = config.resources.iter_mut().find(|it| it.id() == id) {
+            return set_option(top.meta_mut(), name, value);
+        }
+        let mut primitives = config.resources.iter_mut().flat_map(Resource::primitives_mut);
+        set_option(&mut primitives.find(|it| it.id == id).unwrap().meta, name, value);
+    });
+}
+
+fn cluster_with(id: &'static str, kind: ResourceKind) -> World {
+    cluster(vec![ResourceSpec::new(id, kind)], Vec::new())
+}
+
+fn promotable_cluster() -> World {
+    cluster(vec![ResourceSpec::promotable("pg", AgentModel::Stateful)], Vec::new())
+}
+
+fn add_location(world: &mut World, id: &str, host: usize, score: &str) {
+    let node = world.name(host);
+    let xml = format!("<rsc_location id='on-{node}' rsc='{id}' node='{node}' score='{score}'/>");
+    add_constraints(world, &xml);
+}
+
+fn lose_host_and_bmc(world: &mut World, host: usize) {
+    world.hosts[host].card = BmcBehaviour::Dead;
+    world.power_off(host);
+}
+
+#[track_caller]
+fn assert_no_refusal(world: &World) {
+    assert_no_violation(world);
+    assert_eq!(world.checks.not_admitted, 0, "{}", log_tail(world));
+}
+
+#[test]
+fn a_default_of_on_fail_ignore_does_not_hide_a_failed_stop() {
+    let mut world = cluster_with("db", ResourceKind::Single);
+    configure(&mut world, |config| set_option(&mut config.op_defaults, "on-fail", "ignore"));
+    let host = sole_host(&world, "db");
+    world.inject_one_shot_fault(host, "db", "stop", AgentFault::Fail);
+    add_location(&mut world, "db", host, "-INFINITY");
+    world.run_for(30 * SECOND);
+    assert_no_refusal(&world);
+    assert_ne!(sole_host(&world, "db"), host);
+}
