@@ -106,9 +106,16 @@ impl OptionSpec {
         std::iter::once(self.name).chain(self.aliases.iter().copied())
     }
 
-    /// The option's value in resolved sets, under its name or any alias.
+    /// Whether one of its names is an underscore spelling, which has no effect since schema 3.0.
+    pub(crate) fn is_obsolete_spelling(&self, name: &str) -> bool {
+        name != self.name && name.contains('_')
+    }
+
+    /// The option's value in resolved sets, under its name or any alias that has an effect.
     pub fn value_in<'a>(&self, resolved: &ResolvedValues<'a>) -> Option<&'a Text> {
-        self.names().find_map(|name| resolved.get(name))
+        self.names()
+            .filter(|name| !self.is_obsolete_spelling(name))
+            .find_map(|name| resolved.get(name))
     }
 }
 

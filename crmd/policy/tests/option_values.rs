@@ -250,3 +250,12 @@ fn on_fail_is_case_insensitive() {
         assert_eq!(is_fenced, fences, "{value}");
     }
 }
+
+#[test]
+fn an_underscore_spelling_has_no_effect_and_produces_a_warning() {
+    let primitive_body = meta_xml("is_managed", "false");
+    let case = ClusterFixture { primitive_body, ..ClusterFixture::default() };
+    assert!(case.timeout("start").is_some());
+    let findings = rota_cib::validate::validate(&case.cib().config);
+    assert!(findings.iter().any(|it| it.to_string().contains("is-managed")));
+}

@@ -65,6 +65,10 @@ fn check_option(
     findings: &mut Findings,
 ) {
     match find(table, name) {
+        Some(spec) if spec.is_obsolete_spelling(name) => {
+            let near = Some(spec.name.into());
+            findings.warning(owner, Problem::UnknownOption { name: name.into(), near });
+        }
         Some(spec) if spec.kind.accepts(value) || value == "#default" => {}
         Some(spec) => {
             let (name, value) = (name.into(), value.into());
