@@ -6,6 +6,7 @@
 mod compat;
 mod constraints;
 mod cycles;
+mod meta;
 mod promoted_max;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -344,10 +345,12 @@ fn check_multiple_active(
                         _ => false,
                     }
             });
-            // With fencing disabled, an offline node is assumed to run nothing.
-            let unfenced = !fencing_enabled && is_member_online(cib, &state.uname) == Some(false);
-            let left = unfenced || state.expected.as_deref() == Some("down");
-            if !safe && !left {
+            // An offline node is assumed to run nothing, unless the resource requires fencing.
+            let is_disregarded = || {
+                is_member_online(cib, &state.uname) == Some(false)
+                    && (!fencing_enabled || meta::may_skip_fencing(&cib.config, &op.resource))
+            };
+            if !safe && state.expected.as_deref() != Some("down") && !is_disregarded() {
                 findings.push(Finding::MayBeActive {
                     action: action.id,
                     resource: op.resource.clone(),

@@ -83,3 +83,44 @@ fn a_default_of_on_fail_ignore_does_not_hide_a_failed_stop() {
     assert_no_refusal(&world);
     assert_ne!(sole_host(&world, "db"), host);
 }
+
+#[test]
+fn requires_decides_whether_recovery_waits_for_fencing() {
+    for (requires, instances) in [("quorum", 1), ("Nothing", 1), ("fencing", 0)] {
+        let mut world = cluster_with("db", ResourceKind::Single);
+        set_meta(&mut world, "db", "requires", requires);
+        let host = sole_host(&world, "db");
+        lose_host_and_bmc(&mut world, host);
+        world.run_for(20 * SECOND);
+        let hosts = world.active_hosts("db");
+        assert_eq!(hosts.len(), instances, "{requires}\n{}", log_tail(&world));
+        // Later transitions see it on both nodes.
+        add_location(&mut world, "db", host, "1");
+        let has_changed = world.run_until_true(40 * SECOND, |it| it.active_hosts("db") != hosts);
+        assert!(!has_changed, "{requires}\n{}", log_tail(&world));
+        assert_no_refusal(&world);
+    }
+}
+
+#[test]
+fn requires_does_not_allow_a_promotion_before_fencing() {
+    let mut world = promotable_cluster();
+    set_meta(&mut world, "pg-clone", "requires", "nothing");
+    let host = world.promoted_hosts("pg")[0];
+    lose_host_and_bmc(&mut world, host);
+    world.run_for(30 * SECOND);
+    assert!(world.promoted_hosts("pg").is_empty(), "{}", log_tail(&world));
+    assert_no_refusal(&world);
+}
+
+#[test]
+fn requires_does_not_skip_the_fencing_for_a_failed_stop() {
+    let mut world = cluster_with("db", ResourceKind::Single);
+    set_meta(&mut world, "db", "requires", "quorum");
+    let host = sole_host(&world, "db");
+    world.inject_one_shot_fault(host, "db", "stop", AgentFault::Fail);
+    add_location(&mut world, "db", host, "-INFINITY");
+    world.run_for(30 * SECOND);
+    assert_no_refusal(&world);
+    assert_ne!(sole_host(&world, "db"), host);
+}

@@ -114,7 +114,8 @@ impl MetaAttributes<'_> {
     }
 
     fn requires_fencing(&self) -> bool {
-        self.values(&["requires"]).all(|it| it != "quorum" && it != "nothing")
+        self.values(&["requires"])
+            .all(|it| !matches!(it.to_lowercase().as_str(), "quorum" | "nothing"))
     }
 
     fn max_value(&self, names: &[&str]) -> Option<u32> {

@@ -134,7 +134,7 @@ impl Dispatcher {
             .filter(|it| state.instance_table().is_some_and(|table| table.has_host(*it)));
         let mut disregarded: Vec<NodeId> = absent.filter(|_| is_exclusive).chain(remotes).collect();
         if !disregarded.is_empty()
-            && configured.requires_fencing
+            && (configured.requires_fencing || op == Op::Promote)
             && rota_policy::is_fencing_enabled(&state.cib, context.now.wall, zone)
         {
             disregarded.clear();

@@ -1,10 +1,11 @@
 //! Actions that fencing implies, and actions that wait for it.
 
 use crate::assign::Assignment;
-use crate::model::{NodeIdx, Requires, ResourceIdx};
+use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, edge};
+use crate::schedule::probe::{is_state_known, needs_probe};
 
-/// Turns stops and demotes on a fenced node into pseudo-actions that follow the fencing.
+/// Turns stops and demotes on a fenced node into pseudo-actions that follow the fencing, if they require it.
 pub(super) fn imply_stops(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -21,18 +22,19 @@ pub(super) fn imply_stops(
                 act.runnable = true;
                 act.optional = false;
                 let stops = act.kind == ActionKind::Stop;
-                // The implied stop of a fence device need not wait for the fencing.
-                let is_device = world.is_fence_device(rid);
-                let device = if is_device { edge::NOT_IN_GRAPH } else { edge::ORDER };
+                let awaits_fencing = stop_awaits_fencing(world, rid, nid);
+                let ordering = if awaits_fencing { edge::ORDER } else { edge::NOT_IN_GRAPH };
                 acts.order(
                     fence,
                     aid,
-                    edge::IMPLIES_THEN | edge::BLOCKS_THEN | edge::NO_REASON | device,
+                    edge::IMPLIES_THEN | edge::BLOCKS_THEN | edge::NO_REASON | ordering,
                 );
                 // Stops on other nodes also follow the fencing, unless the resource failed there and is being
                 // recovered. So does the stop of its group or clone.
-                for stop in
-                    acts.find_all(rid, ActionKind::Stop).into_iter().filter(|_| stops && !is_device)
+                for stop in acts
+                    .find_all(rid, ActionKind::Stop)
+                    .into_iter()
+                    .filter(|_| stops && awaits_fencing)
                 {
                     let failed = &world.rscs[rid].must_stop_on;
                     let is_recovering =
@@ -44,7 +46,7 @@ pub(super) fn imply_stops(
                     }
                 }
                 let collective =
-                    if stops && !is_device { outermost_collective(world, rid) } else { None };
+                    if stops && awaits_fencing { outermost_collective(world, rid) } else { None };
                 for stop in
                     collective.map(|r| acts.find_all(r, ActionKind::Stop)).into_iter().flatten()
                 {
@@ -66,6 +68,20 @@ pub(super) fn imply_stops(
     }
 }
 
+/// Whether a resource counts as stopped on a node only once that node is fenced.
+fn stop_awaits_fencing(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let (rsc, node) = (&world.rscs[rid], &world.nodes[nid]);
+    // The resources behind a connection or inside a container may require fencing.
+    let hosts_resources = rsc.remote_node.is_some() || !rsc.contained.is_empty();
+    // An online node still runs its resources, for example after a failed stop.
+    let is_lost = !node.status.online && node.kind != NodeType::Guest;
+    let may_skip_fencing = matches!(rsc.meta.requires, Requires::Nothing | Requires::Quorum)
+        && is_lost
+        && !hosts_resources
+        && !rsc.promotable;
+    !may_skip_fencing && !world.is_fence_device(rid)
+}
+
 /// The outermost clone or group that contains a resource.
 pub(super) fn outermost_collective(
     world: &Assignment<'_>,
@@ -76,7 +92,7 @@ pub(super) fn outermost_collective(
     Some(parent(first).unwrap_or(first))
 }
 
-/// Orders starts and promotions after the fencing, according to each resource's `requires`.
+/// Orders promotions after the fencing, and starts according to each resource's `requires`.
 pub(super) fn order_starts_after_fencing(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -85,26 +101,28 @@ pub(super) fn order_starts_after_fencing(
 ) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
-        if !rsc.is_primitive() {
+        // Among thousands of compute hosts one is often lost, and its fence device may be dead.
+        if !rsc.is_primitive() || world.nodes[nid].is_native_remote && !may_run_on(world, rid, nid)
+        {
             continue;
         }
-        let waits = match rsc.meta.requires {
-            // Unrelated resources do not wait for a remote node: among thousands, one is often lost and unfenceable.
-            _ if world.nodes[nid].is_native_remote && !may_run_on(world, rid, nid) => false,
+        let start_waits = match rsc.meta.requires {
             Requires::Fencing | Requires::Unfencing => true,
             Requires::Quorum => {
-                !rsc.known_on.contains(&nid) && world.placement[rid].scores[nid].is_candidate
+                // As in Pacemaker, a member of a cloned group counts only its own history.
+                let in_group = rsc.parent.is_some_and(|parent| world.rscs[parent].is_group());
+                let is_known =
+                    rsc.known_on.contains(&nid) || !in_group && is_state_known(world, rid, nid);
+                !is_known && world.placement[rid].scores[nid].is_candidate
             }
             Requires::Nothing => false,
         };
-        if !waits {
-            continue;
-        }
-        for verb in [ActionKind::Start, ActionKind::Promote] {
-            for aid in acts.find_all(rid, verb) {
-                if rsc.meta.requires != Requires::Quorum || verb == ActionKind::Start {
-                    acts.order(fence, aid, edge::BLOCKS_THEN);
-                }
+        let promotion_waits = world.props.fencing_enabled;
+        for (verb, waits) in
+            [(ActionKind::Start, start_waits), (ActionKind::Promote, promotion_waits)]
+        {
+            for aid in acts.find_all(rid, verb).into_iter().filter(|_| waits) {
+                acts.order(fence, aid, edge::BLOCKS_THEN);
             }
         }
     }
@@ -114,6 +132,5 @@ pub(super) fn order_starts_after_fencing(
 fn may_run_on(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
     let owner = world.instance_owner(rid).unwrap_or(rid);
     world.nodes[nid].running.iter().any(|&it| world.instance_owner(it).unwrap_or(it) == owner)
-        || world.nodes[nid].discovery_enabled
-            && crate::schedule::probe::needs_probe(world, rid, nid)
+        || world.nodes[nid].discovery_enabled && needs_probe(world, rid, nid)
 }
