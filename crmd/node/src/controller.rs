@@ -10,7 +10,6 @@
 //! Events enter through `Controller::step`. The state is split into components with private fields; `scheduling` tracks
 //! the phase of the scheduler run.
 
-mod admission_limits;
 mod dispatch;
 mod execution;
 mod fencing;

@@ -19,7 +19,7 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, OpKind, Term, Text, WallTime};
 pub use rota_policy::{Cancellation, Cancelled};
-use rota_policy::{Options, Plan, plan_since};
+use rota_policy::{ConfiguredLimits, Options, Plan, plan_with_limits};
 pub use rota_status::SchedulerContext;
 use rota_transition::executor::Limits;
 use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
@@ -77,6 +77,8 @@ pub struct SchedulerHistory {
     failure_times: FailureTimes,
     /// The instance table (the state of each resource on each node), held only until the job runs.
     instances: Option<Arc<InstanceTable>>,
+    /// The limits for the admission check, unless the scheduler failed.
+    pub(crate) configured_limits: Option<Arc<ConfiguredLimits>>,
 }
 
 /// The input of a scheduler run.
@@ -227,15 +229,16 @@ impl SchedulerJob {
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
         self.lately = std::mem::take(&mut self.lately).with_config(&cib.config);
-        let mut plan = self.compute_plan(&cib, options);
+        let (mut plan, limits) = self.compute_plan(&cib, options);
+        self.lately.configured_limits = Some(Arc::new(limits));
         let when = (self.now, &self.zone);
         let unmanaged = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
         if unmanaged.is_some() {
-            plan = self.compute_plan(&cib, options);
+            plan = self.compute_plan(&cib, options).0;
         }
         let fences = rota_policy::is_fencing_enabled(&cib, self.now, &self.zone);
         let (mut plan, refusal) = rejection::verify_or_reschedule(plan, &mut cib, fences, |cib| {
-            self.compute_plan(cib, options)
+            self.compute_plan(cib, options).0
         });
         // Clear the router: a remote node runs its own logged requests, whichever member is its gateway.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
@@ -287,17 +290,17 @@ impl SchedulerJob {
         }
     }
 
-    fn compute_plan(&self, cib: &Cib, options: &Options) -> Plan {
+    fn compute_plan(&self, cib: &Cib, options: &Options) -> (Plan, ConfiguredLimits) {
         let plan_with = |options: &Options| {
-            plan_since(self.lately.previous_config.as_deref(), cib, self.now, options)
+            plan_with_limits(self.lately.previous_config.as_deref(), cib, self.now, options)
         };
-        let (plan, moves) = (plan_with(options), &self.lately.moves);
+        let ((plan, limits), moves) = (plan_with(options), &self.lately.moves);
         if !moves.are_reverted_by(&plan) && !moves.displaces_unmoved_resource(&plan) {
-            return plan;
+            return (plan, limits);
         }
-        let steady =
+        let (steady, _) =
             plan_with(&Options { returning: moves.temporarily_stopped(&plan), ..options.clone() });
-        if moves.are_reverted_by(&steady) { plan } else { steady }
+        (if moves.are_reverted_by(&steady) { plan } else { steady }, limits)
     }
 
     /// The state after the actions in flight have succeeded, with the instances that await their first promoted

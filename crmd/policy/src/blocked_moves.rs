@@ -27,7 +27,7 @@ pub(crate) fn replan_with_pinned(
         return None;
     }
     let options = Options { held, ..options.clone() };
-    let staying = plan_from_state(unpack_state(cib, now, &options), previous_config, &options);
+    let (staying, _) = plan_from_state(unpack_state(cib, now, &options), previous_config, &options);
     (net_starts(&staying) > net_starts(initial)).then_some((staying, options))
 }
 
@@ -35,7 +35,7 @@ pub(crate) fn replan_with_pinned(
 pub(crate) fn effective_options(cib: &Cib, now: WallTime, options: Options) -> Options {
     let initial = options
         .applies(LiveRule::StayIfMoveBlocked)
-        .then(|| plan_from_state(unpack_state(cib, now, &options), None, &options));
+        .then(|| plan_from_state(unpack_state(cib, now, &options), None, &options).0);
     let found = initial.and_then(|initial| replan_with_pinned(&initial, None, cib, now, &options));
     found.map_or(options, |(_, options)| options)
 }

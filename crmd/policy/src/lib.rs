@@ -16,6 +16,7 @@ mod graph;
 mod history;
 mod input;
 pub mod left_running;
+mod limits;
 mod model;
 mod nvset_resolver;
 pub mod observed;
@@ -36,8 +37,9 @@ pub use current_state::{
     unclean_nodes,
 };
 pub use graph::agent_params;
+pub use limits::{ConfiguredLimits, ResourceLimits};
 pub use options::{Options, Semantics};
-pub use plan::{InstancePlacement, Plan, plan, plan_since};
+pub use plan::{InstancePlacement, Plan, plan, plan_since, plan_with_limits};
 pub use relevant_attributes::depends_on_attribute;
 pub use rota_transition::digest::parameters_digest;
 pub use schedule::fence::{PriorityFencing, priority_fencing};

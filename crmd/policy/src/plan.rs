@@ -10,6 +10,7 @@ use rota_transition::Graph;
 use crate::assign::Assignment;
 use crate::graph::{emit, recovery, summary};
 use crate::input::{SchedulerInput, unpack_state};
+use crate::limits::ConfiguredLimits;
 use crate::model::WorkingSet;
 use crate::options::Options;
 use crate::{assign, blocked_moves, schedule};
@@ -62,9 +63,20 @@ pub fn plan_since(
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    let first = plan_from_state(unpack_state(cib, now, options), previous_config, options);
-    blocked_moves::replan_with_pinned(&first, previous_config, cib, now, options)
-        .map_or(first, |(pinned, _)| pinned)
+    plan_with_limits(previous_config, cib, now, options).0
+}
+
+/// Like [`plan_since`], and also returns the limits that the plan is meant to respect.
+pub fn plan_with_limits(
+    previous_config: Option<&rota_cib::Config>,
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+) -> (Plan, ConfiguredLimits) {
+    let (first, limits) =
+        plan_from_state(unpack_state(cib, now, options), previous_config, options);
+    let pinned = blocked_moves::replan_with_pinned(&first, previous_config, cib, now, options);
+    (pinned.map_or(first, |(pinned, _)| pinned), limits)
 }
 
 /// Runs the scheduler on an unpacked state.
@@ -72,9 +84,10 @@ pub(crate) fn plan_from_state(
     state: WorkingSet<'_>,
     previous_config: Option<&rota_cib::Config>,
     options: &Options,
-) -> Plan {
+) -> (Plan, ConfiguredLimits) {
     let facts = SchedulerInput::with_constraints(state, options);
     let (world, scores) = assign::assign_all(&facts);
+    let limits = ConfiguredLimits::from_assignment(&world);
     let (world, acts) = schedule::schedule_actions(world);
     let mut plan = Plan {
         summary: summary::lines(&world, &acts),
@@ -96,7 +109,7 @@ pub(crate) fn plan_from_state(
             }
         }
     }
-    plan
+    (plan, limits)
 }
 
 fn placements(world: &Assignment<'_>) -> Vec<InstancePlacement> {

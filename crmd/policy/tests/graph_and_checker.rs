@@ -378,3 +378,20 @@ fn referenced_parameter_sets_and_rules_are_evaluated_for_the_node() {
         assert!(params.contains(&("state".into(), "x".into())), "{id}: {params:?}");
     }
 }
+
+#[test]
+fn the_checker_reads_promoted_max_from_the_resource_defaults() {
+    let resources = format!("<master id='c'>{}</master>", dummy_xml("a", ""));
+    let location =
+        |n| format!("<rsc_location id='l{n}' rsc='c' role='Promoted' node='n{n}' score='9'/>");
+    let histories = ["promote", "start"].map(|operation| history_xml("a", operation, 0, ""));
+    let mut cib =
+        cluster("", &resources, &(location(1) + &location(2)), [&histories[0], &histories[1]]);
+    let pair =
+        NvPair { name: Some("promoted-max".into()), value: Some("2".into()), ..NvPair::default() };
+    cib.config.rsc_defaults.push(NvSet { pairs: vec![pair], ..NvSet::default() });
+    let graph = plan(&cib, NOW, &Options::default()).graph;
+    assert_eq!(check(&cib, &graph, true), []);
+    cib.config.rsc_defaults.clear();
+    assert!(matches!(check(&cib, &graph, true)[..], [Finding::MayBePromoted { .. }]));
+}

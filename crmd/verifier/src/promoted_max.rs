@@ -1,11 +1,12 @@
 //! Checks that a transition respects `promoted-max`.
 
-use rota_cib::resource::{CloneChild, Resource};
+use rota_cib::resource::Resource;
 use rota_cib::status::{NodeState, OperationRecord, normalize_degraded_rc};
 use rota_cib::{Cib, Text};
 use rota_ids::{OpKind, strip_instance_suffix};
 use rota_transition::{FenceAction, Graph, Task};
 
+use super::meta::possible_values;
 use super::{Finding, ancestors, is_member_online, probe_expects_stopped};
 
 /// Whether the records of one instance on one node say that it is promoted there.
@@ -20,24 +21,14 @@ fn is_promoted(operations: &[OperationRecord]) -> bool {
     })
 }
 
-/// The cloned primitives, each with its `promoted-max`.
-fn promotion_limits(cib: &Cib) -> Vec<(&str, usize)> {
-    let mut all = Vec::new();
-    for resource in &cib.config.resources {
-        let Resource::Clone(clone) = resource else { continue };
-        let limit = |name: &str| {
-            let values = clone.meta.iter().filter_map(|set| set.get(name));
-            values.map(|value| value.trim().parse().unwrap_or(usize::MAX)).max()
-        };
-        let limit = limit("promoted-max").max(limit("master-max")).unwrap_or(1);
-        match &clone.child {
-            CloneChild::Primitive(primitive) => all.push((primitive.id.as_str(), limit)),
-            CloneChild::Group(group) => {
-                all.extend(group.members.iter().map(|primitive| (primitive.id.as_str(), limit)));
-            }
-        }
-    }
-    all
+/// The `promoted-max` of a cloned primitive.
+fn promotion_limit(cib: &Cib, id: &str) -> Option<usize> {
+    let mut clones = cib.config.resources.iter().filter(|it| matches!(it, Resource::Clone(_)));
+    let clone = clones.find(|clone| clone.primitives().into_iter().any(|it| it.id == id))?;
+    let values = ["promoted-max", "master-max"]
+        .into_iter()
+        .flat_map(|name| possible_values(&cib.config, vec![clone.meta().iter().collect()], name));
+    Some(values.map(|value| value.trim().parse().unwrap_or(usize::MAX)).max().unwrap_or(1))
 }
 
 /// Reports promotions that would exceed `promoted-max`, because no demote, stop, probe or fencing precedes them.
@@ -47,12 +38,12 @@ pub(super) fn check_promotions(
     fencing_enabled: bool,
     findings: &mut Vec<Finding>,
 ) {
-    let promotables = promotion_limits(cib);
     for action in &graph.actions {
         let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
         let resource = op.primitive_id();
-        let limit = promotables.iter().find(|(id, _)| *id == resource).map(|(_, limit)| *limit);
-        let Some(limit) = limit.filter(|_| op.kind() == OpKind::Promote) else { continue };
+        if op.kind() != OpKind::Promote {
+            continue;
+        }
         let before = ancestors(graph, action.id);
         let is_taken_down = |state: &NodeState| {
             graph.actions.iter().any(|other| {
@@ -86,7 +77,9 @@ pub(super) fn check_promotions(
                 && !is_taken_down(state)
         };
         let staying: Vec<&NodeState> = cib.status.nodes.iter().filter(stays).collect();
-        if let Some(state) = staying.first().filter(|_| staying.len() >= limit) {
+        if let Some(state) = staying.first()
+            && promotion_limit(cib, resource).is_some_and(|limit| staying.len() >= limit)
+        {
             findings.push(Finding::MayBePromoted {
                 action: action.id,
                 resource: Text::from(resource),

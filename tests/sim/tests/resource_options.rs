@@ -124,3 +124,62 @@ fn requires_does_not_skip_the_fencing_for_a_failed_stop() {
     assert_no_refusal(&world);
     assert_ne!(sole_host(&world, "db"), host);
 }
+
+#[test]
+fn clone_max_on_the_primitive_limits_nothing() {
+    let mut world = promotable_cluster();
+    set_meta(&mut world, "pg-clone", "target-role", "Stopped");
+    set_meta(&mut world, "pg", "clone-max", "2");
+    set_meta(&mut world, "pg-clone", "target-role", "Started");
+    assert_no_refusal(&world);
+    assert_eq!((world.active_hosts("pg").len(), world.promoted_hosts("pg").len()), (3, 1));
+}
+
+fn refresh(world: &mut World, id: &str, host: Option<usize>) {
+    world.submit_change(Change::ForgetOperations {
+        resource: id.into(),
+        node: host.map(|host| world.hosts[host].id.to_string().into()),
+        filter: rota_cib::change::OperationFilter::All,
+    });
+}
+
+#[test]
+fn a_resource_with_a_container_starts_and_survives_a_refresh() {
+    let specs = ["vm", "db"].map(|id| ResourceSpec::new(id, ResourceKind::Single));
+    let mut world = cluster(specs.into(), Vec::new());
+    set_meta(&mut world, "db", "target-role", "Stopped");
+    set_meta(&mut world, "db", "container", "vm");
+    refresh(&mut world, "db", None);
+    world.run_for(5 * SECOND);
+    set_meta(&mut world, "db", "target-role", "Started");
+    assert_eq!(sole_host(&world, "db"), sole_host(&world, "vm"));
+    refresh(&mut world, "db", None);
+    world.run_for(10 * SECOND);
+    assert_no_refusal(&world);
+    crate::common::assert_healthy(&world);
+}
+
+/// The number of instances of `web` that the instance table has as active.
+fn active_web_instances(world: &World) -> usize {
+    let state = world.hosts[0].daemon.as_ref().unwrap().node.state();
+    state.instance_table().unwrap().rows_of("web").filter(|(_, row)| row.may_be_active()).count()
+}
+
+/// A clone that was made anonymous while its only instance, `web:0`, was running.
+fn formerly_unique_clone() -> World {
+    let mut world = cluster_with("web", ResourceKind::Clone);
+    set_meta(&mut world, "web-clone", "clone-max", "1");
+    set_meta(&mut world, "web-clone", "globally-unique", "true");
+    refresh(&mut world, "web", None);
+    world.run_for(10 * SECOND);
+    set_meta(&mut world, "web-clone", "globally-unique", "false");
+    world
+}
+
+#[test]
+fn a_formerly_unique_clone_starts_further_instances() {
+    let mut world = formerly_unique_clone();
+    set_meta(&mut world, "web-clone", "clone-max", "3");
+    assert_no_refusal(&world);
+    assert_eq!(active_web_instances(&world), 3, "{}", log_tail(&world));
+}

@@ -7,22 +7,20 @@ use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_executor::Definition;
 use rota_executor::action_request::{ActionRequest, RequestedAction};
-use rota_ids::{NodeId, Text, strip_instance_suffix};
-use rota_instance::{ActiveLimit, Limits, Op};
+use rota_ids::{NodeId, Text};
+use rota_instance::{ActiveLimit, Key, Limits, Op};
+use rota_policy::{ConfiguredLimits, ResourceLimits};
 use rota_transition::ResourceOp;
 
-use super::admission_limits::ConfiguredLimits;
-use super::{ControllerContext, admission_limits};
-use crate::cib;
+use super::ControllerContext;
 use crate::protocol::entry::{DispatchRequest, Entry, Member};
 use crate::state::{ClusterState, RemoteNode};
 
 #[derive(Default)]
 pub(super) struct Dispatcher {
-    /// The epochs of the configuration that `configured_limits` was read from.
-    config_epochs: Option<(u64, u64)>,
-    configured_limits: BTreeMap<Text, ConfiguredLimits>,
-    /// For each resource, why the instance safety check last refused one of its actions.
+    /// The limits that the current transition was computed with.
+    limits: Arc<ConfiguredLimits>,
+    /// The latest refusal of the admission check, by resource.
     admission_refusals: BTreeMap<Text, Text>,
 }
 
@@ -39,23 +37,14 @@ impl Dispatcher {
         self.admission_refusals.insert(resource, message);
     }
 
-    fn configured_limits(
-        &mut self,
-        state: &ClusterState,
-        resource: &str,
-    ) -> Option<ConfiguredLimits> {
-        let header = &state.cib.header;
-        let epochs = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
-        if self.config_epochs.replace(epochs) != Some(epochs) {
-            self.configured_limits = admission_limits::read_limits(&state.cib.config);
-        }
-        self.configured_limits.get(strip_instance_suffix(resource)).copied()
+    pub fn set_limits(&mut self, limits: Arc<ConfiguredLimits>) {
+        self.limits = limits;
     }
 
     /// Builds the Raft log entry for a request; `None` if it must be sent as a peer message. For a `migrate_to`,
     /// `migrate_from` is the matching operation on the target.
     pub fn log_entry(
-        &mut self,
+        &self,
         member: &Member,
         action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
@@ -84,7 +73,7 @@ impl Dispatcher {
     }
 
     fn build_request(
-        &mut self,
+        &self,
         node: NodeId,
         action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
@@ -95,9 +84,11 @@ impl Dispatcher {
         let mut request = DispatchRequest::parse(node, action_request.clone(), |name| {
             Some(state.node_named(name)?.id)
         })?;
+        // A guest's connection only tests the session, so any number of them are safe.
+        let connection = ResourceLimits::default();
         let configured = match action_request.operation()?.is_connection() {
-            true => Some(ConfiguredLimits::CONNECTION),
-            false => self.configured_limits(state, &request.key.name),
+            true => Some(&connection),
+            false => self.limits.get(&request.key.name),
         };
         if let Op::MigrateTo(_) = request.intent.op {
             let call = action_request.operation()?;
@@ -107,19 +98,24 @@ impl Dispatcher {
         if let Some(configured) =
             configured.filter(|it| it.is_fence_device || !state.is_witness(node))
         {
-            request.limits = Self::admission_limits(configured, &request, zone, context);
+            request.limits = self.admission_limits(configured, &request, zone, context);
         }
         Some(request)
     }
 
     fn admission_limits(
-        configured: ConfiguredLimits,
+        &self,
+        configured: &ResourceLimits,
         request: &DispatchRequest,
         zone: &Zone,
         context: &ControllerContext<'_>,
     ) -> Limits {
         let (state, op) = (context.state, request.intent.op);
-        let ConfiguredLimits { active_limit, promoted_max, .. } = configured;
+        let active_limit = match configured.active_max {
+            None => ActiveLimit::OnePerNode,
+            Some(_) if configured.is_unique => ActiveLimit::OnePerName,
+            Some(max) => ActiveLimit::Total(max),
+        };
         let is_exclusive =
             op == Op::Promote || op.is_activation() && active_limit != ActiveLimit::OnePerNode;
         let absent =
@@ -139,9 +135,16 @@ impl Dispatcher {
         {
             disregarded.clear();
         }
+        let renamed = match is_exclusive && !configured.is_unique {
+            true => nodes_active_under_other_names(&request.key, state),
+            false => Vec::new(),
+        };
         let is_probed = |node: &NodeId| {
-            configured.is_probed_everywhere
-                && (is_exclusive || *node == request.key.node)
+            (is_exclusive || *node == request.key.node)
+                && state
+                    .name_of(*node)
+                    .is_some_and(|it| self.limits.requires_probe(configured, it.as_str()))
+                && !renamed.contains(node)
                 && state.instance_table().is_some_and(|table| table.is_present(*node))
                 && !state.is_witness(*node)
                 && !disregarded.contains(node)
@@ -149,21 +152,28 @@ impl Dispatcher {
         let members = state.roster.keys().copied().filter(is_probed);
         let remotes = probed_remotes(request.key.node, is_exclusive, state).into_iter();
         let probed_on = members.chain(remotes.filter(is_probed)).collect();
-        Limits { active: active_limit, promoted: promoted_max, probed_on, disregarded }
+        Limits { active: active_limit, promoted: configured.promoted_max, probed_on, disregarded }
     }
 }
 
 /// The remote hosts that the scheduler probes: all of them, or only the target of the action. A guest
 /// is not probed before its first start.
 fn probed_remotes(target: NodeId, all_hosts: bool, state: &ClusterState) -> Vec<NodeId> {
-    const DISCOVERY_ATTRIBUTE: &str = "resource-discovery-enabled";
     let hosts: Vec<&RemoteNode> = match all_hosts {
         true => state.remotes().collect(),
         false => state.remote(target).into_iter().collect(),
     };
-    let is_probed = |it: &&RemoteNode| {
-        it.kind == Kind::Host
-            && cib::node_attribute_by_id(&state.cib, it.node.id, DISCOVERY_ATTRIBUTE).is_none()
-    };
-    hosts.into_iter().filter(is_probed).map(|it| it.node.id).collect()
+    hosts.into_iter().filter(|it| it.kind == Kind::Host).map(|it| it.node.id).collect()
+}
+
+/// The other nodes whose instance of a formerly unique clone has another name than `key`. The admission check counts
+/// those instances, and a second probe there could find the same service twice.
+fn nodes_active_under_other_names(key: &Key, state: &ClusterState) -> Vec<NodeId> {
+    let resource = rota_ids::strip_instance_suffix(&key.name);
+    let rows = state.instance_table().into_iter().flat_map(|table| table.rows_of(resource));
+    rows.filter(|(other, row)| {
+        other.name != key.name && other.node != key.node && row.may_be_active()
+    })
+    .map(|(other, _)| other.node)
+    .collect()
 }

@@ -58,6 +58,9 @@ impl Controller {
         else {
             return;
         };
+        if let Some(limits) = result.lately.configured_limits.take() {
+            self.dispatcher.set_limits(limits);
+        }
         self.requests.release_probes(self.transition_number());
         self.transitions.replace_current(&mut result, input);
         self.fencing.end_transition();

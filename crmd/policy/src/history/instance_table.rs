@@ -58,18 +58,21 @@ pub(super) fn unpack_instance(
     // A stopped orphan needs no probe, because its history is deleted instead.
     let rsc = &world.rscs[rid];
     needs_probe &= !(rsc.orphan && rsc.parent.is_none() && observed.role == ObservedRole::Stopped);
+    let is_formerly_unique = rsc.anonymous && name.contains(':');
     if needs_probe && world.nodes[nid].status.online {
         if observed.role != ObservedRole::Stopped {
             world.options.doubted.insert((name.clone(), NodeName(world.nodes[nid].name.clone())));
         }
-        // Assume that the instance is stopped; the probe aborts the transition if it is not. An instance of a formerly
-        // unique clone stays active, because only then is it probed under its old name.
-        if !(world.rscs[rid].anonymous && name.contains(':')) {
+        // The probe expects nothing there, and aborts the transition otherwise. An instance of a
+        // formerly unique clone is probed under its old name only while it counts as active.
+        if !is_formerly_unique {
             summary.role = Role::Stopped;
         }
         return false;
     }
-    if !needs_probe && !world.rscs[rid].known_on.contains(&nid) {
+    // A stopped instance with a number says nothing about the anonymous one that would start here.
+    let is_known = !needs_probe && (!is_formerly_unique || summary.role > Role::Stopped);
+    if is_known && !world.rscs[rid].known_on.contains(&nid) {
         world.rscs[rid].known_on.push(nid);
     }
     apply_unfinished_work(world, summary, observed.unfinished.as_ref());

@@ -6,6 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::assign::Assignment;
 use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx, ResourceKind};
+use crate::observed::ProbeNeed;
 use crate::options::Semantics;
 use crate::schedule::actions::{ActionDetails, ActionKind, Actions, edge, new_action};
 use crate::schedule::anonymous_instances::instances_by_node;
@@ -184,7 +185,7 @@ fn probe_primitive(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx,
 /// Whether a primitive needs a probe on a node.
 pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
     let rsc = &world.rscs[rid];
-    if is_state_known(world, rid, nid) {
+    if is_state_known(world, rid, nid) || is_probed_under_former_name(world, rid, nid) {
         return false;
     }
     // A witness is not probed, unless a Stopped-role monitor, which runs on every node, needs the probe.
@@ -207,6 +208,36 @@ pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx
     if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
         return false;
     }
+    is_discovery_enabled(world, rid, nid)
+        || can_probe(world, rid, nid) && may_be_active(world, rid, nid)
+}
+
+/// Whether an instance of a formerly unique clone, which keeps its number while it is active, was probed under it.
+fn is_probed_under_former_name(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let rsc = &world.rscs[rid];
+    let row = || world.options.observed.as_ref()?.get(&world.nodes[nid].name)?.get(&rsc.history_id);
+    rsc.anonymous
+        && rsc.history_id != rsc.conf_id
+        && row().is_some_and(|row| row.probe == ProbeNeed::Never)
+}
+
+/// Whether the configuration calls for a probe of a primitive on a node, whatever their state.
+pub(crate) fn is_discovery_enabled(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let rsc = &world.rscs[rid];
+    let is_selected = match world.placement[rid].scores[nid].discovery {
+        Discovery::Never => false,
+        Discovery::Always => !has_exclusive_discovery(world, rid),
+        Discovery::Exclusive => true,
+    };
+    // A resource with a `container` is active exactly where its container is.
+    let follows_container =
+        rsc.container.is_some() && rsc.remote_node.is_none() && !world.in_bundle(rid);
+    is_selected && !follows_container && can_probe(world, rid, nid)
+}
+
+/// Whether this kind of node can run this kind of primitive.
+fn can_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let (rsc, node) = (&world.rscs[rid], &world.nodes[nid]);
     if node.is_remote() {
         // Guests and containers run on remote nodes, too, but not within one another.
         let hosts_guest = rsc.contained.iter().any(|&f| world.rscs[f].remote_node.is_some());
@@ -215,15 +246,6 @@ pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx
         if special {
             return false;
         }
-    }
-    let cand = world.placement[rid].scores[nid];
-    let exclusive = has_exclusive_discovery(world, rid);
-    if cand.discovery == Discovery::Never || (exclusive && cand.discovery != Discovery::Exclusive) {
-        return may_be_active(world, rid, nid);
-    }
-    // A resource with a `container` is active exactly where its container is.
-    if rsc.container.is_some() && rsc.remote_node.is_none() && !world.in_bundle(rid) {
-        return false;
     }
     // A bundled resource is probed only inside its container.
     if let Some(container) = rsc.container

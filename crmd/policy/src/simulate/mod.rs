@@ -32,7 +32,7 @@ pub fn status_and_plan(
 ) -> ((Option<String>, String), Plan) {
     let world = unpack_state(cib, now, options);
     let tree = status_tree::from_working_set(&world);
-    let first = crate::plan::plan_from_state(world, None, options);
+    let (first, _) = crate::plan::plan_from_state(world, None, options);
     let pinned = crate::blocked_moves::replan_with_pinned(&first, None, cib, now, options);
     ((render::header(&tree), render::status(&tree)), pinned.map_or(first, |(plan, _)| plan))
 }

@@ -60,7 +60,9 @@ impl World {
         let mut wrong = BTreeMap::new();
         for (resource, hosts) in &reported {
             for host in (0..self.hosts.len()).filter(is_seen) {
-                let runs = self.hosts[host].run.services.active.contains(resource);
+                let mut active = self.hosts[host].run.services.active.iter();
+                let runs = active
+                    .any(|it| it == resource || rota_ids::strip_instance_suffix(it) == resource);
                 // An unmonitored service may be dead without the cluster knowing.
                 let is_known = self.setup.recovers_on_failure(resource)
                     || !self.has_unrecovered_failure(host, resource);
