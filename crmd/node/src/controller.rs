@@ -17,6 +17,7 @@ mod handshake;
 mod input;
 mod lost_dependencies;
 mod node_events;
+mod refusals;
 mod requests;
 mod results;
 mod scheduling;
@@ -40,6 +41,7 @@ use crate::state::ClusterState;
 use dispatch::Dispatcher;
 use fencing::{FencingTargets, QuorumGuard};
 use handshake::DcHandshake;
+use refusals::Refusals;
 use requests::Requests;
 use scheduling::{InputChange, Scheduling};
 use throttle::RestartThrottle;
@@ -93,6 +95,7 @@ pub struct Controller {
     transitions: Transitions,
     requests: Requests,
     dispatcher: Dispatcher,
+    refusals: Refusals,
     fencing: FencingTargets,
     throttle: RestartThrottle,
     /// The client requests that wait for the cluster to become idle, with their nodes.
@@ -113,6 +116,7 @@ impl Controller {
             transitions: Transitions::default(),
             requests: Requests::default(),
             dispatcher: Dispatcher::default(),
+            refusals: Refusals::default(),
             fencing: FencingTargets::default(),
             throttle: RestartThrottle::default(),
             idle_waiters: Vec::new(),

@@ -77,6 +77,8 @@ pub struct SchedulerHistory {
     failure_times: FailureTimes,
     /// The instance table (the state of each resource on each node), held only until the job runs.
     instances: Option<Arc<InstanceTable>>,
+    /// The probes for whose lack actions were refused since the previous run.
+    missing_probes: BTreeSet<(Text, NodeName)>,
     /// The limits for the admission check, unless the scheduler failed.
     pub(crate) configured_limits: Option<Arc<ConfiguredLimits>>,
 }
@@ -188,7 +190,14 @@ impl SchedulerJob {
 
     /// Adds the state carried over from earlier scheduler runs to this job.
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
-        Self { lately: SchedulerHistory { instances: self.lately.instances, ..history }, ..self }
+        let SchedulerHistory { instances, missing_probes, .. } = self.lately;
+        Self { lately: SchedulerHistory { instances, missing_probes, ..history }, ..self }
+    }
+
+    /// The same job, which also schedules these probes.
+    pub(crate) fn with_missing_probes(mut self, probes: BTreeSet<(Text, NodeName)>) -> Self {
+        self.lately.missing_probes = probes;
+        self
     }
 
     /// The result of a run in which the scheduler itself failed.
@@ -328,6 +337,7 @@ impl SchedulerJob {
             Some(table) => {
                 let (observed, unconfirmed_promotions) =
                     forecast::write_forecast(&mut cib, table, &expected, self.now);
+                context.doubted.clone_from(&self.lately.missing_probes);
                 context.observed = Some(Arc::new(observed));
                 unconfirmed_promotions
             }

@@ -26,7 +26,8 @@ pub struct PendingActions {
     pub others: Vec<Text>,
     /// Nodes that are being fenced.
     pub fencing: Vec<PendingFencing>,
-    /// The warning about a transition that the checker rejected. It does not count as pending work.
+    /// The warning about a transition that the checker rejected, or an action that is refused repeatedly. It does not
+    /// count as pending work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<Text>,
 }

@@ -183,3 +183,14 @@ fn a_formerly_unique_clone_starts_further_instances() {
     assert_no_refusal(&world);
     assert_eq!(active_web_instances(&world), 3, "{}", log_tail(&world));
 }
+
+#[test]
+fn a_refusal_for_a_missing_probe_gets_that_probe_scheduled() {
+    let mut world = formerly_unique_clone();
+    // The node that gets no instance has been probed only for `web:0`.
+    set_meta(&mut world, "web-clone", "clone-max", "2");
+    assert_within(&mut world, 10 * SECOND, "no second instance", |it| {
+        active_web_instances(it) == 2
+    });
+    assert_eq!(world.checks.not_admitted, 1, "{}", log_tail(&world));
+}

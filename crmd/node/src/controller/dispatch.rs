@@ -1,13 +1,12 @@
 //! Turns action requests into Raft log entries that include the instance limits to check when they are applied.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_executor::Definition;
 use rota_executor::action_request::{ActionRequest, RequestedAction};
-use rota_ids::{NodeId, Text};
+use rota_ids::{NodeId, NodeName, Text};
 use rota_instance::{ActiveLimit, Key, Limits, Op};
 use rota_policy::{ConfiguredLimits, ResourceLimits};
 use rota_transition::ResourceOp;
@@ -20,23 +19,9 @@ use crate::state::{ClusterState, RemoteNode};
 pub(super) struct Dispatcher {
     /// The limits that the current transition was computed with.
     limits: Arc<ConfiguredLimits>,
-    /// The latest refusal of the admission check, by resource.
-    admission_refusals: BTreeMap<Text, Text>,
 }
 
 impl Dispatcher {
-    pub fn admission_refusals(&self) -> impl Iterator<Item = &Text> {
-        self.admission_refusals.values()
-    }
-
-    pub fn clear_refusals(&mut self) {
-        self.admission_refusals.clear();
-    }
-
-    pub fn record_refusal(&mut self, resource: Text, message: Text) {
-        self.admission_refusals.insert(resource, message);
-    }
-
     pub fn set_limits(&mut self, limits: Arc<ConfiguredLimits>) {
         self.limits = limits;
     }
@@ -70,6 +55,29 @@ impl Dispatcher {
                 }
             }
         })
+    }
+
+    /// The probes that the admission check requires for a request and that have not run, by instance and node.
+    pub fn missing_probes(
+        &self,
+        node: NodeId,
+        request: &ActionRequest,
+        zone: &Zone,
+        context: &ControllerContext<'_>,
+    ) -> Vec<(Text, NodeName)> {
+        let request = self.build_request(node, request, None, zone, context);
+        let Some((DispatchRequest { key, limits, .. }, table)) =
+            request.zip(context.state.instance_table())
+        else {
+            return Vec::new();
+        };
+        let is_missing = |node: &NodeId| {
+            table.get(&key.with_node(*node)).is_none_or(|it| it.probe_due.is_some())
+        };
+        let nodes = limits.probed_on.into_iter().filter(is_missing);
+        nodes
+            .filter_map(|node| Some((key.name.clone(), context.state.name_of(node)?.clone())))
+            .collect()
     }
 
     fn build_request(

@@ -43,6 +43,7 @@ impl Controller {
                 self.time_zone.clone(),
             )
         };
+        let job = job.with_missing_probes(self.refusals.take_missing_probes());
         self.scheduling.start_run(job, context);
     }
 
@@ -78,6 +79,7 @@ impl Controller {
             .todo
             .extend(result.refusal.map(|it| Effect::Tale(LogEvent::PlanRefused { why: it.why })));
         let Ok(graph) = result.graph else { return };
+        self.refusals.retain_scheduled(&graph);
         self.fencing.cancel(
             |target| !result.fences.contains(target),
             &self.health,
@@ -200,9 +202,6 @@ impl Controller {
             transition: self.transition_number(),
             complete,
         }));
-        if complete && !self.scheduling.is_run_requested() {
-            self.dispatcher.clear_refusals();
-        }
         let fenced = self.fencing.end_transition();
         // A scheduler run in progress already accounts for any fencing and follow-up work.
         if self.scheduling.is_running() {

@@ -43,16 +43,27 @@ impl Controller {
     ) {
         self.requests.set_acknowledged(request_id, true);
         let Some(request) = self.requests.get(request_id) else { return };
-        let Some(ProposalOutcome::Refused(reason)) = answer else { return };
-        let action =
+        let operation =
             request.message.operation().filter(|op| op.interval == 0 && !op.is_notification());
-        if let Some((op, node)) = action.zip(context.state.name_of(request.node).cloned()) {
-            let log_event = LogEvent::NotAdmitted {
-                key: cib::request_key(&request.message),
-                node,
-                why: reason,
-            };
-            self.dispatcher.record_refusal(op.primitive_id().into(), log_event.to_string().into());
+        let action = operation.zip(context.state.name_of(request.node));
+        let Some(ProposalOutcome::Refused(reason)) = answer else {
+            if let Some((op, node)) = action {
+                self.refusals.record_admission(&op.key, node);
+            }
+            return;
+        };
+        let probes = self.dispatcher.missing_probes(
+            request.node,
+            &request.message,
+            &self.time_zone,
+            context,
+        );
+        self.refusals.request_probes(probes);
+        if let Some((op, node)) = action {
+            let key = cib::request_key(&request.message);
+            let log_event = LogEvent::NotAdmitted { key, node: node.clone(), why: reason };
+            let transition = request.message.token.transition;
+            self.refusals.record_refusal(&op.key, node, transition, log_event.to_string().into());
             context.todo.push(Effect::Tale(log_event));
         }
         self.withdraw_request(request_id, context);

@@ -127,16 +127,7 @@ impl Scheduling {
         matches!(&self.phase, Phase::Scheduling(run) if run.is_reported_slow)
     }
 
-    /// Whether a scheduler run is needed but has not started yet.
-    pub fn is_run_requested(&self) -> bool {
-        match &self.phase {
-            Phase::Executing => false,
-            Phase::Aborted(_) => true,
-            Phase::Scheduling(run) => run.next_reason.is_some(),
-        }
-    }
-
-    /// Requests a scheduler run. If one is already requested, its reason is kept.
+    /// Requests a run. Of several reasons, the first is kept.
     pub fn request_run(&mut self, reason: AbortReason) {
         match &mut self.phase {
             Phase::Executing => {

@@ -51,7 +51,11 @@ impl Controller {
             orders: requests,
             others,
             fencing: Vec::new(),
-            refused: self.transitions.rejection_warning().cloned(),
+            refused: self
+                .transitions
+                .rejection_warning()
+                .cloned()
+                .or_else(|| self.refusals.warning()),
         }
     }
 
@@ -85,7 +89,7 @@ impl Controller {
             };
             pending.push((work, reason));
         }
-        let refusals = self.dispatcher.admission_refusals().filter(|_| !self.is_idle());
+        let refusals = self.refusals.messages().filter(|_| !self.is_idle());
         pending.extend(refusals.map(|refusal| (PendingWork::NotAdmitted(refusal.clone()), None)));
         pending
     }

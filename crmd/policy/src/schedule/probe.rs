@@ -24,18 +24,47 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
         world.assign_order.iter().copied().filter(|&rid| !is_device(rid)).collect();
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
-        if !world.presence[nid].online
-            || is_guest_in_transition(world, nid)
-            || world.presence[nid].unclean
-            || node.kind == NodeType::Ping
-        {
-            continue;
-        }
-        if !node.discovery_enabled {
+        if !is_reachable(world, nid) || !node.discovery_enabled {
             continue;
         }
         for &rid in if node.is_remote() { &services } else { &world.assign_order } {
             probe_resource(world, acts, rid, nid, &instances);
+        }
+    }
+    create_required_probes(world, acts);
+}
+
+/// Whether a node can run probes in this transition.
+fn is_reachable(world: &Assignment<'_>, nid: NodeIdx) -> bool {
+    world.presence[nid].is_online_clean()
+        && !is_guest_in_transition(world, nid)
+        && world.nodes[nid].kind != NodeType::Ping
+}
+
+/// Adds the probes that the admission check waits for and that no other rule has created.
+fn create_required_probes(world: &Assignment<'_>, acts: &mut Actions) {
+    let Some(observed) = &world.options.observed else { return };
+    for (name, node) in &world.options.doubted {
+        let Some(&nid) = world.node_by_name.get(&node.0) else { continue };
+        let row = observed.get(&node.0).and_then(|rows| rows.get(name));
+        let has_name = |rid: ResourceIdx| world.rscs[rid].history_id == *name;
+        let is_scheduled = acts.by_node.get(&nid).into_iter().flatten().any(|&aid| {
+            let act = &acts.acts[aid];
+            act.details.as_ref().is_some_and(|it| it.is_probe) && act.rid.is_some_and(has_name)
+        });
+        let is_due = !is_scheduled && row.is_none_or(|row| row.probe == ProbeNeed::Now);
+        if !is_due || !is_reachable(world, nid) || world.nodes[nid].pending {
+            continue;
+        }
+        let instances = world.rscs.ids().filter(|&rid| {
+            let rsc = &world.rscs[rid];
+            has_name(rid)
+                && rsc.is_primitive()
+                && rsc.remote_node.is_none()
+                && can_probe(world, rid, nid)
+        });
+        if let Some(rid) = instances.min_by_key(|&rid| !world.rscs[rid].running_on.contains(&nid)) {
+            add_probe(world, acts, rid, nid);
         }
     }
 }
@@ -158,11 +187,13 @@ pub(super) fn is_state_known(world: &Assignment<'_>, rid: ResourceIdx, nid: Node
 }
 
 fn probe_primitive(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx, nid: NodeIdx) {
-    let rsc = &world.rscs[rid];
-    if !needs_probe(world, rid, nid) {
-        return;
+    if needs_probe(world, rid, nid) {
+        add_probe(world, acts, rid, nid);
     }
-    let node = &world.nodes[nid];
+}
+
+fn add_probe(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx, nid: NodeIdx) {
+    let (rsc, node) = (&world.rscs[rid], &world.nodes[nid]);
     let mut act = new_action(Some(rid), ActionKind::Monitor, Some(nid));
     act.name = OpKind::Monitor.into();
     act.optional = false;
