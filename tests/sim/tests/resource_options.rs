@@ -194,3 +194,24 @@ fn a_refusal_for_a_missing_probe_gets_that_probe_scheduled() {
     });
     assert_eq!(world.checks.not_admitted, 1, "{}", log_tail(&world));
 }
+
+#[test]
+fn a_refresh_on_a_preferred_node_without_the_agent_restarts_nothing() {
+    let mut world = cluster_with("db", ResourceKind::Single);
+    let host = sole_host(&world, "db");
+    let preferred = (host + 1) % 3;
+    let broken = &mut world.hosts[preferred].run.services.broken;
+    broken.insert(("db".into(), "monitor".into()), AgentFault::Missing);
+    refresh(&mut world, "db", Some(preferred));
+    world.run_for(5 * SECOND);
+    add_location(&mut world, "db", preferred, "INFINITY");
+    world.run_for(5 * SECOND);
+    world.reports = Some(Vec::new());
+    refresh(&mut world, "db", Some(preferred));
+    world.run_for(10 * SECOND);
+    let is_stop =
+        |it: &_| matches!(it, rota_node::LogEvent::Ordered { key, .. } if key == "db_stop_0");
+    let has_stopped = world.reports.iter().flatten().any(|(_, event)| is_stop(event));
+    assert!(!has_stopped, "{}", log_tail(&world));
+    assert_eq!(sole_host(&world, "db"), host);
+}

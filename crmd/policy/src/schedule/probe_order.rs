@@ -61,8 +61,36 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// The clone's promotions that wait for `probe` even if no instance starts, because an instance that may be active may
-/// also be promoted.
+/// A healthy resource stops for a move only after its probe on the destination, which may find that it cannot run there.
+pub(crate) fn order_moves_after_probes(world: &Assignment<'_>, acts: &mut Actions) {
+    // Simulations, in which no probe fails, keep Pacemaker's order.
+    if world.options.observed.is_none() {
+        return;
+    }
+    let mut stops_by_probe = std::collections::BTreeMap::new();
+    for (rid, rsc) in world.rscs.enumerate() {
+        if let ([source], Some(target)) = (&rsc.running_on[..], world.placement[rid].assigned)
+            && *source != target
+            && world.can_run(*source)
+            && !rsc.has_failed()
+            && world.instance_owner(rid).is_none()
+            && let Some(probe) = acts.find(rid, ActionKind::Monitor, Some(target))
+            && let Some(stop) = acts.find(rid, ActionKind::Stop, Some(*source))
+        {
+            stops_by_probe.insert(probe, stop);
+        }
+    }
+    // A probe that waits for other actions may be waiting for this stop.
+    for edge in &acts.edges {
+        stops_by_probe.remove(&edge.then);
+    }
+    for (probe, stop) in stops_by_probe {
+        acts.order(probe, stop, edge::ORDER);
+    }
+}
+
+/// An instance that may be active may also be promoted. The promotion of another one waits for its
+/// probe, even if no instance starts.
 fn waiting_promotions(
     world: &Assignment<'_>,
     acts: &Actions,
