@@ -41,7 +41,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     let world = world.with_unassigned(&unpaired);
     remote::order_remote_actions(&world, &mut acts);
     probe_order::order_probes(&world, &mut acts);
-    probe::order_after_orphans(&world, &mut acts);
+    probe::order_probes_after_orphans(&world, &mut acts);
     probe_order::order_moves_after_probes(&world, &mut acts);
 
     acts.propagate_flags(&world);
