@@ -35,7 +35,7 @@ pub(super) fn possible_values<'c>(
 /// Whether an uncloned primitive may start while a lost node is not fenced yet.
 pub(super) fn may_skip_fencing(config: &Config, id: &str) -> bool {
     config.resources.iter().any(|top| {
-        let Some(primitive) = top.primitives().into_iter().find(|it| it.id == id) else {
+        let Some(primitive) = top.primitives().iter().find(|it| it.id == id) else {
             return false;
         };
         let template =

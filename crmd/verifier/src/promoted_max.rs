@@ -24,7 +24,7 @@ fn is_promoted(operations: &[OperationRecord]) -> bool {
 /// The `promoted-max` of a cloned primitive.
 fn promotion_limit(cib: &Cib, id: &str) -> Option<usize> {
     let mut clones = cib.config.resources.iter().filter(|it| matches!(it, Resource::Clone(_)));
-    let clone = clones.find(|clone| clone.primitives().into_iter().any(|it| it.id == id))?;
+    let clone = clones.find(|clone| clone.primitives().iter().any(|it| it.id == id))?;
     let values = ["promoted-max", "master-max"]
         .into_iter()
         .flat_map(|name| possible_values(&cib.config, vec![clone.meta().iter().collect()], name));
