@@ -14,6 +14,7 @@ notifier          ci,full        the Masakari notifier against a stub API
 sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
 browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
+parity-quick      ci             a few scenarios of 'parity', and its unit tests
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
 packages          full           the Debian package under lintian, and a failover from it and from the RPM
@@ -37,6 +38,7 @@ services-smoke    full           the collapsed topology with all its services un
 vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
 openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
+parity            full           lab: operator actions and agent faults do no more harm than on Pacemaker
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
@@ -102,6 +104,17 @@ doctests() {
     [[ $metadata != *'"doctest":true'* ]] || cargo test --workspace --doc
 }
 
+# parity OPTION...: needs no Pacemaker, whose outcomes are stored.
+parity() {
+    require_packages python3:/usr/bin/python3
+    /usr/bin/python3 tests/parity/test_parity.py
+    require_root
+    require_packages systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service openipmi:ipmi_sim \
+        iproute2:ip util-linux:unshare resource-agents:/usr/lib/ocf/resource.d/heartbeat/IPaddr2
+    build
+    ROTA_LAB_DIR=$ROTA_BIN_DIR tests/parity/run "$@"
+}
+
 serving_node() {
     ./sandbox status | sed -n 's|^ *http://[^ ]*: \(n[0-9]\) answers.*|\1|p' | grep .
 }
@@ -113,7 +126,7 @@ suite_format() {
 
 suite_scripts() {
     require_linters
-    run_all tests/check/lint tests/check/self-test
+    run_all tests/check/lint tests/check/self-test "env -C tests/parity mypy"
 }
 
 suite_notifier() {
@@ -178,6 +191,8 @@ suite_browser_config() {
     playwright tests/browser/configuration.py
 }
 
+suite_parity() { parity; }
+suite_parity_quick() { parity --quick --jobs 2; }
 suite_lab() { nextest -E 'package(rota-lab)'; }
 suite_sim() { nextest -E 'package(rota-sim)'; }
 suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }

@@ -1,0 +1,74 @@
+"""Renders a Configure step as CIB XML."""
+
+from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
+
+from .scenario import NODES, Clone, Configure, Group, Primitive, Resource
+
+
+def render(baseline: str, step: Configure) -> str:
+    """Adds the step to a cluster's baseline configuration."""
+    root = fromstring(baseline)
+    section(root, "resources").extend([resource_element(resource) for resource in step.resources])
+    for number, constraint in enumerate(step.constraints):
+        tag, _, words = constraint.partition(" ")
+        SubElement(section(root, "constraints"), tag, parse_pairs(words), id=f"constraint-{number}")
+    add_pairs(section(section(root, "crm_config"), "cluster_property_set"), step.properties)
+    add_pairs(section(section(root, "op_defaults"), "meta_attributes"), step.op_defaults)
+    return tostring(root, "unicode")
+
+
+def make_baseline(initial: str, fence_devices: tuple[Primitive, ...], properties: str) -> str:
+    """Adds fencing to a new cluster's configuration, and scores that leave no placement to a tie-break."""
+    root = fromstring(initial)
+    root[:] = [child for child in root if not child.tag.endswith("_defaults")]
+    add_set(section(root, "op_defaults"), "meta_attributes", "timeout=60s")
+    if root.find("crm_config/cluster_property_set") is None:
+        SubElement(section(root, "crm_config"), "cluster_property_set", id="cib-bootstrap-options")
+    constraints = section(root, "constraints")
+    for node in section(root, "nodes"):
+        name = node.attrib["uname"]
+        score = 100 * (1 + NODES.index(name))
+        add_set(node, "instance_attributes", f"master-app={score} master-renamed={score}")
+        for kind, words in ("service", f"!^fence- score={score}"), ("device", f"^fence- score={1000 - score}"):
+            SubElement(constraints, "rsc_location", parse_pairs(f"id={kind}-{name} node={name} rsc-pattern={words}"))
+    return render(tostring(root, "unicode"), Configure(fence_devices, properties=properties))
+
+
+def resource_element(resource: Resource) -> Element:
+    match resource:
+        case Primitive():
+            standard, *provider, kind = resource.agent.split(":")
+            element = Element("primitive", {"id": resource.id, "class": standard, "type": kind})
+            if provider:
+                element.set("provider", provider[0])
+            add_set(element, "instance_attributes", resource.params)
+            for number, operation in enumerate(resource.operations):
+                words = f"id={resource.id}-op-{number} interval=0s name={operation}"
+                SubElement(section(element, "operations"), "op", parse_pairs(words))
+        case Group():
+            element = Element("group", id=resource.id)
+            element.extend([resource_element(member) for member in resource.members])
+        case Clone():
+            element = Element("clone", id=f"{resource.child.id}-clone")
+            element.append(resource_element(resource.child))
+    add_set(element, "meta_attributes", resource.meta)
+    return element
+
+
+def parse_pairs(words: str) -> dict[str, str]:
+    return dict(word.split("=", 1) for word in words.split())
+
+
+def section(parent: Element, tag: str) -> Element:
+    found = parent.find(tag)
+    return SubElement(parent, tag) if found is None else found
+
+
+def add_set(parent: Element, tag: str, words: str) -> None:
+    if words.strip():
+        add_pairs(SubElement(parent, tag, id=f"{tag}-{parent.get('id', parent.tag)}"), words)
+
+
+def add_pairs(parent: Element, words: str) -> None:
+    for name, value in parse_pairs(words).items():
+        SubElement(parent, "nvpair", id=f"{parent.attrib['id']}-{name}", name=name, value=value)

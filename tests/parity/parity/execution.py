@@ -1,0 +1,173 @@
+"""Runs one scenario on a cluster."""
+
+import time
+from typing import assert_never
+from xml.etree.ElementTree import fromstring
+
+from . import cib, judge, services
+from . import scenario as steps
+from .clusters import MONITOR_S, Cluster, poll, require
+from .outcome import Checkpoint, Outcome
+from .scenario import ADMIN, HOME, VIRTUAL_IP, Scenario
+from .services import CONTROL, STATE, Instance
+
+COMMAND_S = 45
+
+
+class Execution:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.checkpoints: list[Checkpoint] = []
+        self.failed_steps: list[int] = []
+        self.position = 0
+        #: The service of each resource ID, including those of deleted resources.
+        self.service_ids: dict[str, str] = {}
+        self.uses_systemd = False
+        self.powered_off: set[str] = set()
+        #: The positions of the events that manual changes caused.
+        self.manual_events: set[int] = set()
+
+    def run(self, scenario: Scenario) -> Outcome:
+        for position, step in enumerate(scenario.steps):
+            self.position = position
+            services.note(str(step))
+            self.perform(step)
+            if isinstance(step, steps.Observe) and not self.cluster.is_operable():
+                break
+        events = [event for number, event in enumerate(services.events()) if number not in self.manual_events]
+        return Outcome(
+            tuple(self.checkpoints), judge.count_restarts(events), judge.find_peaks(events), self.failed_steps
+        )
+
+    def perform(self, step: steps.Step) -> None:
+        match step:
+            case steps.Configure():
+                xml = cib.render(self.cluster.baseline, step)
+                self.cluster.replace_configuration(xml)
+                self.read_services(xml)
+            case steps.Run():
+                self.run_command(step)
+            case steps.Fault(operation, effect, service):
+                (CONTROL / f"fault.{service}.{operation}.{HOME}").write_text(f"{effect}\n")
+            case steps.Hold(operation, trigger, service):
+                (CONTROL / f"hold.{service}.{operation}").touch()
+                self.perform(trigger)
+                require(f"the {operation} of {service}", lambda: any(one.kind == "held" for one in services.events()))
+                # Lets the transition's other actions begin.
+                time.sleep(1)
+            case steps.StartByHand(service):
+                self.start_by_hand(service)
+            case steps.Kill():
+                self.kill(step)
+            case steps.RemoveAgent():
+                self.cluster.set_agent_removed(True)
+            case steps.Uninstall(version):
+                (CONTROL / f"uninstalled.{version}").touch()
+            case steps.Repair():
+                self.repair()
+            case steps.StopNode():
+                self.cluster.stop_node(HOME)
+            case steps.CutPower(with_bmc):
+                self.cluster.set_bmc_blocked(with_bmc)
+                self.powered_off.add(HOME)
+                self.cluster.lab.power_off(HOME)
+            case steps.Sleep(seconds):
+                time.sleep(seconds)
+            case steps.Observe(settle):
+                self.observe(settle)
+            case _:
+                assert_never(step)
+
+    def run_command(self, step: steps.Run) -> None:
+        before = self.cluster.configuration() if step.waits and is_holding() else None
+        child = self.cluster.spawn(step.command, limit_s=COMMAND_S)
+        if before:
+            poll(lambda: child.poll() is not None or self.cluster.configuration() != before, 15, 1)
+            release_hold()
+        services.note("".join(child.communicate()))
+        if child.returncode != 0:
+            services.note(f"the command failed with exit code {child.returncode}")
+            self.failed_steps.append(self.position)
+        if "service=" in step.command or "cibadmin" in step.command:
+            self.read_services(self.cluster.configuration())
+
+    def read_services(self, configuration: str) -> None:
+        for primitive in fromstring(configuration).iter("primitive"):
+            name, service = primitive.attrib["id"], primitive.find("instance_attributes/nvpair[@name='service']")
+            if primitive.get("class") == "systemd":
+                self.service_ids[name], self.uses_systemd = "app", True
+            elif primitive.get("class") == "ocf":
+                self.service_ids[name] = name if service is None else service.attrib["value"]
+
+    def start_by_hand(self, service: str) -> None:
+        occupied = {instance.node for instance in services.instances() if instance.service == service}
+        node, first = min(self.cluster.members() - occupied, default=ADMIN), len(services.events())
+        if self.uses_systemd:
+            self.cluster.run("systemctl start recorder", node, check=False)
+            self.manual_events.update(range(first, len(services.events())))
+        else:
+            (STATE / f"{service}@{node}").touch()
+
+    def kill(self, step: steps.Kill) -> None:
+        nodes = [instance.node for instance in services.instances() if instance.service == step.service]
+        if not nodes:
+            return
+        node, first = max(nodes), len(services.events())
+        services.remove(f"state/{step.service}@*{node}", f"control/broken.{step.service}.{node}")
+        if self.uses_systemd:
+            self.cluster.run("systemctl kill --signal=KILL recorder", node)
+            time.sleep(MONITOR_S)
+        elif step.monitored:
+            poll(lambda: any(one[:2] == (node, step.service) for one in services.events()[first:]), MONITOR_S)
+
+    def repair(self) -> None:
+        was_broken = any(CONTROL.glob("broken.*"))
+        services.remove("control/fault.*", "control/broken.*")
+        self.cluster.set_agent_removed(False)
+        if was_broken:
+            # Otherwise the monitor's recovery would race with the next step.
+            time.sleep(2)
+            self.cluster.settle()
+
+    def observe(self, settle: bool) -> None:
+        cluster, stuck = self.cluster, False
+        if settle:
+            release_hold()
+            stuck = not cluster.settle()
+            if not stuck and cluster.is_operable() and not cluster.has_noticed_losses():
+                stuck = not (poll(cluster.has_noticed_losses, 20, 1) and cluster.settle())
+        misreported = self.find_misreported()
+        if misreported and settle and not stuck:
+            # The status may lag by a monitor's interval.
+            time.sleep(2)
+            stuck = not cluster.settle()
+            misreported = self.find_misreported()
+        if cluster.is_operable() and (stuck or misreported):
+            services.note(cluster.run("crm_mon -1rf", check=False))
+        fenced = sorted(cluster.started - cluster.members() - self.powered_off)
+        active = map(str, self.active_instances())
+        self.checkpoints.append(
+            Checkpoint(" ".join(active), " ".join(fenced), " ".join(misreported), stuck and cluster.is_operable())
+        )
+        services.note(f"{len(self.checkpoints)}: {self.checkpoints[-1]}")
+
+    def active_instances(self) -> list[Instance]:
+        nodes = sorted(self.cluster.members()) if "vip" in self.service_ids else []
+        holders = [node for node in nodes if self.cluster.run(f"ip address show to {VIRTUAL_IP}", node)]
+        return services.instances() + [Instance("vip", node) for node in holders]
+
+    def find_misreported(self) -> list[str]:
+        if not self.cluster.is_operable():
+            return []
+        return judge.find_misreported(self.cluster.status(), self.service_ids, self.active_instances())
+
+
+def is_holding() -> bool:
+    return any(CONTROL.glob("hold.*"))
+
+
+def release_hold() -> None:
+    if is_holding():
+        # Lets the cluster react to the last step while the operation is still in progress.
+        time.sleep(1)
+        services.remove("control/hold.*")
