@@ -1,8 +1,8 @@
 //! Queries of the daemon's instance table, which records where resources may be active.
 
 use rota_ids::Text;
-use rota_wire::admin::StoppedRequest;
 use rota_wire::admin::instances_client::InstancesClient;
+use rota_wire::admin::{ConfirmStoppedRequest, StoppedRequest};
 use tonic::{Code, Response};
 
 use super::Client;
@@ -10,6 +10,15 @@ use super::calls::ActingUser;
 use crate::error::Error;
 
 impl Client {
+    /// Records that the administrator has verified that a resource is stopped on a node.
+    pub(crate) fn confirm_stopped(&self, resource: &str, node: &str) -> Result<(), Error> {
+        let request = ConfirmStoppedRequest { resource: resource.into(), node: node.into() };
+        let user = ActingUser(crate::host::acting_user());
+        let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
+        let reply = self.call_write(async |_| instances.confirm_stopped(request).await)?;
+        if reply.refused.is_empty() { Ok(()) } else { Err(Error::Refused(reply.refused)) }
+    }
+
     /// Whether these configured resources are stopped everywhere, with no probe or start pending. `None` if the daemon
     /// is too old to tell.
     pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<Option<bool>, Error> {

@@ -3,6 +3,7 @@
 pub mod backup;
 pub mod cib;
 pub mod cluster;
+mod confirm_stopped;
 pub mod history;
 pub mod pcs_output;
 pub mod resource_debug;
@@ -35,6 +36,7 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     status::subcommands::COMMANDS,
     backup::COMMANDS,
     cib::COMMANDS,
+    confirm_stopped::COMMANDS,
     resource_debug::COMMANDS,
     stonith::COMMANDS,
     stonith::watchdog::COMMANDS,

@@ -9,7 +9,8 @@ use anyhow::Result;
 use rota_ids::Moment;
 use rota_membership::Report;
 use rota_node::event_loop::{self, BATCH_MAX, Environment};
-use rota_node::{Effect, Event, Node, Now, RequestId};
+use rota_node::{Effect, Event, Node, Now, ObserverEvent, RequestId};
+use rota_protocol::extension::Extension;
 use rota_protocol::refusal::Refusal;
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
@@ -135,7 +136,7 @@ impl Environment for EventLoop {
                     self.next_request += 1;
                     let request = RequestId(self.next_request);
                     self.pending_replies.insert(request, reply);
-                    return Some(Event::Asked { request, ask: client_request });
+                    self.node.submit(now(), request, client_request);
                 }
                 LoopInput::Query(query) => query(&mut self.node),
                 LoopInput::LogSynced => {}
@@ -148,6 +149,10 @@ impl Environment for EventLoop {
             // The client may have disconnected.
             let _ = client.send(Err(refusal));
         }
+    }
+
+    fn observe_extended(&mut self, event: ObserverEvent, extension: Extension) {
+        self.effects.observer.submit_extended(event, Some(extension));
     }
 
     fn carry_out(&mut self, effect: Effect) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use rota_node::{ClientReply, ClientRequest, Event, Node};
+use rota_node::{ClientReply, Event, ExtendedRequest, Node};
 use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -30,7 +30,7 @@ pub enum LoopInput {
     /// An event whose source is subject to back-pressure.
     Message(Event, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
-    Request(ClientRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
+    Request(ExtendedRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
     /// A direct call on the node.
     Query(NodeQuery),
     /// Wakes the event loop, so that the node notices a completed sync of the Raft log.
@@ -68,9 +68,9 @@ impl InputSender {
     }
 
     /// Submits a request and waits for the reply; `None` during shutdown.
-    pub async fn submit(&self, request: ClientRequest) -> Option<NodeReply> {
+    pub async fn submit(&self, request: impl Into<ExtendedRequest>) -> Option<NodeReply> {
         let (sender, reply) = oneshot::channel();
-        self.send(LoopInput::Request(request, sender, self.request_permit().await?));
+        self.send(LoopInput::Request(request.into(), sender, self.request_permit().await?));
         reply.await.ok()
     }
 

@@ -14,6 +14,7 @@ use rota_events::history::{HistoryRecorder, Record, RecordPosition, RecordTimes}
 use rota_events::{ClusterEvent, LocalNode, LogUpdate, LogWatcher};
 use rota_ids::WallTime;
 use rota_node::ObserverEvent;
+use rota_node::extension::Extension;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -50,9 +51,12 @@ pub struct Config {
     pub key: Option<rota_store::Key>,
 }
 
+/// An event with its sequence number and its entry's extension.
+type QueuedEvent = (u64, ObserverEvent, Option<Extension>);
+
 /// The event loop's handle to the monitoring thread.
 pub struct LogObserver {
-    queue: SyncSender<QueueMessage<(u64, ObserverEvent)>>,
+    queue: SyncSender<QueueMessage<QueuedEvent>>,
     next_sequence: AtomicU64,
     history: Arc<OnceLock<HistoryStore>>,
 }
@@ -78,8 +82,13 @@ impl LogObserver {
 
     /// Queues an update without blocking. If the queue is full it is dropped, and the thread detects the gap.
     pub fn submit(&self, logged: ObserverEvent) {
+        self.submit_extended(logged, None);
+    }
+
+    /// Like [`Self::submit`], for an entry that may have an extension.
+    pub fn submit_extended(&self, logged: ObserverEvent, extension: Option<Extension>) {
         let number = self.next_sequence.fetch_add(1, Ordering::Relaxed);
-        let _ = self.queue.try_send(QueueMessage::Item(Box::new((number, logged))));
+        let _ = self.queue.try_send(QueueMessage::Item(Box::new((number, logged, extension))));
     }
 
     /// Flushes the history of everything seen so far. The receiver resolves when that has ended.
@@ -140,10 +149,10 @@ impl ObserverThread {
         }
     }
 
-    fn run(mut self, log: &Receiver<QueueMessage<(u64, ObserverEvent)>>) {
+    fn run(mut self, log: &Receiver<QueueMessage<QueuedEvent>>) {
         let mut next = 0;
         for queued in log {
-            let (number, logged) = match queued {
+            let (number, logged, extension) = match queued {
                 QueueMessage::Item(item) => *item,
                 QueueMessage::Flush(done) => {
                     self.history.flush(done);
@@ -156,16 +165,16 @@ impl ObserverThread {
                     "the event history fell behind, and is missing some events"
                 );
                 let Some(state) = (self.fetch_state)() else { return };
-                self.process_update(state);
+                self.process_update(state, None);
             }
             next = number + 1;
-            self.process_update(logged);
+            self.process_update(logged, extension.as_ref());
         }
     }
 
-    fn process_update(&mut self, logged: ObserverEvent) {
-        let Some(update) = self.watcher.process(logged) else { return };
-        self.record_history(&update);
+    fn process_update(&mut self, logged: ObserverEvent, extension: Option<&Extension>) {
+        let Some(update) = self.watcher.process_extended(logged, extension) else { return };
+        self.record_history(&update, extension);
         match update {
             LogUpdate::Step(step) => {
                 self.counters.count_entry(&step);
@@ -191,9 +200,10 @@ impl ObserverThread {
         }
     }
 
-    fn record_history(&mut self, update: &LogUpdate) {
+    fn record_history(&mut self, update: &LogUpdate, extension: Option<&Extension>) {
         let clock = RecordTimes { now_ms: now_ms(), awake_ms: self.history.last_alive_ms() };
-        let records = self.recorder.records_for(update, self.watcher.state(), clock);
+        let records =
+            self.recorder.records_for_extended(update, extension, self.watcher.state(), clock);
         let entry = self.watcher.applied_index().0;
         // After a restart, the log replays entries that are already recorded.
         let is_known = self.history.last_at_startup().is_some_and(|known| entry <= known.entry);

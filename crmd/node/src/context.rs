@@ -12,6 +12,7 @@ use crate::event::{ClientReply, Effect, Now, RequestId};
 use crate::log_event::LogEvent;
 use crate::peers::Peers;
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::ExtendedEntry;
 use crate::protocol::message::Message;
 use crate::request_error::RequestError;
 use crate::retries::{Retry, RetryTimers};
@@ -116,11 +117,11 @@ impl<S: LogStore> Context<S> {
         self.retries.restart_if_due(retry, self.now.moment)
     }
 
-    pub fn propose(&mut self, entry: Entry) {
+    pub fn propose(&mut self, entry: impl Into<ExtendedEntry>) {
         self.propose_for(ProposalPurpose::Plain, entry);
     }
 
-    pub fn propose_for(&mut self, purpose: ProposalPurpose, entry: Entry) {
+    pub fn propose_for(&mut self, purpose: ProposalPurpose, entry: impl Into<ExtendedEntry>) {
         self.proposals.submit(self.now, entry, purpose);
     }
 

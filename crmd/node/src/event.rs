@@ -18,7 +18,7 @@ use crate::protocol::message::{FenceDeviceRequest, Message, StateDigest};
 use crate::protocol::stream::{CheckTarget, StreamEvent, StreamId};
 use crate::state::DigestJob;
 
-pub use client::{ClientReply, ClientRequest};
+pub use client::{ClientReply, ClientRequest, ExtendedRequest};
 pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};
 pub use rota_protocol::refusal::NO_QUORUM_MESSAGE;
 

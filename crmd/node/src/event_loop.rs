@@ -1,8 +1,10 @@
 //! The event loop. The daemon and the simulator run the same loop with different [`Environment`].
 
+use rota_protocol::extension::Extension;
 use rota_protocol::refusal::Refusal;
 use rota_replica::LogStore;
 
+use crate::event::observer::ObserverEvent;
 use crate::event::{ClientReply, Effect, Event, Now, RequestId};
 use crate::node::{Error, Node};
 
@@ -31,6 +33,11 @@ pub trait Environment {
     /// Refuses a client's request. The default delivers the message without its kind.
     fn refuse(&mut self, request: RequestId, refusal: Refusal) {
         self.carry_out(Effect::Tell { request, told: ClientReply::Refused(refusal.message) });
+    }
+
+    /// Notifies the observers of an applied entry that has an extension. The default delivers only the event.
+    fn observe_extended(&mut self, event: ObserverEvent, _extension: Extension) {
+        self.carry_out(Effect::Log(event));
     }
 }
 
@@ -69,6 +76,11 @@ fn execute_effects(environment: &mut impl Environment, effects: Vec<Effect>) {
                 let refusal = Refusal::new(node.refusal_kind(request), message);
                 environment.refuse(request, refusal);
             }
+            Effect::Log(event @ ObserverEvent::Applied { at, .. }) => match node.take_extension(at)
+            {
+                Some(extension) => environment.observe_extended(event, extension),
+                None => environment.carry_out(Effect::Log(event)),
+            },
             other => environment.carry_out(other),
         }
     }

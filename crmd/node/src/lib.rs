@@ -50,8 +50,8 @@ pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
 pub use event::observer::{ObserverEvent, TransitionSummary};
 pub use event::{
-    AgentOutcome, ClientReply, ClientRequest, Effect, Event, ExecStatus, HostAcknowledgement,
-    NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
+    AgentOutcome, ClientReply, ClientRequest, Effect, Event, ExecStatus, ExtendedRequest,
+    HostAcknowledgement, NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
 };
 pub use fencing::configured as fences;
 pub use log_event::LogEvent;
@@ -61,7 +61,8 @@ pub use planner::{SchedulerJob, SchedulerResult, unreachable};
 pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
 pub use protocol::{
-    cluster_settings, disk, entry, keys, level, links, message, pending_actions, timing, watchdog,
+    cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions, timing,
+    watchdog,
 };
 pub use restore::{RestoreError, beyond_lost_log};
 pub use rota_executor::{action_request, notifications};

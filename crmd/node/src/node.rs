@@ -7,10 +7,10 @@ mod messages;
 mod raft_events;
 mod requests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_protocol::refusal::RefusalKind;
-use rota_replica::{self as replica, LogStore, Replica};
+use rota_replica::{self as replica, LogIndex, LogStore, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
 use crate::context::Context;
@@ -24,6 +24,7 @@ use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::Extension;
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
 use crate::replica_health::ReplicaHealth;
@@ -53,6 +54,8 @@ pub struct Node<S: LogStore> {
     host_settings: HostSettings,
     activity: ActivityReports,
     idle_waiters: IdleWaiters,
+    /// The extensions of the applied entries among the effects, for which the released observer event has no field.
+    applied_extensions: BTreeMap<LogIndex, Extension>,
     is_snapshot_requested: bool,
     has_more_effects: bool,
 }
@@ -78,6 +81,7 @@ impl<S: LogStore> Node<S> {
             host_settings: HostSettings::default(),
             activity: ActivityReports::default(),
             idle_waiters: IdleWaiters::default(),
+            applied_extensions: BTreeMap::new(),
             is_snapshot_requested: false,
             has_more_effects: false,
             cx,
@@ -127,11 +131,7 @@ impl<S: LogStore> Node<S> {
             Event::NetworksChecked(answered) => {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
-            Event::Asked { request, ask } => {
-                if let Err(error) = self.route_request(request, ask) {
-                    self.cx.refuse(request, error);
-                }
-            }
+            Event::Asked { request, ask } => self.submit(now, request, ask.into()),
             Event::Followed(HostAcknowledgement::Keys { number, step }) => {
                 self.host_settings.key_step_completed(number, step, cx)
             }
@@ -183,6 +183,9 @@ impl<S: LogStore> Node<S> {
     pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
         // Bounds the flush loop: applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
+        if !self.has_more_effects {
+            self.applied_extensions.clear();
+        }
         (self.cx.now, self.has_more_effects) = (now, false);
         self.cx.refusal_kinds.retain(|(id, _)| {
             self.cx
@@ -222,6 +225,11 @@ impl<S: LogStore> Node<S> {
             .iter()
             .find(|(id, _)| *id == request)
             .map_or(RefusalKind::Other, |(_, kind)| *kind)
+    }
+
+    /// Takes the extension of an entry that the last flush reported as applied.
+    pub(crate) fn take_extension(&mut self, at: LogIndex) -> Option<Extension> {
+        self.applied_extensions.remove(&at)
     }
 
     /// Expires Raft's peer contacts after a long event loop stall. Raft counts ticks, so it would otherwise rely on a

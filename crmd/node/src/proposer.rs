@@ -16,6 +16,7 @@ use crate::controller::Controller;
 use crate::event::RequestId;
 use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX};
 use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::Lease;
 use crate::replica_health::ReplicaHealth;
@@ -50,15 +51,15 @@ impl Proposer {
     pub fn submit_for_client(
         &mut self,
         request: RequestId,
-        entry: Entry,
+        entry: ExtendedEntry,
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) {
         if cx.proposals.is_empty()
-            && is_likely_no_op(&entry, cx, health)
+            && is_likely_no_op(&entry.base, cx, health)
             && let Some(id) = self.begin_read(cx)
         {
-            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry));
+            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry.base));
         } else {
             cx.propose_for(ProposalPurpose::Client(request), entry);
         }
@@ -93,19 +94,20 @@ impl Proposer {
             return;
         }
         // Drop an undecodable proposal: in the log, it would stop the daemon of every replica.
-        let Ok(mut proposal) = Proposal::decode(&bytes) else { return };
+        let Ok(mut extended) = ExtendedProposal::decode(&bytes) else { return };
+        let proposal = &mut extended.base;
         // Drop forwarded operation requests, which can only be the last decisions of a deposed DC.
         if matches!(proposal.entry, Entry::Dispatch(_)) {
             return;
         }
         let is_redated = proposal.adjust_to_leader_clock(cx.now.wall);
         if ValidationQueue::is_required_for(&proposal.entry) {
-            return self.validation.enqueue(proposal);
+            return self.validation.enqueue(extended.base);
         }
         if cx.state.is_unversioned() && !proposal.entry.is_unversioned() {
             return;
         }
-        if is_redated && let Ok(redated) = proposal.encode() {
+        if is_redated && let Ok(redated) = extended.encode() {
             bytes = redated;
         }
         let _busy = cx.replica.propose(bytes);

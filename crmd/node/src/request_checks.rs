@@ -11,6 +11,7 @@ use crate::cib;
 use crate::context::Context;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::ExtendedEntry;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::ApplyError;
@@ -22,11 +23,15 @@ pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), 
 
 /// Runs the checks that apply to every entry. `is_alone` says that this node applies `no-quorum-policy`.
 pub(crate) fn check_entry(
-    entry: &Entry,
+    extended: &ExtendedEntry,
     is_alone: bool,
     cx: &Context<impl LogStore>,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
+    let entry = &extended.base;
+    if extended.extension.as_ref().is_some_and(|it| cx.state.reached < it.level()) {
+        return Err(RequestError::NotFinalized);
+    }
     // Offline nodes must support a cluster-wide setting too.
     if matches!(entry, Entry::LostAfter(_) | Entry::Agreed(_)) {
         refuse_if(cx.state.feature_level_refusal(entry.level()))?;
@@ -43,7 +48,7 @@ pub(crate) fn check_entry(
     if !older.is_empty() {
         return Err(RequestError::OlderRelease(older.into_iter().cloned().collect()));
     }
-    if !entry.fits_into_log() {
+    if !extended.fits_into_log() {
         return Err(RequestError::TooLarge);
     }
     // Disconnected clients go unnoticed, so without quorum the queue would grow without bound.

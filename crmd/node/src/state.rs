@@ -59,6 +59,7 @@ pub use watchdogs::Watchdogs;
 
 use crate::legacy;
 use crate::protocol::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
+use crate::protocol::extension::Extension;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::table::InstanceTable;
@@ -279,20 +280,33 @@ impl ClusterState {
 
     /// Applies one committed entry.
     pub fn apply(&mut self, proposal: &Proposal) -> AppliedEntry {
-        self.apply_with_error(proposal).0
+        self.apply_extended(proposal, None)
     }
 
-    /// Like [`Self::apply`], but also returns the error behind a [`ProposalOutcome::Refused`].
+    /// Applies one committed entry, which may have an extension.
+    pub fn apply_extended(
+        &mut self,
+        proposal: &Proposal,
+        extension: Option<&Extension>,
+    ) -> AppliedEntry {
+        self.apply_with_error(proposal, extension).0
+    }
+
+    /// Like [`Self::apply_extended`], but also returns the error behind a [`ProposalOutcome::Refused`].
     pub(crate) fn apply_with_error(
         &mut self,
         proposal: &Proposal,
+        extension: Option<&Extension>,
     ) -> (AppliedEntry, Option<ApplyError>) {
         let id = proposal.id;
         if !Deduplication::new(self).record_if_new(proposal) {
             return (AppliedEntry { id, answer: None, news: Vec::new() }, None);
         }
         let mut state_changes = Vec::new();
-        let result = if self.instances.is_some() {
+        // Below its feature level an extension is ignored, as it is by an older release.
+        let result = if let Some(extension) = extension.filter(|it| it.level() <= self.reached) {
+            rules::apply_extension(self, extension, proposal.at, &mut state_changes).map(|()| None)
+        } else if self.instances.is_some() {
             debug_assert!(self.reached >= crate::protocol::level::INSTANCE_TABLE);
             debug_assert!(
                 self.legacy == SideTables::default() && self.first_release_rules.is_none()

@@ -5,6 +5,7 @@
 
 mod attribute_dampening;
 mod cross_transition_ordering;
+mod extensions;
 mod local_executor;
 mod no_op_changes;
 mod node_admission;

@@ -332,7 +332,7 @@ impl Proposal {
         true
     }
 
-    /// Decodes a proposal.
+    /// Decodes a proposal without its extension; see [`crate::extension::ExtendedProposal::decode`].
     ///
     /// # Errors
     /// Fails if the bytes are not a proposal that this release can read.

@@ -8,12 +8,13 @@ use rota_fencing::Proof;
 
 use crate::cluster_settings::ClusterSetting;
 use crate::entry::Entry;
+use crate::extension::Extension;
 
 pub use crate::compat::level_aliases::*;
 
 /// The highest feature level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever
 /// an existing kind is applied differently.
-pub const LATEST: u32 = REMOTES;
+pub const LATEST: u32 = EXTENSIBLE_ENTRIES;
 
 /// From this feature level on, the cluster's keys can be rotated.
 pub const KEY_ROTATION: u32 = 1;
@@ -128,12 +129,24 @@ pub const INSTANCE_TABLE: u32 = 31;
 /// From this feature level on, remote nodes, guest nodes and bundles that contain a resource can be configured.
 pub const REMOTES: u32 = 32;
 
+/// From this feature level on, a log entry can carry an [`Extension`].
+pub const EXTENSIBLE_ENTRIES: u32 = 33;
+
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 
 /// The private attribute in which a member announces its feature level. The value is capped at [`AUTOMATIC_MAX`],
 /// because release deba5c04 adopts any level that all members announce, which would rule out a rollback.
 pub const ATTRIBUTE: &str = "#rota-level";
+
+impl Extension {
+    /// The lowest feature level that can apply this extension.
+    pub const fn level(&self) -> u32 {
+        match self {
+            Self::ConfirmStopped(_) => EXTENSIBLE_ENTRIES,
+        }
+    }
+}
 
 impl Entry {
     /// Whether release bbe5289, which has no feature levels, can decode and apply this entry.

@@ -6,6 +6,7 @@ pub mod cluster_settings;
 mod compat;
 pub mod disk;
 pub mod entry;
+pub mod extension;
 mod intent;
 pub mod keys;
 pub mod level;

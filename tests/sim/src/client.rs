@@ -99,6 +99,24 @@ impl World {
             && self.enqueue_request(host_index, action, command).is_some()
     }
 
+    /// Like [`Self::send_request`], for any kind of request. Returns the request's ID.
+    pub fn send_extended_request(
+        &mut self,
+        host_index: usize,
+        action: ClientAction,
+        command: rota_node::ExtendedRequest,
+    ) -> Option<RequestId> {
+        let (now, is_working) =
+            (self.local_now(host_index), self.hosts[host_index].is_working(self.now));
+        let daemon = self.hosts[host_index].daemon.as_mut().filter(|_| is_working)?;
+        self.client.last_request_id += 1;
+        let request = RequestId(self.client.last_request_id);
+        self.client.pending_requests.insert(request, (host_index, action));
+        daemon.node.submit(now, request, command);
+        self.schedule_loop_iteration(host_index);
+        Some(request)
+    }
+
     /// Sends a request to a host's daemon, even a stalled one. None if there is no daemon.
     pub(crate) fn enqueue_request(
         &mut self,

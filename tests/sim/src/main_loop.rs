@@ -51,7 +51,7 @@ impl World {
         self.schedule_loop_iteration(host_index);
     }
 
-    fn schedule_loop_iteration(&mut self, host_index: usize) {
+    pub(crate) fn schedule_loop_iteration(&mut self, host_index: usize) {
         let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
         if !std::mem::replace(&mut daemon.round_due, true) {
             let daemon_serial = daemon.serial;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use rota_node::{ClientReply, ClientRequest, Node};
+use rota_node::{ClientReply, ExtendedRequest, Node};
 use rota_protocol::refusal::RefusalKind;
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_store::BackgroundLog;
@@ -78,7 +78,7 @@ impl ReplyFormat {
 /// Submits a request and waits for the node's reply.
 pub async fn submit(
     inputs: &InputSender,
-    request: ClientRequest,
+    request: ExtendedRequest,
     wait: CommitWait,
 ) -> Result<NodeReply, Status> {
     tokio::select! {

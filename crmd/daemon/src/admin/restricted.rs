@@ -70,7 +70,7 @@ impl RestrictedAdmin {
     ) -> Reply<wire::ChangeReply> {
         let _permit = self.write_permits.acquire().await.map_err(|_| shutting_down_error())?;
         let _no_reload = self.gate.begin_write()?;
-        Ok(format.encode(commit::submit(&self.inputs, request, CommitWait::Limited).await?))
+        Ok(format.encode(commit::submit(&self.inputs, request.into(), CommitWait::Limited).await?))
     }
 }
 

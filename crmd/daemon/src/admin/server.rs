@@ -11,10 +11,10 @@ use rota_cib::change::{Change, NewValue};
 use rota_cib::codec::DecodeError;
 use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, WallTime};
-use rota_node::ClientRequest;
 use rota_node::entry::DampenedWrite;
 use rota_node::remotes::RemoteEvent;
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_node::{ClientRequest, ExtendedRequest};
 use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::disks_server::DisksServer;
@@ -136,7 +136,7 @@ impl AdminService {
 
     async fn submit_with_timeout(
         &self,
-        client_request: ClientRequest,
+        client_request: impl Into<ExtendedRequest>,
     ) -> Result<NodeReply, Status> {
         self.submit(client_request, CommitWait::Limited).await
     }
@@ -162,7 +162,7 @@ impl AdminService {
 
     async fn submit(
         &self,
-        client_request: ClientRequest,
+        client_request: impl Into<ExtendedRequest>,
         wait: CommitWait,
     ) -> Result<NodeReply, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
@@ -172,7 +172,7 @@ impl AdminService {
                 "{PENDING_MAX} requests are already waiting for the cluster; see 'rota status'"
             )));
         };
-        commit::submit(self.inputs(), client_request, wait).await
+        commit::submit(self.inputs(), client_request.into(), wait).await
     }
 }
 

@@ -11,6 +11,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::TransitionSummary;
 use rota_node::entry::Entry;
+use rota_node::extension::{ConfirmStopped, Extension};
 use rota_node::links::LinkChangeRequest;
 use rota_node::state::{ClusterState, StateChange};
 use rota_status::history::Operation;
@@ -61,8 +62,19 @@ impl HistoryRecorder {
         state: &ClusterState,
         clock: RecordTimes,
     ) -> Vec<Record> {
+        self.records_for_extended(update, None, state, clock)
+    }
+
+    /// Like [`Self::records_for`], for an entry that may have an extension.
+    pub fn records_for_extended(
+        &mut self,
+        update: &LogUpdate,
+        extension: Option<&Extension>,
+        state: &ClusterState,
+        clock: RecordTimes,
+    ) -> Vec<Record> {
         match update {
-            LogUpdate::Step(applied) => self.record_entry(applied, state, clock),
+            LogUpdate::Step(applied) => self.record_entry(applied, extension, state, clock),
             LogUpdate::CaughtUp { before, .. } => {
                 self.record_catch_up(before.as_deref(), state, clock)
             }
@@ -130,6 +142,7 @@ impl HistoryRecorder {
     fn record_entry(
         &mut self,
         applied: &AppliedEntry,
+        extension: Option<&Extension>,
         state: &ClusterState,
         clock: RecordTimes,
     ) -> Vec<Record> {
@@ -178,12 +191,9 @@ impl HistoryRecorder {
         if let Some(operation) = Operation::from_entry(entry).filter(|_| applied.is_done) {
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
-        all.extend(fencing_or_admin_event(applied, state));
+        all.extend(fencing_or_admin_event(applied, extension, state));
         // Skip fail count attributes, because failures have history records of their own.
-        let counts =
-            |name: &str| name.starts_with("fail-count-") || name.starts_with("last-failure-");
-        let attributes =
-            applied.attributes.iter().filter(|state_change| !counts(&state_change.name));
+        let attributes = applied.attributes.iter().filter(|it| !is_failure_attribute(&it.name));
         all.extend(attributes.map(|state_change| HistoryEvent::Attribute {
             node: state_change.node.clone(),
             name: state_change.name.clone(),
@@ -343,6 +353,10 @@ impl HistoryRecorder {
     }
 }
 
+fn is_failure_attribute(name: &str) -> bool {
+    name.starts_with("fail-count-") || name.starts_with("last-failure-")
+}
+
 /// The time of an operation that ran without quorum and reached the Raft log later; `None` for other entries.
 fn unlogged_op_time_ms(entry: &Entry) -> Option<i64> {
     let result = entry.result()?;
@@ -405,7 +419,15 @@ fn transition_id(entry: &Entry) -> Option<TransitionId> {
 }
 
 /// The record for a fencing event or an administrative request.
-fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
+fn fencing_or_admin_event(
+    applied: &AppliedEntry,
+    extension: Option<&Extension>,
+    state: &ClusterState,
+) -> Option<HistoryEvent> {
+    if let Some(Extension::ConfirmStopped(ConfirmStopped { resource, node, by, .. })) = extension {
+        let words = format!("{by} confirmed that {resource} is stopped on {node}").into();
+        return applied.is_done.then_some(HistoryEvent::Altered { words });
+    }
     Some(match &applied.proposal.entry {
         _ if !applied.is_done => return None,
         Entry::FencingNote(fencing_entry) if !applied.is_repeated => {

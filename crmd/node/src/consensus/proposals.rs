@@ -9,7 +9,8 @@ use rota_transition::ActionId;
 use crate::consensus::validation::ValidationQueue;
 use crate::event::{Effect, Now, RequestId};
 use crate::limits::RESEND_PROPOSAL;
-use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::entry::{Entry, ProposalId};
+use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
 use rota_executor::action_request::ActionRequestId;
 
@@ -55,7 +56,7 @@ pub enum ProposalPurpose {
 }
 
 struct PendingProposal {
-    proposal: Proposal,
+    proposal: ExtendedProposal,
     purpose: ProposalPurpose,
     submitted_at: Moment,
     sent_at: Option<Moment>,
@@ -77,11 +78,11 @@ impl Proposals {
     }
 
     /// Makes a proposal; it is sent by the next [`Self::send`].
-    pub fn submit(&mut self, now: Now, entry: Entry, purpose: ProposalPurpose) {
+    pub fn submit(&mut self, now: Now, entry: impl Into<ExtendedEntry>, purpose: ProposalPurpose) {
         let number = self.next_number;
         self.next_number += 1;
         let id = ProposalId { node: self.own_id, life: self.incarnation, number };
-        let proposal = Proposal { id, settled_below: 0, at: now.wall, entry };
+        let proposal = ExtendedProposal::new(id, now.wall, entry);
         self.pending.insert(
             number,
             PendingProposal {
@@ -157,7 +158,7 @@ impl Proposals {
         let mut requests = Vec::new();
         self.pending.retain(|_, pending| {
             let ProposalPurpose::Client(request) = pending.purpose else { return true };
-            let is_selected = select(&pending.proposal.entry, pending.submitted_at);
+            let is_selected = select(&pending.proposal.base.entry, pending.submitted_at);
             requests.extend(is_selected.then_some(request));
             !is_selected
         });
@@ -173,14 +174,14 @@ impl Proposals {
     ) -> Vec<RequestId> {
         let mut withdrawn = Vec::new();
         self.pending.retain(|_, PendingProposal { proposal, purpose, .. }| {
-            if !select(&proposal.entry) {
+            if !select(&proposal.base.entry) {
                 return true;
             }
-            let new = replacement(&proposal.entry);
+            let new = replacement(&proposal.base.entry);
             if let (None, ProposalPurpose::Client(request)) = (&new, purpose) {
                 withdrawn.push(*request);
             }
-            new.map(|new| proposal.entry = new).is_some()
+            new.map(|new| proposal.base.entry = new).is_some()
         });
         withdrawn
     }
@@ -189,14 +190,14 @@ impl Proposals {
     pub fn oldest_recovery_step(&self) -> Option<Moment> {
         let is_step = |it: &&PendingProposal| {
             matches!(it.purpose, ProposalPurpose::Dispatch(_))
-                || it.proposal.reported_instance().is_some()
+                || it.proposal.base.reported_instance().is_some()
         };
         self.pending.values().find(is_step).map(|pending| pending.submitted_at)
     }
 
     /// Whether any operation result is waiting to be committed.
     pub fn has_results(&self) -> bool {
-        self.pending.values().any(|pending| pending.proposal.reported_instance().is_some())
+        self.pending.values().any(|pending| pending.proposal.base.reported_instance().is_some())
     }
 
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
@@ -222,20 +223,23 @@ impl Proposals {
                 pending.sent_at.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
             let is_next = pending
                 .proposal
+                .base
                 .reported_instance()
                 .is_none_or(|(node, id)| seen_resources.insert((node.clone(), id.clone())));
             if !is_due || (!is_next && leader != self.own_id) {
                 continue;
             }
             let concerns_past = pending.purpose == ProposalPurpose::Itself
-                || pending.proposal.reported_instance().is_some();
+                || pending.proposal.base.reported_instance().is_some();
             if concerns_past && !is_introduced {
                 continue;
             }
-            pending.proposal.settled_below = settled_below;
-            pending.proposal.at = now.wall;
-            if leader == self.own_id && ValidationQueue::is_required_for(&pending.proposal.entry) {
-                validation.enqueue(pending.proposal.clone());
+            pending.proposal.base.settled_below = settled_below;
+            pending.proposal.base.at = now.wall;
+            if leader == self.own_id
+                && ValidationQueue::is_required_for(&pending.proposal.base.entry)
+            {
+                validation.enqueue(pending.proposal.base.clone());
                 pending.sent_at = Some(now.moment);
                 pending.send_count += 1;
                 continue;
@@ -251,7 +255,7 @@ impl Proposals {
                 }
             } else {
                 let may_be_no_op = matches!(
-                    pending.proposal.entry,
+                    pending.proposal.base.entry,
                     Entry::Change(_) | Entry::Private { .. } | Entry::Dampened(_)
                 );
                 let is_change =

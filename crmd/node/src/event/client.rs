@@ -6,6 +6,7 @@ use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, Text, WallTime};
 
 use crate::protocol::entry::{DampenedWrite, Member};
+use crate::protocol::extension::ConfirmStopped;
 use crate::protocol::keys::KeySet;
 use crate::protocol::links::LinkChangeRequest;
 
@@ -89,6 +90,22 @@ pub enum ClientRequest {
     WaitIdle,
     /// Move all resources off this node, then shut down.
     Leave,
+}
+
+/// The extensible successor of [`ClientRequest`], for [`crate::Node::submit`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum ExtendedRequest {
+    /// A request that release 0.2.0 has.
+    Base(Box<ClientRequest>),
+    /// An administrator confirms that a resource is stopped on a node.
+    ConfirmStopped(ConfirmStopped),
+}
+
+impl From<ClientRequest> for ExtendedRequest {
+    fn from(request: ClientRequest) -> Self {
+        Self::Base(Box::new(request))
+    }
 }
 
 /// The answer to a client.

@@ -16,7 +16,8 @@ use crate::event::{ClientReply, Effect};
 use crate::fencing::Input as ToFencing;
 use crate::log_event::LogEvent;
 use crate::membership::Input as ToMembership;
-use crate::protocol::entry::{Entry, Proposal};
+use crate::protocol::entry::Entry;
+use crate::protocol::extension::ExtendedProposal;
 use crate::remote::Input as ToRemotes;
 use crate::retries::Retry;
 use crate::state::{
@@ -33,12 +34,14 @@ impl<S: LogStore> Node<S> {
                 self.restore_snapshot(at.index, &snapshot)?
             }
             replica::Effect::Committed { at, data } => {
-                let proposal = Box::new(Proposal::decode(&data)?);
+                let proposal = ExtendedProposal::decode(&data)?;
                 let previous = LogIndex(at.index.0.saturating_sub(1));
                 self.health.log_applied(previous, &mut self.cx);
                 self.step_fencing(ToFencing::Applied(previous));
                 self.apply(&proposal);
                 self.check_feature_level()?;
+                self.applied_extensions.extend(proposal.extension.map(|it| (at.index, it)));
+                let proposal = Box::new(proposal.base);
                 self.cx
                     .effects
                     .push(Effect::Log(ObserverEvent::Applied { at: at.index, proposal }));
@@ -136,10 +139,12 @@ impl<S: LogStore> Node<S> {
         self.shutdown.exit_if_fenced(self.watchdog.will_reset_host(&self.execution), &mut self.cx);
     }
 
-    fn apply(&mut self, proposal: &Proposal) {
+    fn apply(&mut self, extended: &ExtendedProposal) {
+        let proposal = &extended.base;
         let entry = &proposal.entry;
         let before = self.execution.state_to_keep(entry, &self.cx);
-        let (applied, error) = self.cx.state.apply_with_error(proposal);
+        let (applied, error) =
+            self.cx.state.apply_with_error(proposal, extended.extension.as_ref());
         self.execution.keep_old_definitions(before, &self.cx);
         if let Some(id) = entry.request_id() {
             self.execution.result_committed(id, proposal.id.node == self.cx.config.me);

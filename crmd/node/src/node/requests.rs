@@ -4,8 +4,9 @@ use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
 use super::Node;
-use crate::event::{ClientRequest, RequestId};
+use crate::event::{ClientRequest, ExtendedRequest, Now, RequestId};
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::{ExtendedEntry, Extension};
 use crate::protocol::level::INSTANCE_TABLE;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_removal, refuse_if,
@@ -14,11 +15,22 @@ use crate::request_error::RequestError;
 use crate::{fencing, upgrade};
 
 impl<S: LogStore> Node<S> {
-    pub(super) fn route_request(
-        &mut self,
-        id: RequestId,
-        request: ClientRequest,
-    ) -> Result<(), RequestError> {
+    /// Handles a local client's request. A later flush returns the reply.
+    pub fn submit(&mut self, now: Now, id: RequestId, request: ExtendedRequest) {
+        self.cx.now = now;
+        self.detect_loop_stall();
+        let result = match request {
+            ExtendedRequest::Base(request) => self.route_request(id, *request),
+            ExtendedRequest::ConfirmStopped(it) => {
+                self.submit_entry(id, Extension::ConfirmStopped(it))
+            }
+        };
+        if let Err(error) = result {
+            self.cx.refuse(id, error);
+        }
+    }
+
+    fn route_request(&mut self, id: RequestId, request: ClientRequest) -> Result<(), RequestError> {
         let cx = &mut self.cx;
         let entry = match request {
             ClientRequest::Change(mut change) => {
@@ -91,7 +103,12 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    fn submit_entry(&mut self, id: RequestId, entry: Entry) -> Result<(), RequestError> {
+    fn submit_entry(
+        &mut self,
+        id: RequestId,
+        entry: impl Into<ExtendedEntry>,
+    ) -> Result<(), RequestError> {
+        let entry = entry.into();
         check_entry(&entry, self.quorum_loss.is_alone(), &self.cx, &self.health)?;
         self.proposer.submit_for_client(id, entry, &mut self.cx, &self.health);
         Ok(())

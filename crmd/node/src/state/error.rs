@@ -28,6 +28,8 @@ pub(crate) enum ApplyError {
     FrozenRule(Text),
     #[error("the cluster already exists")]
     ClusterExists,
+    #[error("this release cannot apply the request")]
+    UnsupportedEntry,
     #[error("{}", NO_SUCH_TOKEN)]
     InvalidToken,
     #[error("{cause}; choose another with --node")]

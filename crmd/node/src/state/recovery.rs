@@ -14,7 +14,8 @@ use super::rules::changes::change_cib_all;
 use super::rules::operations;
 use super::{ClusterState, ResumeError, Watchdogs};
 use crate::cib;
-use crate::protocol::entry::{CodecError, Member, Proposal};
+use crate::protocol::entry::{CodecError, Member};
+use crate::protocol::extension::ExtendedProposal;
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
@@ -33,7 +34,8 @@ impl ClusterState {
     pub fn replay_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
         let mut state = Self::decode(snapshot)?;
         for entry in entries {
-            state.apply(&Proposal::decode(entry)?);
+            let proposal = ExtendedProposal::decode(entry)?;
+            state.apply_extended(&proposal.base, proposal.extension.as_ref());
         }
         Ok(state)
     }

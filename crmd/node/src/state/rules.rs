@@ -19,6 +19,7 @@ use super::links::Links;
 use super::settings::Settings;
 use super::{ApplyError, ClusterState, OperationOutcome, StateChange};
 use crate::protocol::entry::{Entry, Member};
+use crate::protocol::extension::Extension;
 
 /// Applies a log entry. Returns the new member if the entry adds a node.
 pub(crate) fn apply(
@@ -94,4 +95,17 @@ pub(crate) fn apply(
         }
     }
     Ok(None)
+}
+
+/// Applies a log entry of feature level 33 or above.
+pub(crate) fn apply_extension(
+    state: &mut ClusterState,
+    extension: &Extension,
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    match extension {
+        Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
+        _ => Err(ApplyError::UnsupportedEntry),
+    }
 }

@@ -1,21 +1,37 @@
-//! Answers queries of the instance table (the recorded state of each resource instance on each node).
+//! Queries and corrects the instance table (the recorded state of each resource instance on each node).
 
 use std::sync::Arc;
 
 use rota_host::clock::now;
 use rota_ids::Text;
+use rota_node::ExtendedRequest;
+use rota_node::extension::ConfirmStopped;
 use rota_node::report::are_stopped;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::instances_server::Instances;
-use rota_wire::admin::{StoppedReply, StoppedRequest};
+use rota_wire::admin::{ChangeReply, ConfirmStoppedRequest, StoppedReply, StoppedRequest};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;
 use crate::access::RequiredPermission;
+use crate::admin::commit::ReplyFormat;
+use crate::admin::fence::resolve_node_name;
 use crate::rpc::{run_blocking, shutting_down_error};
 
 #[tonic::async_trait]
 impl Instances for AdminService {
+    async fn confirm_stopped(
+        &self,
+        request: Request<ConfirmStoppedRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let ConfirmStoppedRequest { resource, node } = request.into_inner();
+        let node = resolve_node_name(self.inputs(), node).await?;
+        let confirmation = ConfirmStopped::new(resource.into(), node, user.author());
+        let reply = self.submit_with_timeout(ExtendedRequest::ConfirmStopped(confirmation)).await?;
+        Ok(ReplyFormat::Typed.encode(reply))
+    }
+
     async fn stopped(
         &self,
         request: Request<StoppedRequest>,

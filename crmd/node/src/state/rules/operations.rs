@@ -12,6 +12,7 @@ use super::changes::{change_cib, change_cib_all};
 use super::remote_nodes;
 use crate::cib;
 use crate::protocol::entry::{DispatchRequest, ExecutorEvent, Member};
+use crate::protocol::extension::ConfirmStopped;
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
 use crate::state::instances::{InstanceReader, Instances};
@@ -189,4 +190,14 @@ fn history_deletion(node: NodeId, resource: &Text, filter: OperationFilter) -> C
         node: Some(cib::node_uuid(node)),
         filter,
     }
+}
+
+/// Applies an administrator's confirmation that a resource is stopped on a node.
+pub(super) fn confirm_stopped(
+    _state: &mut ClusterState,
+    _confirmation: &ConfirmStopped,
+    _at: WallTime,
+    _state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    Err(ApplyError::UnsupportedEntry)
 }

@@ -1,0 +1,39 @@
+//! The log entries and client requests of feature level 33.
+
+use rota_ids::{Moment, NodeId};
+use rota_node::entry::{Entry, ProposalId};
+use rota_node::extension::{ConfirmStopped, ExtendedProposal, Extension};
+use rota_node::{ClientReply, Effect, Event, ExtendedRequest, Now, RequestId};
+
+use crate::single_node::{NOW, SingleNodeCluster, incarnation};
+
+fn confirmation() -> ConfirmStopped {
+    ConfirmStopped::new("web".into(), "n1".into(), "root".into())
+}
+
+#[test]
+fn released_entries_keep_their_encoding_and_extensions_round_trip() {
+    let id = ProposalId { node: NodeId(1), life: incarnation(1), number: 1 };
+    let links = vec![([10, 0, 0, 2], 7610).into()];
+    let entry = Entry::Admitted { digest: [2; 32], name: "n2".into(), links, witness: false };
+    let old = ExtendedProposal::new(id, NOW, entry);
+    assert_eq!(old.encode().unwrap(), old.base.encode().unwrap());
+    for proposal in [old, ExtendedProposal::new(id, NOW, Extension::ConfirmStopped(confirmation()))]
+    {
+        assert_eq!(ExtendedProposal::decode(&proposal.encode().unwrap()).unwrap(), proposal);
+    }
+}
+
+#[test]
+fn an_extension_is_refused_before_the_upgrade_is_finalized() {
+    let mut cluster = SingleNodeCluster::new();
+    let before = cluster.last_log_index();
+    let now = Now { moment: Moment::from_millis(cluster.now_ms), wall: NOW };
+    cluster.node.submit(now, RequestId(1), ExtendedRequest::ConfirmStopped(confirmation()));
+    let refusal = cluster.step(Event::Tick).into_iter().find_map(|effect| match effect {
+        Effect::Tell { told: ClientReply::Refused(why), .. } => Some(why),
+        _ => None,
+    });
+    assert!(refusal.unwrap().contains("rota upgrade finalize"));
+    assert_eq!(cluster.last_log_index(), before);
+}

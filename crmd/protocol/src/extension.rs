@@ -1,0 +1,118 @@
+//! The log entries of feature level 33 and above.
+//!
+//! [`Entry`] and [`Proposal`] are released and exhaustive, so new data is logged as an [`Extension`], in an additional
+//! field of the encoded proposal. A proposal without one is encoded as before.
+
+use rota_ids::{NodeName, Text, WallTime};
+use rota_replica::limits::PROPOSAL_BYTES_MAX;
+use serde::{Deserialize, Serialize};
+
+use crate::entry::{CodecError, Entry, Proposal, ProposalId};
+use crate::limits::PROPOSAL_HEAD_BYTES;
+
+/// A state change that [`Entry`] cannot express.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Extension {
+    /// An administrator confirms that a resource is stopped on a node.
+    ConfirmStopped(ConfirmStopped),
+}
+
+/// An administrator's confirmation that a resource is stopped on a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ConfirmStopped {
+    /// The resource's ID.
+    pub resource: Text,
+    /// The node.
+    pub node: NodeName,
+    /// The administrator.
+    pub by: Text,
+}
+
+impl ConfirmStopped {
+    /// A confirmation by the administrator `by`.
+    pub const fn new(resource: Text, node: NodeName, by: Text) -> Self {
+        Self { resource, node, by }
+    }
+}
+
+/// The extensible successor of [`Entry`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct ExtendedEntry {
+    /// The entry as code that knows only the released types sees it.
+    pub base: Entry,
+    /// If present, this determines the entry's effect.
+    pub extension: Option<Extension>,
+}
+
+impl ExtendedEntry {
+    /// Whether the entry is within the log's size limit.
+    pub fn fits_into_log(&self) -> bool {
+        rmp_serde::to_vec_named(&(&self.base, &self.extension))
+            .is_ok_and(|bytes| bytes.len() + PROPOSAL_HEAD_BYTES <= PROPOSAL_BYTES_MAX)
+    }
+}
+
+impl From<Entry> for ExtendedEntry {
+    fn from(base: Entry) -> Self {
+        Self { base, extension: None }
+    }
+}
+
+impl From<Extension> for ExtendedEntry {
+    fn from(extension: Extension) -> Self {
+        let why = format!("this entry needs feature level {}", extension.level()).into();
+        Self { base: Entry::Rejected { why }, extension: Some(extension) }
+    }
+}
+
+/// The extensible successor of [`Proposal`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct ExtendedProposal {
+    /// The proposal's ID and time, and [`ExtendedEntry::base`].
+    pub base: Proposal,
+    /// See [`ExtendedEntry::extension`].
+    pub extension: Option<Extension>,
+}
+
+/// Repeats the fields of [`Proposal`], because `serde(flatten)` would change how socket addresses are decoded.
+#[derive(Serialize, Deserialize)]
+struct EncodedProposal<E, X> {
+    id: ProposalId,
+    settled_below: u64,
+    at: WallTime,
+    entry: E,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    extension: Option<X>,
+}
+
+impl ExtendedProposal {
+    /// A proposal that has not been sent yet.
+    pub fn new(id: ProposalId, at: WallTime, entry: impl Into<ExtendedEntry>) -> Self {
+        let ExtendedEntry { base: entry, extension } = entry.into();
+        Self { base: Proposal { id, settled_below: 0, at, entry }, extension }
+    }
+
+    /// Encodes the proposal as MessagePack.
+    ///
+    /// # Errors
+    /// Does not fail in practice, because all fields can be encoded.
+    pub fn encode(&self) -> Result<Vec<u8>, CodecError> {
+        let Proposal { id, settled_below, at, ref entry } = self.base;
+        let extension = self.extension.as_ref();
+        Ok(rmp_serde::to_vec_named(&EncodedProposal { id, settled_below, at, entry, extension })?)
+    }
+
+    /// Decodes a proposal of any feature level.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a proposal that this release can read.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let EncodedProposal { id, settled_below, at, entry, extension } =
+            rmp_serde::from_slice(bytes)?;
+        Ok(Self { base: Proposal { id, settled_below, at, entry }, extension })
+    }
+}
