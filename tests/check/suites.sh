@@ -14,6 +14,8 @@ notifier          ci,full        the Masakari notifier against a stub API
 sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
 browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
+alert-rules       ci,full        the Prometheus rules and the dashboard's queries, under promtool
+health            full           the forecasts of 'rota health', compared with power cuts in the sandbox
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
@@ -189,6 +191,18 @@ suite_browser() { playwright tests/browser/page.py; }
 suite_browser_config() {
     require_root
     playwright tests/browser/configuration.py
+}
+
+suite_alert_rules() {
+    require_packages python3:/usr/bin/python3
+    require_promtool
+    /usr/bin/python3 -B tests/operations/alert_rules.py
+}
+
+suite_health() {
+    require_packages python3:/usr/bin/python3
+    build
+    /usr/bin/python3 -B tests/operations/health.py
 }
 
 suite_parity() { parity; }

@@ -164,3 +164,15 @@ require_pacemaker_remote() {
     env -C "$scratch" apt-get download -qq pacemaker-remote
     dpkg -x "$scratch"/pacemaker-remote_*.deb "$ROTA_PACEMAKER_REMOTE"
 }
+
+# Installing Debian's package would start a Prometheus server, so it is unpacked instead.
+require_promtool() {
+    PATH=$PATH:$tools/prometheus/usr/bin
+    ! command -v promtool >/dev/null || return 0
+    require_root
+    apt_update
+    # From Debian 13 on, promtool has its own package.
+    env -C "$scratch" apt-get download -qq promtool 2>/dev/null || env -C "$scratch" apt-get download -qq prometheus
+    mkdir -p "$tools/prometheus"
+    dpkg -x "$scratch"/prom*.deb "$tools/prometheus"
+}

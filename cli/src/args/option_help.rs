@@ -10,6 +10,7 @@ const OPTION_HELP: &[(&str, &str)] = &[
     ("--brief", "List only the other resources that would be affected"),
     ("--cancel", "Cancel a pending manual fencing request"),
     ("--changes", "Show only configuration changes"),
+    ("--check-devices", "Test the fence devices now, instead of using their last results"),
     ("--cib", "Pacemaker's CIB, including its status section"),
     (
         "--config",
@@ -40,6 +41,7 @@ const OPTION_HELP: &[(&str, &str)] = &[
     ("--name", "The cluster's name; in listings, the attribute to show"),
     ("--no-default-ops", "Do not add the operations that the agent suggests"),
     ("--no-expire-check", "Do not evaluate whether rules have expired"),
+    ("--no-forecast", "Do not simulate the loss of each node"),
     ("--no-start", "Do not start rotad"),
     ("--no-strict", "Allow other resources to move or restart"),
     ("--node", "This host's node name (default: its host name)"),

@@ -5,6 +5,7 @@ mod cib;
 mod cluster_settings;
 mod connect;
 mod disks;
+mod health;
 mod history;
 mod idle;
 mod instances;

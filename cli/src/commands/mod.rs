@@ -4,6 +4,7 @@ pub mod backup;
 pub mod cib;
 pub mod cluster;
 mod confirm_stopped;
+pub(crate) mod health;
 pub mod history;
 pub mod pcs_output;
 pub mod resource_debug;
@@ -42,6 +43,7 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     stonith::watchdog::COMMANDS,
     topology::COMMANDS,
     simulate::COMMANDS,
+    health::COMMANDS,
     history::COMMANDS,
     history::undo::COMMANDS,
     history::availability::COMMANDS,

@@ -230,7 +230,7 @@ type StatePredicate = fn(&Instance) -> bool;
 
 /// The state names that `is-state` accepts, each with its test.
 const STATE_PREDICATES: [(&str, StatePredicate); 19] = [
-    ("active", Instance::is_active),
+    ("active", |one| one.is_active() && is_state_known(one)),
     ("blocked", |one| one.blocked),
     ("demoting", |one| has_pending_action(one, "demote")),
     ("disabled", Instance::is_disabled),
@@ -251,9 +251,17 @@ const STATE_PREDICATES: [(&str, StatePredicate); 19] = [
     ("unpromoted", |one| one.role == Role::Unpromoted && is_settled(one)),
 ];
 
-/// Whether no start, stop, promote or demote is pending. This keeps waiting scripts from continuing too early.
+/// Whether the recorded state is current, which it is not on a node that awaits fencing.
+fn is_state_known(instance: &Instance) -> bool {
+    !instance.on_unclean && !instance.on_lost_guest
+}
+
+/// Whether the role is known and no change of it is pending. This keeps waiting scripts from continuing too early.
 fn is_settled(instance: &Instance) -> bool {
-    !["start", "stop", "promote", "demote"].iter().any(|step| has_pending_action(instance, step))
+    is_state_known(instance)
+        && !["start", "stop", "promote", "demote"]
+            .iter()
+            .any(|step| has_pending_action(instance, step))
 }
 
 fn has_pending_action(instance: &Instance, action: &str) -> bool {

@@ -36,10 +36,13 @@ impl UserAccess {
     /// The permissions of the unauthenticated metrics port, which may read everything except passwords.
     pub const ANONYMOUS: Self = Self { rights: None, is_root: false };
 
+    /// The permissions of root and of the daemon itself.
+    pub const ROOT: Self = Self { rights: None, is_root: true };
+
     /// The user's permissions under the current ACLs; `None` during shutdown.
     pub async fn for_user(inputs: &InputSender, user: &User) -> Option<Self> {
         if user.is_root() {
-            return Some(Self { rights: None, is_root: true });
+            return Some(Self::ROOT);
         }
         let (user, groups) = (user.name().to_owned(), user.groups().to_vec());
         let rights_in = move |config: &rota_cib::Config| Rights::for_user(config, &user, &groups);

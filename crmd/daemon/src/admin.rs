@@ -5,6 +5,7 @@ mod cib;
 mod cluster;
 mod commit;
 mod fence;
+mod health;
 mod history;
 pub mod restore;
 pub mod restricted;

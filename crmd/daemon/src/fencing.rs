@@ -5,5 +5,6 @@ mod cleanup;
 pub mod devices;
 pub mod monitor;
 pub mod reachability;
+pub mod readiness;
 pub mod session_pool;
 pub mod watchdog;

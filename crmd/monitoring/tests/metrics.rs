@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
-use rota_monitoring::metrics::{Counters, render_metrics, render_with_replicas};
+use rota_monitoring::metrics::{Counters, render_metrics, render_with_health};
 use rota_monitoring::{Config, LogObserver};
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
 use rota_node::report::StatusReport;
@@ -98,7 +98,13 @@ fn rules_and_dashboard_use_only_existing_metrics() {
     let counters = Counters::default();
     counters.count_entry(&entry_with_events());
     counters.count_alert("mail", "ok");
-    let page = render_with_replicas(&report, &single_node_snapshot(), &counters);
+    let health = serde_json::from_str(
+        r#"{"status": "warning", "summary": "", "cluster": "shop", "reported_by": "n1", "serving": true,
+            "settled": true, "maintenance_mode": false, "services": 1, "unavailable": [], "problems": [],
+            "unchecked_nodes": [], "node_losses": [
+                {"node": "n1", "survivable": false, "stays_down": [{"resource": "web", "reason": ""}]}]}"#,
+    );
+    let page = render_with_health(&report, &single_node_snapshot(), &health.unwrap(), &counters);
     let exported = metric_names(&page);
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
     for file in ["metrics-rules.yml", "metrics-dashboard.json"] {

@@ -15,7 +15,7 @@ use crate::source::{SourceFile, parse_source, parse_sources, repo_root, rust_fil
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
-const PURE_CRATES: [(&str, &[&str]); 18] = [
+const PURE_CRATES: [(&str, &[&str]); 19] = [
     ("membership/ids", &["serde", "smol_str"]),
     ("membership/core", &["serde", "thiserror"]),
     (
@@ -40,6 +40,7 @@ const PURE_CRATES: [(&str, &[&str]); 18] = [
     ("crmd/verifier", &[]),
     ("crmd/protocol", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
     ("crmd/status", &["rmp-serde", "serde"]),
+    ("crmd/health", &["schemars", "serde"]),
     ("crmd/policy", &["regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
         "crmd/replica",

@@ -127,7 +127,7 @@ fn record_json(position: RecordPosition, record: &Record) -> Value {
     value
 }
 
-fn wants_json(args: &CommandArgs<'_>) -> Result<bool, Error> {
+pub(super) fn wants_json(args: &CommandArgs<'_>) -> Result<bool, Error> {
     match args.value("--output-format").unwrap_or("text") {
         "text" => Ok(false),
         "json" => Ok(true),

@@ -25,10 +25,10 @@ enum CheckScope<'a> {
 
 /// A node that could not run the check.
 #[derive(Serialize)]
-struct QueryFailure {
-    node: String,
+pub(crate) struct QueryFailure {
+    pub node: String,
     #[serde(rename = "why")]
-    reason: String,
+    pub reason: String,
 }
 
 /// The result of `rota stonith check`, also used as its JSON output.
@@ -103,7 +103,7 @@ fn parse_scope<'a>(
 }
 
 /// Tests the fence devices from one node at a time, because BMCs allow few concurrent sessions.
-fn test_from_all_nodes(
+pub(crate) fn test_from_all_nodes(
     client: &mut Client,
     report: &StatusReport,
     devices: &[String],

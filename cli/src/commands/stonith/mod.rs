@@ -1,7 +1,7 @@
 //! `rota stonith fence | confirm | check | history`: manual fencing and fence device tests. Devices are configured by
 //! the commands in [`crate::edit`].
 
-mod check;
+pub(super) mod check;
 mod confirm;
 pub mod watchdog;
 

@@ -1,6 +1,7 @@
 //! The gRPC service for the command line, on a Unix socket.
 
 mod disks;
+mod health;
 mod instances;
 
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use rota_node::{ClientRequest, ExtendedRequest};
 use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::disks_server::DisksServer;
+use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
@@ -91,6 +93,7 @@ pub fn serve(
     };
     let service = Arc::new(service);
     let disks = DisksServer::from_arc(Arc::clone(&service));
+    let health = HealthServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
     let service = AdminServer::from_arc(service)
         .max_decoding_message_size(MESSAGE_MAX)
@@ -99,6 +102,7 @@ pub fn serve(
         let server = Server::builder()
             .add_service(service)
             .add_service(storage)
+            .add_service(health)
             .add_service(instances)
             .add_service(disks);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {

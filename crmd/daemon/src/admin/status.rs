@@ -61,6 +61,8 @@ pub struct StatusReporter {
     pub disk: DiskSpace,
     /// The cached reasons why resources are stopped; initially empty.
     pub reasons: ReasonCache,
+    /// The cached simulations of health checks; initially empty.
+    pub simulations: Arc<tokio::sync::Mutex<rota_health::SimulationCache>>,
     /// The event history, used to warn if it cannot be read or written.
     pub history: Arc<OnceLock<HistoryStore>>,
 }
@@ -88,7 +90,7 @@ impl StatusReporter {
         .await
     }
 
-    fn filtered_report(
+    pub(super) fn filtered_report(
         &self,
         mut snapshot: StatusSnapshot,
         access: &UserAccess,
@@ -114,7 +116,7 @@ impl StatusReporter {
     }
 
     /// Builds a report without applying ACLs. Blocks.
-    pub fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
+    fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
         let now = now().wall;
         let mut draft = StatusDraft::new(snapshot, &self.settings.node.as_str().into(), now);
         let mut warnings = self.inspect_host(&mut draft.report, snapshot, now);

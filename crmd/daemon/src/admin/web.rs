@@ -10,14 +10,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, gethostname};
+use rota_health::HealthReport;
 use rota_monitoring::HistoryStore;
 use rota_monitoring::metrics::{self, Counters};
 use rota_monitoring::web::commands::CliRunner;
 use rota_monitoring::web::{
-    self, AccessPolicy, Document, DocumentError, DocumentSource, FqdnPolicy, SessionStore,
-    SessionUser,
+    self, AccessPolicy, Backend, BackendReply, Document, DocumentError, DocumentSource, FqdnPolicy,
+    SessionStore, SessionUser,
 };
-use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::WebLinkReply;
 use sha2::{Digest, Sha256};
@@ -27,6 +27,7 @@ use tonic::{Code, Status};
 
 use crate::access::user::{ADMIN_GROUP, User};
 use crate::access::{RequiredPermission, UserAccess};
+use crate::admin::health::HealthCheck;
 use crate::admin::status::StatusReporter;
 use crate::config;
 use crate::rpc::{run_blocking, shutting_down_error};
@@ -109,7 +110,10 @@ impl WebServer {
             None => {}
         }
         if !endpoints.is_empty() {
-            thread::Builder::new().name("page".to_owned()).spawn(move || serve(endpoints))?;
+            let backend: Arc<dyn Backend> = documents.clone();
+            thread::Builder::new()
+                .name("page".to_owned())
+                .spawn(move || serve(endpoints, &backend))?;
         }
         let program = std::env::current_exe().context("could not locate rotad")?;
         let mut environment = config::command_environment(settings);
@@ -204,7 +208,7 @@ fn tls_acceptor(
     Ok((tls, pairs.join(":")))
 }
 
-fn serve(endpoints: Vec<Endpoint>) {
+fn serve(endpoints: Vec<Endpoint>, backend: &Arc<dyn Backend>) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
@@ -213,9 +217,7 @@ fn serve(endpoints: Vec<Endpoint>) {
     runtime.block_on(async {
         let tasks: Vec<_> = endpoints
             .into_iter()
-            .map(|(address, tls, routes, is_listening)| {
-                tokio::spawn(listen(address, tls, routes, is_listening))
-            })
+            .map(|endpoint| tokio::spawn(listen(endpoint, Arc::clone(backend))))
             .collect();
         for task in tasks {
             // The listeners never return.
@@ -225,12 +227,7 @@ fn serve(endpoints: Vec<Endpoint>) {
 }
 
 /// Serves HTTP or HTTPS on `address`, retrying the bind until the port is free and the address exists.
-async fn listen(
-    address: SocketAddr,
-    tls: Option<TlsAcceptor>,
-    routes: AccessPolicy,
-    is_listening: Arc<AtomicBool>,
-) {
+async fn listen((address, tls, routes, is_listening): Endpoint, backend: Arc<dyn Backend>) {
     let mut was_logged = false;
     let listener = loop {
         match TcpListener::bind(address).await {
@@ -246,7 +243,7 @@ async fn listen(
     is_listening.store(true, Ordering::Relaxed);
     let kind = if tls.is_some() { "https" } else { "http" };
     tracing::info!("web UI listening on {kind}://{}/", public_address(address));
-    web::serve(listener, tls, routes).await;
+    web::serve_with_backend(listener, tls, routes, backend).await;
 }
 
 /// Renders the status, event and metrics documents that the web server serves.
@@ -263,13 +260,9 @@ impl DocumentRenderer {
         let session = user.map(|user| Arc::new(Session { user, groups: LoginGroups::default() }));
         Arc::new(move |document| {
             let (documents, session) = (Arc::clone(&documents), session.clone());
-            Box::pin(async move {
-                documents.render(document, session).await.map_err(|status| match status.code() {
-                    Code::PermissionDenied => DocumentError::Forbidden(status.message().to_owned()),
-                    Code::Unauthenticated => DocumentError::Stranger(status.message().to_owned()),
-                    _ => DocumentError::Ending,
-                })
-            })
+            Box::pin(
+                async move { documents.render(document, session).await.map_err(document_error) },
+            )
         })
     }
 
@@ -297,16 +290,27 @@ impl DocumentRenderer {
         if document == Document::Events {
             return run_blocking(move || Ok(web::events_json(history.get()))).await;
         }
-        let snapshot =
-            reporter.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
+        let HealthCheck { health, status, snapshot } = reporter.check_health(true).await?;
         run_blocking(move || {
-            Ok(metrics::render_with_replicas(
-                &reporter.build_report(&snapshot).0,
-                &snapshot,
-                &counters,
-            ))
+            Ok(metrics::render_with_health(&status, &snapshot, &health, &counters))
         })
         .await
+    }
+}
+
+impl Backend for DocumentRenderer {
+    fn health(self: Arc<Self>) -> BackendReply<HealthReport> {
+        Box::pin(async move {
+            Ok(self.reporter.check_health(true).await.map_err(document_error)?.health)
+        })
+    }
+}
+
+fn document_error(status: Status) -> DocumentError {
+    match status.code() {
+        Code::PermissionDenied => DocumentError::Forbidden(status.message().to_owned()),
+        Code::Unauthenticated => DocumentError::Stranger(status.message().to_owned()),
+        _ => DocumentError::Ending,
     }
 }
 

@@ -64,16 +64,16 @@ pub struct DeviceChecker {
 }
 
 /// The fencing configuration and the online nodes.
-struct FencingSetup {
-    devices: Vec<Device>,
+pub(super) struct FencingSetup {
+    pub devices: Vec<Device>,
     topology: Topology,
-    nodes: Vec<Executor>,
+    pub nodes: Vec<Executor>,
     witnesses: Vec<NodeName>,
     remotes: Vec<NodeName>,
 }
 
 impl FencingSetup {
-    fn from_snapshot(snapshot: &StatusSnapshot, now: WallTime) -> Self {
+    pub fn from_snapshot(snapshot: &StatusSnapshot, now: WallTime) -> Self {
         let witnesses =
             snapshot.state.roster.values().filter(|it| snapshot.state.is_witness(it.id));
         let remotes = snapshot
@@ -89,7 +89,7 @@ impl FencingSetup {
         }
     }
 
-    fn coverage(&self, results: Vec<DeviceCheck>) -> coverage::CoverageReport {
+    pub fn coverage(&self, results: Vec<DeviceCheck>) -> coverage::CoverageReport {
         coverage::CoverageReport::with_remotes(
             self.fencing_context(),
             results,

@@ -177,6 +177,7 @@ fn build_reporter(
         checker,
         disk: effects.disk.clone(),
         reasons: Default::default(),
+        simulations: Arc::default(),
         history: effects.observer.history(),
     }
 }

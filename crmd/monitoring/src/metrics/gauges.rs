@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicU64;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
+use rota_health::{HealthReport, NodeLoss};
 use rota_ids::strip_instance_suffix;
 use rota_node::consistency::ReplicaStatus;
 use rota_node::status_snapshot::StatusSnapshot;
@@ -15,7 +16,11 @@ use rota_status::{LinkReport, NodeCondition, ResourceReport, StatusReport};
 use super::Labels;
 
 /// All gauges of a report.
-pub fn build_gauges(report: &StatusReport, snapshot: Option<&StatusSnapshot>) -> Registry {
+pub fn build_gauges(
+    report: &StatusReport,
+    snapshot: Option<&StatusSnapshot>,
+    health: Option<&HealthReport>,
+) -> Registry {
     // Add a cluster label: one Prometheus job may scrape several clusters that use the same names.
     let name = (Cow::from("cluster"), Cow::from(report.cluster.to_string()));
     let mut gauges = GaugeRegistry(Registry::with_prefix_and_labels("rota", std::iter::once(name)));
@@ -26,6 +31,9 @@ pub fn build_gauges(report: &StatusReport, snapshot: Option<&StatusSnapshot>) ->
     add_link_gauges(&mut gauges, &report.links);
     if let Some(snapshot) = snapshot {
         add_replica_gauges(&mut gauges, snapshot);
+    }
+    if let Some(health) = health {
+        add_health_gauges(&mut gauges, health);
     }
     gauges.0
 }
@@ -134,6 +142,38 @@ fn add_replica_gauges(gauges: &mut GaugeRegistry, snapshot: &StatusSnapshot) {
         help,
         by_node(|status| saturating_i64(status.forked_stores.len())),
     );
+}
+
+fn add_health_gauges(gauges: &mut GaugeRegistry, health: &HealthReport) {
+    let help = "The exit code of 'rota health': 0 OK, 1 warning, 2 critical, 3 unknown";
+    gauges.add_gauge("health_status", help, health.status.code().into());
+    let help = "Whether the cluster is in maintenance mode";
+    gauges.add_gauge("maintenance_mode", help, health.maintenance_mode.into());
+    let by_node = |holds: fn(&NodeLoss) -> bool| {
+        health
+            .node_losses
+            .iter()
+            .map(move |loss| (vec![("node", loss.node.clone())], i64::from(holds(loss))))
+    };
+    let help = "Whether the cluster would recover all services after the loss of a node";
+    gauges.add_family("node_loss_survivable", help, by_node(|loss| loss.survivable));
+    let help = "Whether the cluster would keep quorum after the loss of a node";
+    gauges.add_family(
+        "node_loss_keeps_quorum",
+        help,
+        by_node(|loss| loss.quorum_problem.is_none()),
+    );
+    let help = "Whether a node can be fenced, or needs no fencing";
+    gauges.add_family("node_fenceable", help, by_node(|loss| loss.fencing_problem.is_none()));
+    // Quorum loss is left out: it would add a series for every pair of node and resource.
+    let quorate = health.node_losses.iter().filter(|loss| loss.quorum_problem.is_none());
+    let at_risk = quorate.flat_map(|loss| {
+        loss.stays_down
+            .iter()
+            .map(|it| (vec![("resource", it.resource.clone()), ("node", loss.node.clone())], 1))
+    });
+    let help = "1 if a resource would stay down after the loss of a node";
+    gauges.add_family("resource_at_risk", help, at_risk);
 }
 
 fn add_resource_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {

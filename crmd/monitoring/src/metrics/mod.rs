@@ -9,6 +9,7 @@ pub use counters::Counters;
 
 use prometheus_client::encoding::text::{encode_eof, encode_registry};
 use prometheus_client::registry::Registry;
+use rota_health::HealthReport;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_status::StatusReport;
 
@@ -17,7 +18,7 @@ type Labels = Vec<(&'static str, String)>;
 
 /// Renders all metrics in the OpenMetrics text format.
 pub fn render_metrics(report: &StatusReport, counters: &Counters) -> String {
-    encode(&gauges::build_gauges(report, None), counters)
+    encode(&gauges::build_gauges(report, None, None), counters)
 }
 
 /// [`render_metrics`] with the feature level and the health of the replicas.
@@ -26,7 +27,17 @@ pub fn render_with_replicas(
     snapshot: &StatusSnapshot,
     counters: &Counters,
 ) -> String {
-    encode(&gauges::build_gauges(report, Some(snapshot)), counters)
+    encode(&gauges::build_gauges(report, Some(snapshot), None), counters)
+}
+
+/// [`render_with_replicas`] with the result of a health check.
+pub fn render_with_health(
+    report: &StatusReport,
+    snapshot: &StatusSnapshot,
+    health: &HealthReport,
+    counters: &Counters,
+) -> String {
+    encode(&gauges::build_gauges(report, Some(snapshot), Some(health)), counters)
 }
 
 fn encode(gauges: &Registry, counters: &Counters) -> String {

@@ -4,6 +4,7 @@
 //! the newest history entries. Only a signed-in user ([`SessionStore`]) can make changes, which run as
 //! `rota` commands ([`commands`], [`edits`]).
 
+mod backend;
 pub mod commands;
 pub mod edits;
 mod options;
@@ -20,8 +21,9 @@ use serde_json::{Value, json};
 
 pub use crate::compat::status_json;
 pub use crate::compat::web_aliases::*;
+pub use backend::{Backend, BackendReply};
 pub use routes::{AccessPolicy, FqdnPolicy};
-pub use serve::{serve, tls_acceptor};
+pub use serve::{serve, serve_with_backend, tls_acceptor};
 pub use sessions::{SessionStore, SessionUser};
 pub use status::render_status;
 

@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 use super::commands::CommandRequest;
 use super::edits::{EditForm, Invocation};
 use super::sessions::{SessionStore, SessionUser};
-use super::{Document, DocumentError, DocumentSource, options};
+use super::{Backend, Document, DocumentError, DocumentSource, options};
 use crate::limits::{COMMANDS_MAX, REQUEST_BYTES_MAX, REQUEST_TIMEOUT};
 
 /// The embedded files of the web UI: path, content type and text.
@@ -67,13 +67,14 @@ pub struct AccessPolicy {
 pub enum FqdnPolicy {
     /// No route accepts fully qualified host names; local clients use the IP address.
     Nowhere,
-    /// Only `/metrics` accepts fully qualified host names, because Prometheus addresses targets by name.
+    /// Only `/metrics` and `/health` accept fully qualified host names, because monitoring addresses targets by name.
     Metrics,
     /// All routes accept fully qualified host names, which is safe because reading requires sign-in.
     Everywhere,
 }
 
 const METRICS: &str = "/metrics";
+const HEALTH: &str = "/health";
 
 #[derive(Clone)]
 struct RouterState {
@@ -83,13 +84,16 @@ struct RouterState {
 }
 
 /// The router of a listener.
-pub fn routes(policy: AccessPolicy) -> Router {
+pub fn routes(policy: AccessPolicy, backend: Option<Arc<dyn Backend>>) -> Router {
     let state = RouterState { policy, command_permits: Arc::new(Semaphore::new(COMMANDS_MAX)) };
     let mut pages = Router::new();
     for &(path, content_type, text) in FILES {
         let content_type = HeaderValue::from_str(&format!("{content_type}; charset=utf-8"));
         let content_type = content_type.unwrap_or(HeaderValue::from_static("text/plain"));
         pages = pages.route(path, get(async move || ([(CONTENT_TYPE, content_type)], text)));
+    }
+    if let Some(backend) = backend.filter(|_| state.policy.open.is_some()) {
+        pages = pages.route(HEALTH, get(get_health).with_state(backend));
     }
     pages
         .route("/status.json", get(get_status))
@@ -132,6 +136,18 @@ async fn get_events(state: State<RouterState>, headers: HeaderMap) -> Response {
 async fn get_metrics(state: State<RouterState>, headers: HeaderMap) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     state.serve_document(&headers, Document::Metrics, content_type).await
+}
+
+/// Reports an outage in the status code, for probes that do not read the body.
+async fn get_health(State(backend): State<Arc<dyn Backend>>) -> Response {
+    match backend.health().await {
+        Ok(report) => {
+            let code =
+                if report.serving { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+            (code, [(CONTENT_TYPE, JSON)], json!(report).to_string()).into_response()
+        }
+        Err(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")).into_response(),
+    }
 }
 
 /// Exchanges a ticket for a session key.
@@ -267,7 +283,7 @@ async fn check_host_header(
 ) -> Response {
     let allows_fqdn = match state.policy.full_names {
         FqdnPolicy::Nowhere => false,
-        FqdnPolicy::Metrics => request.uri().path() == METRICS,
+        FqdnPolicy::Metrics => [METRICS, HEALTH].contains(&request.uri().path()),
         FqdnPolicy::Everywhere => true,
     };
     if allows_fqdn || is_ip_or_short_host(request.headers()) {

@@ -15,6 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
 
+use super::Backend;
 use super::routes::{AccessPolicy, routes};
 use crate::limits::{CONNECTION_LIFETIME, CONNECTIONS_MAX, REQUEST_TIMEOUT};
 
@@ -39,8 +40,21 @@ pub fn tls_acceptor(certificate: &str, key: &str) -> io::Result<(TlsAcceptor, Ve
 
 /// Serves connections forever, over TLS if `tls` is given.
 pub async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, policy: AccessPolicy) {
+    accept_connections(listener, tls, routes(policy, None)).await;
+}
+
+/// Like [`serve`], and also serves the routes that need a [`Backend`].
+pub async fn serve_with_backend(
+    listener: TcpListener,
+    tls: Option<TlsAcceptor>,
+    policy: AccessPolicy,
+    backend: Arc<dyn Backend>,
+) {
+    accept_connections(listener, tls, routes(policy, Some(backend))).await;
+}
+
+async fn accept_connections(listener: TcpListener, tls: Option<TlsAcceptor>, routes: Router) {
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-    let routes = routes(policy);
     loop {
         // The semaphore is never closed. Excess connections wait in the listen backlog.
         let permit = Arc::clone(&permits).acquire_owned().await;

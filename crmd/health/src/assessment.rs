@@ -1,0 +1,180 @@
+//! The inputs of a health check, and its verdict on the current state.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::Cib;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
+use rota_policy::{Options, status_tree};
+use rota_status::votes::even_votes_warning;
+use rota_status::{NodeCondition, RemoteKind, StatusReport, split_remedy};
+
+use crate::report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
+use crate::services::{self, Service, Services};
+use crate::simulation::SimulationCache;
+
+/// Whether the other nodes' fence devices could fence a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FencingAbility {
+    /// A device can power the node off.
+    Power,
+    /// A device can only cut the node off from storage or the network.
+    Fabric,
+    /// The devices do not work, for this reason.
+    Failing(String),
+}
+
+/// One health check of a cluster.
+pub struct Assessment<'a> {
+    /// The fence devices' ability for each node that has an enabled device.
+    pub fencing: BTreeMap<NodeName, FencingAbility>,
+    /// The members that cannot write their Raft log, and whose votes therefore do not count.
+    pub stalled_nodes: BTreeSet<NodeName>,
+    pub(crate) status: &'a StatusReport,
+    pub(crate) cib: &'a Cib,
+    pub(crate) now: WallTime,
+    pub(crate) options: Options,
+    pub(crate) services: Services,
+    pub(crate) is_maintenance_mode: bool,
+}
+
+impl<'a> Assessment<'a> {
+    /// Prepares a check. `status` and `cib` must describe the same moment.
+    pub fn new(status: &'a StatusReport, cib: &'a Cib, now: WallTime, zone: &Zone) -> Self {
+        let options = status.restraint.clone().into_options(zone.clone());
+        let tree = status_tree::from_cib(cib, now, &options);
+        Self {
+            fencing: BTreeMap::new(),
+            stalled_nodes: BTreeSet::new(),
+            services: services::collect(&tree, &absent_nodes(status)),
+            is_maintenance_mode: tree.maintenance,
+            status,
+            cib,
+            now,
+            options,
+        }
+    }
+
+    /// Checks only the current state.
+    pub fn current(&self) -> HealthReport {
+        self.build_report(Vec::new(), Vec::new())
+    }
+
+    /// Also simulates the loss of each host. A simulation that is not in `cache` runs only while `has_time` holds.
+    pub fn with_forecast(
+        &self,
+        cache: &mut SimulationCache,
+        has_time: impl Fn() -> bool,
+    ) -> HealthReport {
+        let status = self.status;
+        if !status.quorum || status.nodes.iter().any(|it| it.state == NodeCondition::Unclean) {
+            return self.current();
+        }
+        cache.discard_outdated(self);
+        let remotes = status.remotes.iter().filter(|remote| remote.kind == RemoteKind::Remote);
+        let hosts = status.nodes.iter().chain(remotes.map(|remote| &remote.node));
+        let (mut losses, mut unchecked) = (Vec::new(), Vec::new());
+        for node in hosts.filter(|node| node.state.is_member()) {
+            match self.predict_loss(node, cache, has_time()) {
+                Some(loss) => losses.push(loss),
+                None => unchecked.push(node.name.to_string()),
+            }
+        }
+        self.build_report(losses, unchecked)
+    }
+
+    fn build_report(&self, node_losses: Vec<NodeLoss>, unchecked: Vec<String>) -> HealthReport {
+        let down = self.services.iter().filter(|(_, service)| !service.is_available());
+        let unavailable: Vec<_> = down.map(|(id, it)| self.explain_outage(id, it)).collect();
+        let (critical, warnings) = (self.critical_problems(&unavailable), self.warnings());
+        let risk = node_losses.iter().flat_map(NodeLoss::consequences).next();
+        let (status, summary) = if let Some(first) = critical.first() {
+            (HealthLevel::Critical, first.clone())
+        } else if let Some(first) = risk.as_ref().or(warnings.first()) {
+            (HealthLevel::Warning, first.clone())
+        } else if !unchecked.is_empty() {
+            let count = unchecked.len();
+            (HealthLevel::Unknown, format!("the loss of {count} node(s) is not simulated yet"))
+        } else if node_losses.is_empty() {
+            (HealthLevel::Ok, "all services are available".to_owned())
+        } else {
+            let summary = "all services are available, and would survive the loss of any one node";
+            (HealthLevel::Ok, summary.to_owned())
+        };
+        let problems = [(HealthLevel::Critical, critical), (HealthLevel::Warning, warnings)]
+            .into_iter()
+            .flat_map(|(level, all)| {
+                all.into_iter().map(move |message| Problem { level, message })
+            });
+        HealthReport {
+            status,
+            summary,
+            cluster: self.status.cluster.to_string(),
+            reported_by: self.status.via.to_string(),
+            serving: status != HealthLevel::Critical,
+            settled: self.status.pending.is_empty() && self.status.fencing_now.is_empty(),
+            maintenance_mode: self.is_maintenance_mode,
+            services: self.services.len(),
+            unavailable,
+            problems: problems.collect(),
+            node_losses,
+            unchecked_nodes: unchecked,
+        }
+    }
+
+    fn critical_problems(&self, unavailable: &[UnavailableService]) -> Vec<String> {
+        let status = self.status;
+        let quorum = (!status.quorum).then(|| format!("{} has no quorum", status.via));
+        let down =
+            unavailable.iter().map(|it| format!("{} is unavailable: {}", it.resource, it.reason));
+        let unclean = status.all_nodes().filter(|node| node.state == NodeCondition::Unclean);
+        let unclean = unclean.map(|node| format!("{} is lost and not fenced", node.name));
+        quorum.into_iter().chain(down).chain(unclean).collect()
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        let status = self.status;
+        let is_enabled =
+            |name: &NodeName| !status.resources.iter().any(|it| it.disabled && it.id == name.0);
+        let remotes = status.remotes.iter().filter(|remote| remote.kind == RemoteKind::Remote);
+        let hosts = status.nodes.iter().chain(remotes.map(|remote| &remote.node));
+        let absent = hosts.filter_map(|node| match node.state {
+            NodeCondition::Offline if is_enabled(&node.name) => {
+                Some(format!("{} is offline", node.name))
+            }
+            NodeCondition::Pending => Some(format!("{} has not finished joining", node.name)),
+            _ => None,
+        });
+        // An even number of votes is a design choice. The forecast shows whether it matters.
+        let advice = even_votes_warning(status.nodes.iter().filter(|node| node.votes).count());
+        let problems = status.troubles.iter().filter(|it| Some(&it.what) != advice.as_ref());
+        absent.chain(problems.map(|problem| problem.what.to_string())).collect()
+    }
+
+    fn explain_outage(&self, id: &Text, service: &Service) -> UnavailableService {
+        let status = self.status;
+        let instances =
+            || status.resources.iter().filter(|it| *id == strip_instance_suffix(&it.id));
+        let mut absent = status.all_nodes().filter(|node| !node.state.is_member());
+        let reason = if let Some(node) = absent.find(|it| service.locations.contains(&it.name.0)) {
+            format!("it was active on {}, which is unreachable", node.name)
+        } else if let Some(action) = instances().find_map(|it| it.doing.as_ref()) {
+            format!("it is {}", action.to_lowercase())
+        } else if let Some(reason) = instances().find_map(|it| it.why.as_ref()) {
+            split_remedy(reason).0.trim_end().to_owned()
+        } else if instances().any(|it| it.failed) {
+            "it has failed".to_owned()
+        } else if service.needs_promotion && !service.locations.is_empty() {
+            "no instance is promoted".to_owned()
+        } else {
+            "it is not running".to_owned()
+        };
+        UnavailableService { resource: id.to_string(), reason }
+    }
+}
+
+/// The nodes whose recorded resource states are not current.
+pub(crate) fn absent_nodes(status: &StatusReport) -> BTreeSet<&str> {
+    status.all_nodes().filter(|it| !it.state.is_member()).map(|it| it.name.as_str()).collect()
+}

@@ -1,0 +1,15 @@
+//! Cluster health: whether all services are available, and whether they would survive the loss of each node.
+//!
+//! `rota health`, the HTTP endpoints and the metrics all render one [`HealthReport`].
+
+mod assessment;
+mod node_loss;
+mod report;
+mod services;
+mod simulation;
+#[cfg(test)]
+mod tests;
+
+pub use assessment::{Assessment, FencingAbility};
+pub use report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
+pub use simulation::SimulationCache;

@@ -1,0 +1,137 @@
+//! Forecasts for clusters that the sandbox cannot form. `tests/operations/health.py` compares others with power cuts.
+
+use rota_cib::zone::Zone;
+use rota_cib::{Cib, xml};
+use rota_ids::WallTime;
+use rota_policy::simulate;
+use rota_status::{SchedulerContext, StatusReport};
+use serde_json::json;
+
+use crate::simulation::ONLINE;
+use crate::{Assessment, FencingAbility, HealthLevel, HealthReport, SimulationCache};
+
+const NOW: WallTime = WallTime(1_000_000);
+const DB: &str = "<primitive id='db' class='ocf' provider='t' type='D'/>";
+
+/// A settled cluster in which `db` prefers n1, also for promotion.
+fn cluster(size: u32, resources: &str, constraints: &str) -> (StatusReport, Cib) {
+    let node = |n| {
+        format!(
+            "<node id='{n}' uname='n{n}'><instance_attributes id='a{n}'>
+             <nvpair id='s{n}' name='master-db' value='{}'/></instance_attributes></node>",
+            10 - n
+        )
+    };
+    let text = format!(
+        "<cib validate-with='pacemaker-3.9' have-quorum='true'><configuration><crm_config/>
+         <nodes>{}</nodes><resources>{resources}<primitive id='f' class='stonith' type='fence_x'/></resources>
+         <constraints>{constraints}<rsc_location id='home' rsc-pattern='^db' node='n1' score='5'/></constraints>
+         </configuration><status/></cib>",
+        String::from_iter((1..=size).map(node))
+    );
+    let mut cib = xml::read(text.as_bytes()).unwrap();
+    (1..=size).for_each(|n| simulate::set_node(&mut cib, &format!("n{n}"), ONLINE));
+    let options = SchedulerContext::default().into_options(Zone::default());
+    for _ in 0..4 {
+        let plan = rota_policy::plan(&cib, NOW, &options);
+        simulate::execute(&mut cib, &plan.graph, &Vec::new(), NOW);
+    }
+    let node = |n| json!({"id": n, "name": format!("n{n}"), "state": "online", "votes": true});
+    let status = json!({
+        "cluster": "c", "via": "n1", "quorum": true, "fencing": true, "term": 1, "view": 1,
+        "nodes": Vec::from_iter((1..=size).map(node)), "resources": [], "failures": [],
+        "fencing_history": [], "fencing_now": [], "pending": [], "warnings": [],
+    });
+    (serde_json::from_value(status).unwrap(), cib)
+}
+
+fn assessment<'a>(
+    (status, cib): &'a (StatusReport, Cib),
+    ability: &FencingAbility,
+) -> Assessment<'a> {
+    let mut check = Assessment::new(status, cib, NOW, &Zone::default());
+    check.fencing = status.nodes.iter().map(|it| (it.name.clone(), ability.clone())).collect();
+    check
+}
+
+fn forecast(check: &Assessment<'_>) -> HealthReport {
+    check.with_forecast(&mut SimulationCache::default(), || true)
+}
+
+fn outage_counts(check: &Assessment<'_>) -> Vec<usize> {
+    forecast(check).node_losses.iter().map(|loss| loss.stays_down.len()).collect()
+}
+
+#[test]
+fn two_nodes_survive_only_with_power_fencing() {
+    let pair = cluster(2, DB, "");
+    assert_eq!(forecast(&assessment(&pair, &FencingAbility::Power)).status, HealthLevel::Ok);
+    assert_eq!(outage_counts(&assessment(&pair, &FencingAbility::Fabric)), [1, 1]);
+    assert_eq!(outage_counts(&assessment(&pair, &FencingAbility::Failing("x".into()))), [1, 0]);
+}
+
+#[test]
+fn a_watchdog_replaces_a_device_and_a_witness_needs_none() {
+    let mut three = cluster(3, DB, "");
+    three.0.nodes[0].watchdog_s = Some(5);
+    three.0.nodes[2].witness = true;
+    let report = forecast(&assessment(&three, &FencingAbility::Failing("x".into())));
+    assert!(report.node_losses.iter().map(|loss| loss.survivable).eq([true, false, true]));
+}
+
+#[test]
+fn a_stalled_disk_uses_up_the_spare_vote() {
+    let three = cluster(3, DB, "");
+    let mut check = assessment(&three, &FencingAbility::Power);
+    check.stalled_nodes.insert("n3".into());
+    assert_eq!(outage_counts(&check), [1, 1, 0]);
+}
+
+#[test]
+fn a_promotable_service_needs_a_promoted_instance() {
+    let clone = format!(
+        "<clone id='c'>{DB}<meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/>
+         </meta_attributes></clone>"
+    );
+    let check = |bans| forecast(&assessment(&cluster(2, &clone, bans), &FencingAbility::Power));
+    let ban = |n| {
+        format!("<rsc_location id='ban{n}' rsc='c' role='Promoted' node='n{n}' score='-INFINITY'/>")
+    };
+    assert_eq!(check("").status, HealthLevel::Ok);
+    let (one, both) = (ban(2), ban(1) + &ban(2));
+    let summary = check(&one).summary;
+    assert!(
+        summary.starts_with("if n1 fails, db stays down") && summary.contains("ban2"),
+        "{summary}"
+    );
+    assert_eq!(check(&both).summary, "db is unavailable: no instance is promoted");
+}
+
+#[test]
+fn software_that_a_probe_found_missing_does_not_start() {
+    let mut pair = cluster(2, DB, "");
+    let history = pair.1.status.nodes[1].history.iter_mut().find(|it| it.id == "db").unwrap();
+    history.operations[0].rc = 5;
+    let summary = forecast(&assessment(&pair, &FencingAbility::Power)).summary;
+    assert!(summary.contains("db stays down") && summary.contains("not installed"), "{summary}");
+}
+
+#[test]
+fn a_bundle_survives_with_fewer_replicas() {
+    let bundle = "<bundle id='b'><podman image='i' replicas='3'/></bundle>";
+    let report = forecast(&assessment(&cluster(3, bundle, ""), &FencingAbility::Power));
+    assert_eq!((report.status, report.services), (HealthLevel::Ok, 1), "{report:?}");
+}
+
+#[test]
+fn an_unfinished_forecast_is_unknown_and_results_last_for_one_cib_version() {
+    let (mut three, mut cache) = (cluster(3, DB, ""), SimulationCache::default());
+    let mut level = |cluster: &(StatusReport, Cib), has_time: bool| {
+        assessment(cluster, &FencingAbility::Power).with_forecast(&mut cache, || has_time).status
+    };
+    assert_eq!(level(&three, false), HealthLevel::Unknown);
+    assert_eq!(level(&three, true), HealthLevel::Ok);
+    assert_eq!(level(&three, false), HealthLevel::Ok);
+    three.1.header.version.num_updates += 1;
+    assert_eq!(level(&three, false), HealthLevel::Unknown);
+}
