@@ -1,6 +1,8 @@
 //! The agent and parameters that an instance runs with.
 
 use rota_ids::{OpKind, Text};
+use rota_instance::identity::Service;
+use rota_instance::lifecycle::VALIDATE_ACTION;
 use rota_transition::{Digests, Params, ResourceOp};
 use serde::{Deserialize, Serialize};
 
@@ -49,6 +51,11 @@ impl Definition {
         }
     }
 
+    /// The service that the definition addresses.
+    pub fn service(&self) -> Service<'_> {
+        Service::new((&self.class, self.provider.as_deref(), &self.agent), &self.params)
+    }
+
     /// Whether the resource is a fence device, which runs no service.
     pub fn is_fence_device(&self) -> bool {
         self.class == "stonith"
@@ -83,6 +90,11 @@ impl Definition {
         }
         op
     }
+}
+
+/// Whether an operation validates changed parameters.
+pub fn is_validation(op: &ResourceOp) -> bool {
+    op.interval == 0 && op.operation == VALIDATE_ACTION
 }
 
 fn unique_clone_meta(op: &ResourceOp) -> Params {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeName, Term, Text, ViewId, WallTime};
-use rota_instance::{OcfCode, Op, Role};
+use rota_instance::{OcfCode, Op, Role, RoleSet};
 use rota_transition::ResourceOp;
 
 use crate::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
@@ -227,7 +227,8 @@ impl Executor {
             task: RequestedAction::Run(Box::new(request)),
             afterwards: None,
         };
-        let row = Instance { definitions, ..Instance::default() };
+        let settled = RoleSet::up_to(Role::Started);
+        let row = Instance { settled, definitions, ..Instance::default() };
         self.cancel_monitor(&instance);
         self.enqueue_job(now, &instance, Job::new(Arc::new(action), op, None, &row, run));
         needs_agent.then_some(run)
@@ -298,6 +299,9 @@ impl Executor {
         self.is_dirty |= self.persistent.set_running(instance, running);
         let may_be_promoted = slot.row.possible_roles().highest() == Role::Promoted;
         self.is_dirty |= self.persistent.set_promoted(instance, may_be_promoted);
+        if !slot.row.may_be_active() || slot.row.migration.is_some() {
+            self.is_dirty |= self.persistent.rejected.remove(instance).is_some();
+        }
         slot.schedule.sync_timers(now.moment, &slot.row);
         let next = match slot.row.next_intent() {
             None => slot.schedule.take_due(now.moment).and_then(|id| slot.row.intent(id)),
@@ -310,7 +314,6 @@ impl Executor {
         self.wakeups.extend(slot.wake_at.map(|at| (at, instance.clone())));
         if slot.wake_at.is_none() && !slot.row.may_be_active() {
             self.slots.remove(instance);
-            self.is_dirty |= self.persistent.rejected.remove(instance).is_some();
         }
     }
 
@@ -324,8 +327,7 @@ impl Executor {
         // The request is obsolete if the node has since stopped the instance on its own, without quorum.
         let is_obsolete = slot.row.presumed == Role::Stopped
             && matches!(op, Op::Promote | Op::Demote | Op::Reload | Op::MigrateTo(_));
-        // `migrate_from` never expires: the instance has already arrived on this node.
-        let has_expired = action.token < self.min_token && !matches!(op, Op::MigrateFrom(_));
+        let has_expired = action.token < self.min_token && op.expires();
         let is_declined =
             activates && (has_expired || self.permit == ExecutionPermit::DeclineActivations);
         if is_withdrawn || is_obsolete || is_declined {
@@ -384,11 +386,12 @@ impl Executor {
         self.is_dirty |= self.persistent.jobs.contains_key(instance);
         self.changed_instances.insert(instance.clone());
         let next_run = self.next_run_id();
-        let PersistentState { jobs, rejected, .. } = &mut self.persistent;
-        if let Some(job) = jobs.get(instance).and_then(|jobs| jobs.front())
-            && let Some(definition) = job.track_rejection(rejected.remove(instance), &mut outcome)
-        {
-            rejected.insert(instance.clone(), definition);
+        let mut rejection = self.persistent.rejected.remove(instance).unwrap_or_default();
+        if let Some(job) = self.current_job(instance) {
+            job.track_rejection(&mut rejection, &mut outcome);
+        }
+        if !rejection.is_empty() {
+            self.persistent.rejected.insert(instance.clone(), rejection);
         }
         let Some(job) = self.current_job(instance) else { return };
         let (action, op) = (Arc::clone(&job.request), job.op);

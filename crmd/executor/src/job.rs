@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use rota_ids::OpKind;
+use rota_instance::lifecycle::Rejection;
 use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{OcfCode, Op, Role};
 use rota_transition::ResourceOp;
@@ -10,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action_request::ActionRequest;
 use crate::agent::{AgentOutcome, ExecStatus, RunId};
-use crate::definition::Definition;
+use crate::definition::{Definition, is_validation};
 use crate::instance_row::Instance;
 use crate::record;
 
@@ -24,6 +25,9 @@ pub(crate) struct Job {
     pub run: RunId,
     /// Whether the instance was known to run when the job began.
     pub was_running: bool,
+    /// Whether the instance's completed operations had left it stopped when the job began.
+    #[serde(default)]
+    was_inactive: bool,
     stage: JobStage,
 }
 
@@ -35,6 +39,8 @@ enum JobStage {
     Verify(Option<Arc<Definition>>),
     /// A probe or monitor, with the results of its agent calls so far.
     Observe(Probe<Arc<Definition>>, Vec<(Arc<Definition>, AgentOutcome)>),
+    /// Validates the new parameters. After their failure, which it holds, it validates the definition in use.
+    Validate(Option<Arc<Definition>>, Option<AgentOutcome>),
 }
 
 /// The result of a job.
@@ -61,13 +67,17 @@ impl Job {
                     configured.or_else(|| request.map(Definition::from_op).map(Arc::new));
                 JobStage::Observe(Probe::new(instance, configured), Vec::new())
             }
-            Op::Start | Op::Reload | Op::Notify => JobStage::Act(Vec::new()),
+            Op::Notify if action.operation().is_some_and(is_validation) => {
+                JobStage::Validate(retained.first().cloned(), None)
+            }
+            Op::Start | Op::Reload => JobStage::Act(Vec::new()),
             Op::Stop => JobStage::Act(retained.clone()),
-            Op::Promote | Op::Demote | Op::MigrateTo(_) | Op::MigrateFrom(_) => {
+            Op::Promote | Op::Demote | Op::MigrateTo(_) | Op::MigrateFrom(_) | Op::Notify => {
                 JobStage::Act(retained.first().cloned().into_iter().collect())
             }
         };
-        Self { request: action, op, run, was_running: instance.was_running, stage }
+        let was_inactive = instance.settled.highest() == Role::Stopped;
+        Self { request: action, op, run, was_running: instance.was_running, was_inactive, stage }
     }
 
     /// The current call of the agent.
@@ -77,7 +87,7 @@ impl Job {
             JobStage::Verify(_) => {
                 ResourceOp { operation: OpKind::Monitor.into(), is_probe: true, ..call }
             }
-            JobStage::Act(_) | JobStage::Observe(..) => call,
+            JobStage::Act(_) | JobStage::Observe(..) | JobStage::Validate(..) => call,
         }
     }
 
@@ -87,6 +97,8 @@ impl Job {
             (self.definition(), record::ocf_code(outcome.rc, outcome.status.number()));
         let is_lost = matches!(outcome.status, ExecStatus::Lost | ExecStatus::Cancelled);
         match (&mut self.stage, self.op) {
+            (JobStage::Validate(..), _) if is_lost => return None,
+            (JobStage::Validate(..), _) => return self.record_validation(code, outcome),
             (_, Op::Notify) => {}
             // Stops, reloads, probes and monitors are safe to repeat after a lost result.
             (_, Op::Stop | Op::Reload) | (JobStage::Observe(..), _) if is_lost => return None,
@@ -118,33 +130,46 @@ impl Job {
         })
     }
 
-    /// Follows the instance's rejected definition through the current call, and returns it if it remains rejected.
-    ///
-    /// Many agents validate their parameters before every action. One that has rejected a start has started nothing,
-    /// so its rejection of the stop or probe that follows means "stopped". The stop still runs, in case the agent can
-    /// clean up. Any other result ends this assumption.
+    /// Updates the instance's rejected definition with the current call's outcome, and corrects that accordingly.
     pub fn track_rejection(
         &self,
-        rejected: Option<Arc<Definition>>,
+        rejection: &mut Rejection<Arc<Definition>>,
         outcome: &mut AgentOutcome,
-    ) -> Option<Arc<Definition>> {
-        let is_rejection =
-            outcome.status == ExecStatus::Done && OcfCode::parse(outcome.rc).is_rejection();
-        match (self.op, &self.stage) {
-            (Op::Notify, _) => rejected,
-            (Op::Start, JobStage::Act(_)) if is_rejection => {
-                self.request.operation().map(Definition::from_op).map(Arc::new)
+    ) {
+        let code = match outcome.status {
+            ExecStatus::Lost | ExecStatus::Cancelled => return,
+            // A start whose result was lost may have had any effect.
+            ExecStatus::Done if !matches!(self.stage, JobStage::Verify(_)) => {
+                OcfCode::parse(outcome.rc)
             }
-            (Op::Stop | Op::Probe { .. }, _) if is_rejection && !self.was_running => {
-                if rejected.is_some() && rejected == self.definition() {
-                    let stopped =
-                        if self.op == Op::Stop { OcfCode::Success } else { OcfCode::NotRunning };
-                    outcome.rc = stopped.number();
-                }
-                rejected
-            }
-            _ => None,
+            _ => OcfCode::Error,
+        };
+        let request =
+            self.request.operation().filter(|_| code.is_rejection() || !rejection.is_empty());
+        let Some(configured) = request.map(Definition::from_op).map(Arc::new) else { return };
+        let called = self.definition().unwrap_or_else(|| Arc::clone(&configured));
+        rejection.record(self.op, &called, self.was_inactive, code);
+        let meaning = rejection.interpret(self.op, &called, called == configured, code);
+        if meaning != code {
+            outcome.rc = meaning.number();
         }
+    }
+
+    /// New parameters are rejected only if those in use pass. Otherwise the agent cannot validate here.
+    fn record_validation(&mut self, code: OcfCode, outcome: AgentOutcome) -> Option<JobResult> {
+        let JobStage::Validate(in_use, failure) = &mut self.stage else { return None };
+        let is_refused = outcome.status == ExecStatus::Done
+            && code.role().is_none()
+            && code != OcfCode::Unimplemented;
+        let outcome = match failure.take() {
+            Some(failure) if code.is_success() => failure,
+            None if is_refused && in_use.is_some() => {
+                *failure = Some(outcome);
+                return None;
+            }
+            _ => AgentOutcome { rc: 0, status: ExecStatus::Done, ..outcome },
+        };
+        Some(JobResult { call: self.op_for_definition(None), outcome, definitions: Vec::new() })
     }
 
     fn record_observation(
@@ -184,6 +209,7 @@ impl Job {
         match &self.stage {
             JobStage::Act(remaining) => remaining.last().cloned(),
             JobStage::Verify(definition) => definition.clone(),
+            JobStage::Validate(in_use, failure) => in_use.clone().filter(|_| failure.is_some()),
             JobStage::Observe(probe, _) => match probe.next() {
                 ProbeStep::Call(definition) => Some(definition),
                 ProbeStep::Report { .. } => None,

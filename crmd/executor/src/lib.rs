@@ -18,7 +18,7 @@ mod report;
 
 pub use crate::compat::root_aliases::*;
 pub use agent::{AgentOutcome, ExecStatus, Now, PlugsByNode, RunId};
-pub use definition::Definition;
+pub use definition::{Definition, is_validation};
 pub use executor::{ExecutionPermit, Executor, Output};
 pub use instance_row::{Instance, Intent};
 pub use persistent_state::PersistentState;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use rota_ids::Text;
+use rota_instance::lifecycle::Rejection;
 use serde::{Deserialize, Serialize};
 
 use crate::definition::Definition;
@@ -21,9 +22,9 @@ pub struct PersistentState {
     /// The instances in `running` that may be promoted, and so must be demoted before they are stopped.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     promoted: BTreeSet<Text>,
-    /// The definitions that the agent has rejected in their start and in every call since, by instance.
+    /// The definition that each instance's agent has only ever rejected.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) rejected: BTreeMap<Text, Arc<Definition>>,
+    pub(crate) rejected: BTreeMap<Text, Rejection<Arc<Definition>>>,
     /// The operations of each instance other than monitors. The first one is running.
     pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
     /// Reports that are not known to be committed.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action_request::{ActionRequest, ActionRequestId};
 use crate::agent::PlugsByNode;
-use crate::definition::Definition;
+use crate::definition::{Definition, is_validation};
 use crate::notifications::PostNotifications;
 
 /// The result of an operation that the DC requested, or that the node ran by itself without quorum.
@@ -54,7 +54,7 @@ pub struct OperationResult {
     pub expected_rc: i32,
     /// Whether the operation was a probe.
     pub is_probe: bool,
-    /// Whether the result is stored in the operation history; false for notifications.
+    /// Whether the result is stored in the operation history; false for notifications and validations.
     pub recorded: bool,
     /// The operation record, with the exit code, execution status and timing.
     pub record: OperationRecord,
@@ -85,7 +85,7 @@ impl OperationResult {
             agent: op.agent.clone(),
             expected_rc: op.expected_rc,
             is_probe: op.is_probe,
-            recorded: !op.is_notification(),
+            recorded: !op.is_notification() && !is_validation(op),
             record,
             listed: None,
             afterwards: request.and_then(|request| request.afterwards.clone()),

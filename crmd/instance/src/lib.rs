@@ -12,8 +12,10 @@
 
 mod admission;
 mod compat;
+pub mod identity;
 mod instance;
 mod instances;
+pub mod lifecycle;
 mod operation;
 pub mod probe;
 mod role;

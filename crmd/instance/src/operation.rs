@@ -32,7 +32,7 @@ pub enum Op {
     MigrateTo(NodeId),
     /// Completes the instance's live migration from the given node.
     MigrateFrom(NodeId),
-    /// Notifies the instance of an action on its clone.
+    /// Notifies the instance of an action on its clone, or asks its agent to validate new parameters.
     Notify,
 }
 
@@ -50,6 +50,12 @@ impl Op {
     /// Whether the operation can start or promote an instance, on this or another node.
     pub const fn is_activation(self) -> bool {
         matches!(self, Self::Start | Self::Promote | Self::MigrateTo(_) | Self::MigrateFrom(_))
+    }
+
+    /// Whether a node declines the operation after an election or a membership change, since what it is ordered after
+    /// may have stopped. For `migrate_from`, the instance has already arrived.
+    pub const fn expires(self) -> bool {
+        self.is_activation() && !matches!(self, Self::MigrateFrom(_))
     }
 
     /// Whether the operation only observes the instance, without changing it.

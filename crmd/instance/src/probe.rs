@@ -89,6 +89,10 @@ impl<D: Clone + PartialEq> Probe<D> {
         if let Some(definition) = untried.filter(|_| present.is_empty()) {
             return ProbeStep::Call(definition);
         }
+        // New parameters that the agent rejects have started nothing, so the old ones decide.
+        let first_retained = self.retained_definitions.iter().find_map(call_of);
+        let configured =
+            configured.filter(|call| first_retained.is_none() || !code(*call).is_rejection());
         if !present.iter().any(is_running) {
             let other = configured.filter(|call| !is_absent(call) && !present.contains(call));
             present.extend(other);
@@ -98,7 +102,7 @@ impl<D: Clone + PartialEq> Probe<D> {
             (code == OcfCode::FailedPromoted, code.role().is_none(), code.role())
         };
         let worst = present.iter().copied().max_by_key(severity);
-        self.report(worst.or(configured).unwrap_or(0), &present)
+        self.report(worst.or(configured).or(first_retained).unwrap_or(0), &present)
     }
 
     fn report(&self, call: usize, present: &[usize]) -> ProbeStep<D> {

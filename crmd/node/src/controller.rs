@@ -13,6 +13,7 @@
 mod dispatch;
 mod execution;
 mod fencing;
+mod handover;
 mod handshake;
 mod input;
 mod lost_dependencies;

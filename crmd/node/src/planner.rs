@@ -18,8 +18,9 @@ pub use rota_cib::unenrolled as unreachable;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, OpKind, Term, Text, WallTime};
+use rota_policy::definitions::Definitions;
 pub use rota_policy::{Cancellation, Cancelled};
-use rota_policy::{ConfiguredLimits, Options, Plan, plan_with_limits};
+use rota_policy::{ConfiguredLimits, Options, Plan, plan_live};
 pub use rota_status::SchedulerContext;
 use rota_transition::executor::Limits;
 use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
@@ -28,6 +29,7 @@ use crate::cib;
 pub use crate::compat::planner_aliases::*;
 use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
+use crate::protocol::level::DEFINITION_LIFECYCLE;
 use crate::state::ClusterState;
 use crate::table::InstanceTable;
 use failure_times::FailureTimes;
@@ -77,6 +79,7 @@ pub struct SchedulerHistory {
     failure_times: FailureTimes,
     /// The instance table (the state of each resource on each node), held only until the job runs.
     instances: Option<Arc<InstanceTable>>,
+    feature_level: u32,
     /// The probes for whose lack actions were refused since the previous run.
     missing_probes: BTreeSet<(Text, NodeName)>,
     /// The limits for the admission check, unless the scheduler failed.
@@ -183,6 +186,7 @@ impl SchedulerJob {
             zone,
             lately: SchedulerHistory {
                 instances: state.instances.clone(),
+                feature_level: state.feature_level(),
                 ..SchedulerHistory::default()
             },
         }
@@ -190,8 +194,11 @@ impl SchedulerJob {
 
     /// Adds the state carried over from earlier scheduler runs to this job.
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
-        let SchedulerHistory { instances, missing_probes, .. } = self.lately;
-        Self { lately: SchedulerHistory { instances, missing_probes, ..history }, ..self }
+        let SchedulerHistory { instances, feature_level, missing_probes, .. } = self.lately;
+        Self {
+            lately: SchedulerHistory { instances, feature_level, missing_probes, ..history },
+            ..self
+        }
     }
 
     /// The same job, which also schedules these probes.
@@ -218,7 +225,7 @@ impl SchedulerJob {
 
     /// The scheduler's input with its execution date set, so that the run can be reproduced.
     pub fn input(&self) -> (Cib, SchedulerContext) {
-        let (mut cib, context, _) = self.projected_input();
+        let (mut cib, context, ..) = self.projected_input();
         self.correct_failure_times(&mut cib);
         cib.header.execution_date = Some(self.now.0);
         (cib, context)
@@ -231,23 +238,23 @@ impl SchedulerJob {
 
     /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
     pub fn run_until(mut self, cancellation: Cancellation) -> SchedulerResult {
-        let (mut cib, context, unconfirmed_promotions) = self.projected_input();
+        let (mut cib, context, unconfirmed_promotions, definitions) = self.projected_input();
         self.lately.failure_times = self.correct_failure_times(&mut cib);
         self.lately.instances = None;
         let recovering = self.lately.recovering_instances.clone();
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
         self.lately = std::mem::take(&mut self.lately).with_config(&cib.config);
-        let (mut plan, limits) = self.compute_plan(&cib, options);
+        let (mut plan, limits) = self.compute_plan(&cib, options, &definitions);
         self.lately.configured_limits = Some(Arc::new(limits));
         let when = (self.now, &self.zone);
         let unmanaged = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
         if unmanaged.is_some() {
-            plan = self.compute_plan(&cib, options).0;
+            plan = self.compute_plan(&cib, options, &definitions).0;
         }
         let fences = rota_policy::is_fencing_enabled(&cib, self.now, &self.zone);
         let (mut plan, refusal) = rejection::verify_or_reschedule(plan, &mut cib, fences, |cib| {
-            self.compute_plan(cib, options).0
+            self.compute_plan(cib, options, &definitions).0
         });
         // Clear the router: a remote node runs its own logged requests, whichever member is its gateway.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
@@ -299,9 +306,14 @@ impl SchedulerJob {
         }
     }
 
-    fn compute_plan(&self, cib: &Cib, options: &Options) -> (Plan, ConfiguredLimits) {
+    fn compute_plan(
+        &self,
+        cib: &Cib,
+        options: &Options,
+        definitions: &Definitions,
+    ) -> (Plan, ConfiguredLimits) {
         let plan_with = |options: &Options| {
-            plan_with_limits(self.lately.previous_config.as_deref(), cib, self.now, options)
+            plan_live(self.lately.previous_config.as_deref(), cib, self.now, options, definitions)
         };
         let ((plan, limits), moves) = (plan_with(options), &self.lately.moves);
         if !moves.are_reverted_by(&plan) && !moves.displaces_unmoved_resource(&plan) {
@@ -313,8 +325,8 @@ impl SchedulerJob {
     }
 
     /// The state after the actions in flight have succeeded, with the instances that await their first promoted
-    /// monitor.
-    fn projected_input(&self) -> (Cib, SchedulerContext, BTreeSet<(NodeName, Text)>) {
+    /// monitor and the definitions in use.
+    fn projected_input(&self) -> (Cib, SchedulerContext, BTreeSet<(NodeName, Text)>, Definitions) {
         let mut cib = Cib::clone(&self.cib);
         cib.header.have_quorum = Some(true);
         cib.header.dc_uuid = Some(self.dc.to_string().into());
@@ -333,21 +345,22 @@ impl SchedulerJob {
             (self.spared.clone(), self.needed.clone(), self.left_behind.clone());
         let mut context =
             SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
-        let unconfirmed_promotions = match &self.lately.instances {
+        let (unconfirmed_promotions, mut definitions) = match &self.lately.instances {
             Some(table) => {
-                let (observed, unconfirmed_promotions) =
+                let (observed, unconfirmed_promotions, definitions) =
                     forecast::write_forecast(&mut cib, table, &expected, self.now);
                 context.doubted.clone_from(&self.lately.missing_probes);
                 context.observed = Some(Arc::new(observed));
-                unconfirmed_promotions
+                (unconfirmed_promotions, definitions)
             }
             None => {
                 context.doubted.clone_from(&self.doubted);
-                legacy::assume_success(&mut cib, expected, self.now)
+                (legacy::assume_success(&mut cib, expected, self.now), Definitions::default())
             }
         };
         crate::planner::unreachable::remove_unenrolled_nodes(&mut cib);
-        (cib, context, unconfirmed_promotions)
+        definitions.validations.take_if(|_| self.lately.feature_level < DEFINITION_LIFECYCLE);
+        (cib, context, unconfirmed_promotions, definitions)
     }
 }
 

@@ -1,8 +1,10 @@
 //! The instance table: one row per resource instance and node, with its state machine and operation records.
 
+mod claims;
 mod observed;
 mod projection;
 mod records;
+mod validations;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,6 +13,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::action_request::ActionRequest;
 use rota_executor::{Definition, Instance, Intent, OperationResult};
 use rota_ids::{BootId, Incarnation, NodeId, Text, strip_instance_suffix};
+use rota_instance::lifecycle::Validation;
 use rota_instance::{IntentId, Limits, Migration, Op, Outcome, ProbeCause, Refusal};
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +29,9 @@ pub struct InstanceTable {
     resources: BTreeMap<Text, Arc<ResourceRows>>,
     /// The hosts that are not known to be powered off. Only these hosts have instances in the table.
     hosts: BTreeMap<NodeId, Host>,
+    /// The parameter changes that are proposed for running instances.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    validations: BTreeMap<Key, Validation>,
     /// The keys of the instances that the log entry being applied has modified.
     #[serde(skip)]
     changed_rows: BTreeSet<Key>,
@@ -155,7 +161,8 @@ impl InstanceTable {
     }
 
     /// Queues an operation request for an instance. A monitor replaces the monitor with the same name and interval.
-    pub(crate) fn enqueue(&mut self, key: &Key, intent: Intent) {
+    pub(crate) fn enqueue(&mut self, key: &Key, mut intent: Intent) {
+        self.track_proposed_change(key, &mut intent);
         if let Some(call) = intent.payload.operation().filter(|call| call.interval > 0) {
             self.cancel_monitor(key, &call.key.operation, call.interval);
         }
@@ -224,6 +231,7 @@ impl InstanceTable {
     /// Deletes an instance's operation records and requests a probe. An instance that may be running stays in the
     /// table.
     pub(crate) fn reset(&mut self, key: &Key, cause: ProbeCause) {
+        self.expire_rejections(|other| other == key);
         self.records_mut(key).clear();
         self.apply_event(key, Event::Invalidated(cause));
     }
@@ -245,6 +253,15 @@ impl InstanceTable {
             self.records_mut(key).clear_failure();
             self.apply_event(key, Event::FailuresCleared);
         }
+    }
+
+    /// Records an idle instance as stopped by an administrator, with `record` as its only history.
+    pub(crate) fn confirm_stopped(&mut self, key: &Key, record: OperationRecord) {
+        *self.instance_mut(key) = Instance { probe_due: None, ..Instance::default() };
+        let records = self.records_mut(key);
+        records.clear();
+        let call_id = records.last_report_number;
+        records.last_success = Some(Arc::new(OperationRecord { call_id, ..record }));
     }
 
     pub(crate) fn remove(&mut self, key: &Key) {
@@ -341,6 +358,7 @@ impl InstanceTable {
     pub(crate) fn take_changes(&mut self) -> Vec<Key> {
         let changed: Vec<Key> = self.changed_rows.iter().cloned().collect();
         for key in &changed {
+            self.drop_obsolete_validation(key);
             let is_blank = |row: &Instance| {
                 row.probe_due.is_some()
                     && !row.may_be_active()
@@ -353,18 +371,6 @@ impl InstanceTable {
         }
         self.changed_rows.clear();
         changed
-    }
-
-    /// Whether the instance `key` may be the same service as `orphan`: both have the same node and agent,
-    /// and a probe of `key` is in flight or has found it running.
-    pub(crate) fn may_be_alias(&self, key: &Key, orphan: &Key) -> bool {
-        let Some(row) = self.get(key).filter(|_| key.node == orphan.node) else { return false };
-        let is_adopted = self.records(key).last_success.as_ref().is_some_and(|it| it.is_probe());
-        let adopted = row.definitions.iter().filter(|_| is_adopted && row.was_running);
-        let probes = row.pending.iter().filter(|it| matches!(it.op, Op::Probe { .. }));
-        let mut definitions = adopted.chain(probes.filter_map(|it| it.definition.as_ref()));
-        definitions.any(|it| self.empty_history(orphan).agent.as_ref() == Some(&it.agent))
-            && self.may_run_service(orphan)
     }
 
     pub(crate) fn may_run_service(&self, key: &Key) -> bool {

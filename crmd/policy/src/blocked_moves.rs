@@ -8,16 +8,16 @@ use rota_ids::{NodeName, OpKind, WallTime, strip_instance_suffix};
 use rota_transition::Task;
 
 use crate::input::unpack_state;
+use crate::model::WorkingSet;
 use crate::options::{LiveRule, Options};
 use crate::plan::{Plan, plan_from_state};
 
 /// Schedules again with the resources whose move is blocked pinned in place. Returns that plan and its options if it
 /// leaves more resources active than `initial`.
-pub(crate) fn replan_with_pinned(
+pub(crate) fn replan_with_pinned<'a>(
     initial: &Plan,
     previous_config: Option<&Config>,
-    cib: &Cib,
-    now: WallTime,
+    unpack: impl Fn(&Options) -> WorkingSet<'a>,
     options: &Options,
 ) -> Option<(Plan, Options)> {
     let held = Some(initial)
@@ -27,7 +27,7 @@ pub(crate) fn replan_with_pinned(
         return None;
     }
     let options = Options { held, ..options.clone() };
-    let (staying, _) = plan_from_state(unpack_state(cib, now, &options), previous_config, &options);
+    let (staying, _) = plan_from_state(unpack(&options), previous_config, &options);
     (net_starts(&staying) > net_starts(initial)).then_some((staying, options))
 }
 
@@ -36,7 +36,9 @@ pub(crate) fn effective_options(cib: &Cib, now: WallTime, options: Options) -> O
     let initial = options
         .applies(LiveRule::StayIfMoveBlocked)
         .then(|| plan_from_state(unpack_state(cib, now, &options), None, &options).0);
-    let found = initial.and_then(|initial| replan_with_pinned(&initial, None, cib, now, &options));
+    let found = initial.and_then(|initial| {
+        replan_with_pinned(&initial, None, |it| unpack_state(cib, now, it), &options)
+    });
     found.map_or(options, |(_, options)| options)
 }
 

@@ -5,6 +5,7 @@ use std::ops::Deref;
 use rota_cib::Cib;
 use rota_ids::WallTime;
 
+use crate::definitions::Definitions;
 use crate::history;
 use crate::model::WorkingSet;
 use crate::options::{Options, Semantics};
@@ -41,6 +42,16 @@ impl<'a> Deref for SchedulerInput<'a> {
 
 /// Unpacks the nodes, the resources and their current state.
 pub(crate) fn unpack_state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> WorkingSet<'a> {
+    unpack_live_state(cib, now, options, &Definitions::default())
+}
+
+/// Like [`unpack_state`], with the definitions that a live cluster's instances run with.
+pub(crate) fn unpack_live_state<'a>(
+    cib: &'a Cib,
+    now: WallTime,
+    options: &Options,
+    definitions: &Definitions,
+) -> WorkingSet<'a> {
     let mut world = crate::unpack::build_working_set(cib, now.0, &options.zone);
     world.options.clone_from(options);
     if let Some(quorum) = options.quorum {
@@ -55,6 +66,7 @@ pub(crate) fn unpack_state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -
         }
     }
     history::fence_on_quorum_loss(&mut world);
+    world.set_definitions(definitions);
     history::unpack(&mut world);
     // Sort by priority. All output follows this order.
     let mut top = std::mem::take(&mut world.top_level);

@@ -11,6 +11,7 @@ mod cancel;
 mod compat;
 mod current_state;
 mod date;
+pub mod definitions;
 pub mod explain;
 mod graph;
 mod history;
@@ -39,7 +40,7 @@ pub use current_state::{
 pub use graph::agent_params;
 pub use limits::{ConfiguredLimits, ResourceLimits};
 pub use options::{Options, Semantics};
-pub use plan::{InstancePlacement, Plan, plan, plan_since, plan_with_limits};
+pub use plan::{InstancePlacement, Plan, plan, plan_live, plan_since, plan_with_limits};
 pub use relevant_attributes::depends_on_attribute;
 pub use rota_transition::digest::parameters_digest;
 pub use schedule::fence::{PriorityFencing, priority_fencing};

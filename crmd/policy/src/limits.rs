@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rota_cib::{Text, options};
 use rota_ids::strip_instance_suffix;
+use rota_instance::identity::{Access, DefinitionStatus};
 
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx};
@@ -15,6 +16,8 @@ pub struct ConfiguredLimits {
     by_resource: BTreeMap<Text, ResourceLimits>,
     /// Each node's index in `ResourceLimits::probed_nodes`.
     node_positions: BTreeMap<Text, usize>,
+    /// The definitions in use that the configuration no longer has, by instance, node and digest.
+    retired: BTreeMap<(Text, Text, Text), DefinitionStatus>,
 }
 
 /// The limits of a primitive, or of one instance of a globally unique clone.
@@ -47,7 +50,26 @@ impl ConfiguredLimits {
             by_resource.entry(name.clone()).or_insert_with(|| resource_limits(world, rid, nodes));
         }
         let names = nodes.iter().map(|&nid| world.nodes[nid].name.clone());
-        Self { by_resource, node_positions: names.zip(0..).collect() }
+        let retired = world.retired_definitions.iter().map(|(it, status)| {
+            ((it.instance.clone(), it.node.clone(), it.digest.clone()), *status)
+        });
+        Self { by_resource, node_positions: names.zip(0..).collect(), retired: retired.collect() }
+    }
+
+    /// The names and nodes of the instances that may be running with a deleted or superseded definition.
+    pub fn retired_instances(&self) -> impl Iterator<Item = (&Text, &Text)> {
+        self.retired.keys().map(|(instance, node, _)| (instance, node))
+    }
+
+    /// How the definition with this digest, which an instance may be running with, relates to the configuration.
+    pub fn definition_status(
+        &self,
+        instance: &Text,
+        node: &Text,
+        digest: &Text,
+    ) -> DefinitionStatus {
+        let retired = self.retired.get(&(instance.clone(), node.clone(), digest.clone()));
+        retired.copied().unwrap_or(DefinitionStatus::Current)
     }
 
     /// The limits for an instance name; `None` if the configuration has no such instance.
@@ -63,7 +85,18 @@ impl ConfiguredLimits {
     }
 }
 
-fn resource_limits(world: &Assignment<'_>, rid: ResourceIdx, nodes: &[NodeIdx]) -> ResourceLimits {
+impl ResourceLimits {
+    /// What a start of the resource does with its service.
+    pub const fn start_access(&self) -> Access {
+        if self.active_max.is_some() { Access::Start } else { Access::LocalStart }
+    }
+}
+
+pub(crate) fn resource_limits(
+    world: &Assignment<'_>,
+    rid: ResourceIdx,
+    nodes: &[NodeIdx],
+) -> ResourceLimits {
     let (rsc, is_fence_device) = (&world.rscs[rid], world.is_fence_device(rid));
     let owner = world.instance_owner(rid).map(|owner| &world.rscs[owner]);
     let clone = owner.and_then(|owner| Some((owner.clone_conf()?, &owner.meta.pairs)));

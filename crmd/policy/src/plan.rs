@@ -8,8 +8,9 @@ use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
 use crate::assign::Assignment;
+use crate::definitions::Definitions;
 use crate::graph::{emit, recovery, summary};
-use crate::input::{SchedulerInput, unpack_state};
+use crate::input::{SchedulerInput, unpack_live_state};
 use crate::limits::ConfiguredLimits;
 use crate::model::WorkingSet;
 use crate::options::Options;
@@ -73,9 +74,20 @@ pub fn plan_with_limits(
     now: WallTime,
     options: &Options,
 ) -> (Plan, ConfiguredLimits) {
-    let (first, limits) =
-        plan_from_state(unpack_state(cib, now, options), previous_config, options);
-    let pinned = blocked_moves::replan_with_pinned(&first, previous_config, cib, now, options);
+    plan_live(previous_config, cib, now, options, &Definitions::default())
+}
+
+/// Like [`plan_with_limits`], and takes into account the definitions that the instances run with.
+pub fn plan_live(
+    previous_config: Option<&rota_cib::Config>,
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+    definitions: &Definitions,
+) -> (Plan, ConfiguredLimits) {
+    let unpack = |options: &Options| unpack_live_state(cib, now, options, definitions);
+    let (first, limits) = plan_from_state(unpack(options), previous_config, options);
+    let pinned = blocked_moves::replan_with_pinned(&first, previous_config, unpack, options);
     (pinned.map_or(first, |(pinned, _)| pinned), limits)
 }
 

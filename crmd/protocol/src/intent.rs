@@ -61,6 +61,7 @@ fn parse_op(call: &ResourceOp, resolve_node: impl Fn(&NodeName) -> Option<NodeId
         OpKind::Notify => Op::Notify,
         OpKind::MigrateTo => Op::MigrateTo(resolve_node(call.migrate_target.as_ref()?)?),
         OpKind::MigrateFrom => Op::MigrateFrom(resolve_node(call.migrate_source.as_ref()?)?),
+        _ if rota_executor::is_validation(call) => Op::Notify,
         _ => return None,
     })
 }

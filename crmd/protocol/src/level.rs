@@ -132,6 +132,10 @@ pub const REMOTES: u32 = 32;
 /// From this feature level on, a log entry can carry an [`Extension`].
 pub const EXTENSIBLE_ENTRIES: u32 = 33;
 
+/// From this feature level on, changed parameters are validated before a restart, a rejected probe is repeated once its
+/// failure is cleared, and service identity decides which probes the stop of another resource invalidates.
+pub const DEFINITION_LIFECYCLE: u32 = 33;
+
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 

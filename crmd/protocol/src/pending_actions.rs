@@ -183,7 +183,7 @@ pub fn pending_operation(
     /// The exit code that stands for "not known yet".
     const UNKNOWN: i32 = 193;
     let RequestedAction::Run(op) = &request.task else { return None };
-    if op.is_notification() || op.interval != 0 {
+    if op.is_notification() || rota_executor::is_validation(op) || op.interval != 0 {
         return None;
     }
     let resource = ResourceHistory {

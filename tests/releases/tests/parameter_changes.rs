@@ -86,3 +86,76 @@ fn a_reassigned_address_starts_only_after_its_stop_under_the_old_resource() {
         assert_eq!(holders(&cluster, "a"), ["n2"]);
     }
 }
+
+fn warns_of_rejection(cluster: &Cluster) -> bool {
+    cluster.status("n1")["warnings"].to_string().contains("x keeps running with its old parameters")
+}
+
+/// Whether the instance that wrote "first" into its file still runs.
+fn is_first_instance(cluster: &Cluster, address: &str) -> bool {
+    fs::read(cluster.path(&format!("services/n1.{address}"))).is_ok_and(|it| it == b"first\n")
+}
+
+#[test]
+fn a_value_that_fails_validation_leaves_the_instance_and_its_dependents_running() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource create y ocf:t:strict address=b");
+    cluster.run_and_settle("resource group add g x y");
+    cluster.sh("echo first | tee services/n1.a services/n1.b");
+    for (actions, exit_code) in [("validate-all", 2), ("validate-all monitor", 6)] {
+        cluster.sh(&format!("echo {actions} >services/checked-actions"));
+        cluster.run_and_settle(&format!("resource update x reject={exit_code}"));
+        assert!(warns_of_rejection(&cluster));
+        cluster.run_and_settle("resource refresh x");
+        assert!(warns_of_rejection(&cluster), "{actions}");
+        cluster.run_and_settle("resource update x reject=");
+        assert!(!warns_of_rejection(&cluster));
+        assert!(is_first_instance(&cluster, "a") && is_first_instance(&cluster, "b"), "{actions}");
+    }
+    cluster.run_and_settle("resource update x address=c");
+    assert_eq!((holders(&cluster, "a"), holders(&cluster, "c")), (vec![], vec!["n1"]));
+}
+
+#[test]
+fn a_change_is_applied_if_the_agent_cannot_validate_or_once_it_accepts() {
+    let cluster = cluster_with_service();
+    cluster.sh("touch services/n1.a.validate-all-fails services/n1.b.validate-all-fails");
+    cluster.run_and_settle("resource update x address=b");
+    assert_eq!(holders(&cluster, "b"), ["n1"]);
+
+    cluster.sh("rm services/n1.b.validate-all-fails");
+    cluster.run_and_settle("resource update x address=a");
+    assert_eq!(holders(&cluster, "b"), ["n1"]);
+    cluster.sh("rm services/n1.a.validate-all-fails");
+    cluster.run_and_settle("resource create dependency ocf:t:service clone");
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+}
+
+#[test]
+fn a_rejected_probe_fails_no_stop_and_is_repeated_after_the_correction() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource delete x");
+    cluster.sh("echo monitor >services/checked-actions; touch services/n2.a");
+    cluster.run_and_settle("resource create x ocf:t:strict address=a reject=6");
+    assert!(!has_failed_stop(&cluster));
+    cluster.run_and_settle("constraint location x prefers n1");
+    cluster.run_and_settle("resource update x reject=");
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+}
+
+#[test]
+fn a_service_whose_stop_failed_is_handed_over_after_the_administrator_confirms_it_stopped() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource create y ocf:t:strict address=b");
+    cluster.run_and_settle("constraint location y prefers n2");
+    cluster.sh("touch services/n1.a.stop-fails");
+    cluster.run_and_settle("resource update x address=c");
+    cluster.run_and_settle("resource update y address=a");
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+
+    cluster.sh("rm services/n1.a");
+    cluster.run_and_settle("resource confirm-stopped x n1 --force");
+    assert_eq!(holders(&cluster, "a"), ["n2"]);
+    cluster.run_and_settle("resource cleanup x");
+    assert_eq!(holders(&cluster, "c"), ["n1"]);
+}

@@ -2,6 +2,7 @@
 
 use rota_ids::NodeId;
 use rota_instance::Role::{Promoted, Started, Stopped};
+use rota_instance::lifecycle::Rejection;
 use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{
     ActiveLimit, Event, Instance, Instances, Intent, IntentId, Key, Limits, OcfCode, Op, Outcome,
@@ -12,7 +13,9 @@ use stateright::{Model, Property};
 use super::weakened_rules::WeakenedRule;
 
 pub type Definition = u8;
-pub type Table = Instances<Definition, ()>;
+pub type Table = Instances<Definition, HasExpired>;
+/// Whether an election or a membership change has followed an intent.
+pub type HasExpired = bool;
 
 const HOSTS: [usize; 2] = [0, 1];
 
@@ -20,6 +23,8 @@ const HOSTS: [usize; 2] = [0, 1];
 pub enum ResourceKind {
     Promotable,
     Migratable,
+    /// A primitive whose agent answers every call with the second definition with this code.
+    Mistyped(OcfCode),
 }
 
 pub struct ClusterModel {
@@ -32,6 +37,10 @@ pub struct ClusterModel {
 enum Presence {
     Member,
     Departed,
+    /// Unreachable, and not fenced yet.
+    Lost,
+    /// Power-cycled by fencing whose result is not committed yet.
+    Rebooted,
     Off,
 }
 
@@ -42,6 +51,8 @@ struct AgentRun {
     definitions: Vec<Definition>,
     probe: Option<Probe<Definition>>,
     is_declined: bool,
+    configured: Option<Definition>,
+    was_inactive: bool,
     /// A migration that began after the target was fenced. The target may have booted without joining.
     began_after_fencing: bool,
 }
@@ -62,6 +73,7 @@ struct Host {
     reports: Vec<Report>,
     /// Changed by hand, and not probed since.
     is_manually_changed: bool,
+    rejection: Rejection<Definition>,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -71,6 +83,9 @@ pub struct State {
     /// None once the resource is deleted.
     configured: Option<Definition>,
     faults_left: u8,
+    /// A call has failed, or its result was lost, so the mistyped definition may count as running.
+    is_outcome_uncertain: bool,
+    has_run_expired_activation: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -79,6 +94,8 @@ pub enum Action {
     Finish(usize),
     LogReport(usize),
     Join(usize),
+    /// The next step in the fencing of a lost host.
+    FenceLost(usize),
     Fault(Fault),
 }
 
@@ -101,7 +118,24 @@ pub enum Fault {
     Delete,
     Leave(usize),
     Fence(usize),
+    Lose(usize),
+    Election,
+    /// The agent rejects a definition that has worked, as after the removal of a package.
+    Reject(usize),
 }
+
+const HOST_FAULTS: [fn(usize) -> Fault; 10] = [
+    Fault::Crash,
+    Fault::Duplicate,
+    Fault::LoseExecutorState,
+    Fault::Decline,
+    Fault::StopWithoutQuorum,
+    Fault::ManualSwitchover,
+    Fault::Leave,
+    Fault::Fence,
+    Fault::Lose,
+    Fault::Reject,
+];
 
 /// An action, before which the selected executors begin their next operation.
 ///
@@ -115,6 +149,10 @@ pub fn instance_key(host: usize) -> Key {
 }
 
 impl Host {
+    fn is_fenced(&self) -> bool {
+        matches!(self.presence, Presence::Off | Presence::Rebooted)
+    }
+
     fn new(presence: Presence) -> Self {
         Self {
             presence,
@@ -122,6 +160,7 @@ impl Host {
             run: None,
             reports: Vec::new(),
             is_manually_changed: false,
+            rejection: Rejection::default(),
         }
     }
 }
@@ -129,6 +168,11 @@ impl Host {
 impl ClusterModel {
     fn exclusive_role(&self) -> Role {
         if self.kind == ResourceKind::Promotable { Promoted } else { Started }
+    }
+
+    /// The exit code with which the agent rejects each definition.
+    fn rejections(&self) -> [Option<OcfCode>; 2] {
+        [None, if let ResourceKind::Mistyped(code) = self.kind { Some(code) } else { None }]
     }
 
     fn limits(&self, state: &State) -> Limits {
@@ -139,12 +183,12 @@ impl ClusterModel {
         let (active, promoted) = match (state.configured, self.kind) {
             (None, _) => return Limits::default(),
             (_, ResourceKind::Promotable) => (ActiveLimit::OnePerNode, 1),
-            (_, ResourceKind::Migratable) => (ActiveLimit::Total(1), 0),
+            _ => (ActiveLimit::Total(1), 0),
         };
         Limits { active, promoted, probed_on, disregarded: Vec::new() }
     }
 
-    fn step(&self, state: &mut State, host: usize, event: Event<Definition, ()>) {
+    fn step(&self, state: &mut State, host: usize, event: Event<Definition, HasExpired>) {
         match self.weakening {
             Some(weakening) => weakening.step(&mut state.table, host, event),
             None => drop(state.table.step(&instance_key(host), event)),
@@ -179,13 +223,13 @@ impl ClusterModel {
         };
         let id = IntentId(1, 0);
         let intent =
-            Intent { id, op, definition, ignores_failure: false, is_stale: false, payload: () };
+            Intent { id, op, definition, ignores_failure: false, is_stale: false, payload: false };
         self.step(state, host, Event::Dispatched(intent));
         Some(())
     }
 
     fn begin_next_intent(&self, state: &mut State, host: usize) -> Option<()> {
-        let is_peer_fenced = state.hosts[1 - host].presence == Presence::Off;
+        let is_peer_fenced = state.hosts[1 - host].is_fenced();
         let (own, row) = (&mut state.hosts[host], state.table.rows.get(&instance_key(host))?);
         (own.presence == Presence::Member && own.run.is_none() && own.reports.is_empty())
             .then_some(())?;
@@ -193,6 +237,21 @@ impl ClusterModel {
             row.pending.first().filter(|_| self.weakening == Some(WeakenedRule::RunDuringDelivery));
         let monitor = row.monitors.first().filter(|_| row.pending.is_empty());
         let intent = row.next_intent().or(premature).or(monitor.map(|monitor| &monitor.intent))?;
+        if !row.may_be_active() {
+            own.rejection = Rejection::default();
+        }
+        let has_expired = intent.payload
+            && intent.op.expires()
+            && self.weakening != Some(WeakenedRule::ActivationsNeverExpire);
+        state.has_run_expired_activation |=
+            intent.payload && !has_expired && matches!(intent.op, Op::Start | Op::Promote);
+        let was_inactive = match (self.kind, self.weakening) {
+            (_, Some(WeakenedRule::AnyRejectedStopSucceeded)) => true,
+            (_, Some(WeakenedRule::RejectedStopFails)) => false,
+            (kind, _) => {
+                matches!(kind, ResourceKind::Mistyped(_)) && row.settled.highest() == Stopped
+            }
+        };
         let mut row = row.clone();
         match (self.weakening, intent.op) {
             (Some(WeakenedRule::StopConfiguredOnly), Op::Stop)
@@ -211,8 +270,10 @@ impl ClusterModel {
             op: intent.op,
             definitions,
             probe,
-            is_declined: intent.is_withdrawn()
-                && self.weakening != Some(WeakenedRule::LateMigrationRuns),
+            configured: intent.definition,
+            was_inactive,
+            is_declined: has_expired
+                || intent.is_withdrawn() && self.weakening != Some(WeakenedRule::LateMigrationRuns),
             began_after_fencing: is_peer_fenced && matches!(intent.op, Op::MigrateTo(_)),
         });
         Some(())
@@ -247,7 +308,26 @@ impl ClusterModel {
         match fault {
             Fault::Fail(host, has_effect) => {
                 self.begin_next_intent(state, host);
-                state.finish_run(host, Some(has_effect))?;
+                state.finish_run(host, Some(has_effect), self.rejections())?;
+            }
+            Fault::Reject(host) => {
+                self.begin_next_intent(state, host);
+                state.hosts[host].run.as_ref().filter(|run| run.op == Op::Stop)?;
+                state.finish_run(host, None, [Some(self.rejections()[1]?); 2])?;
+            }
+            Fault::Election => {
+                let pending = state.table.rows.values_mut().flat_map(|row| &mut row.pending);
+                pending.for_each(|it| it.payload = it.op.is_activation());
+            }
+            // For other operations, a loss is only a delay before the fencing.
+            Fault::Lose(host) => {
+                member(host).filter(|_| {
+                    state.table.rows.get(&instance_key(host)).is_some_and(Instance::is_receiving)
+                })?;
+                state.hosts[host].presence = Presence::Lost;
+                if self.weakening != Some(WeakenedRule::MigrationToLostNodeRuns) {
+                    state.table.cancel_inbound_migration(&instance_key(host));
+                }
             }
             Fault::Crash(host) => state.hosts[host].actual_roles = [Stopped; 2],
             Fault::Duplicate(host) => {
@@ -257,6 +337,7 @@ impl ClusterModel {
             Fault::LoseExecutorState(host) => {
                 member(host)?;
                 (state.hosts[host].run, state.hosts[host].reports) = (None, Vec::new());
+                state.hosts[host].rejection = Rejection::default();
                 self.step(state, host, Event::Invalidated(ProbeCause::Unknown));
             }
             Fault::Decline(host) => {
@@ -270,6 +351,11 @@ impl ClusterModel {
                 state.hosts[host].reports.push(Report::StoppedWithoutQuorum);
             }
             Fault::Refresh => self.refresh(state),
+            Fault::ManualSwitchover(_)
+                if self.rejections()[usize::from(state.configured?)].is_some() =>
+            {
+                return None;
+            }
             Fault::ManualSwitchover(host) => {
                 // The resource is unmanaged: only probes and monitors are in flight.
                 let mut pending = state.table.rows.values().flat_map(|row| &row.pending);
@@ -306,7 +392,7 @@ impl ClusterModel {
 
             Action::Finish(host) => {
                 self.begin_next_intent(state, host);
-                state.finish_run(host, None)?;
+                state.finish_run(host, None, self.rejections())?;
             }
             Action::LogReport(host) => {
                 let report = state.hosts[host].reports.first()?.clone();
@@ -315,7 +401,8 @@ impl ClusterModel {
             }
             Action::Join(host) => {
                 match std::mem::replace(&mut state.hosts[host].presence, Presence::Member) {
-                    Presence::Member => return None,
+                    Presence::Member | Presence::Rebooted => return None,
+                    Presence::Lost => {}
                     Presence::Departed => {
                         self.step(state, host, Event::Invalidated(ProbeCause::Refresh))
                     }
@@ -323,23 +410,45 @@ impl ClusterModel {
                     Presence::Off => drop(state.table.on_node_rebooted(instance_key(host).node)),
                 }
             }
-            Action::Fault(fault) => self.inject_fault(state, fault)?,
+            Action::FenceLost(host) => match state.hosts[host].presence {
+                Presence::Lost => state.hosts[host] = Host::new(Presence::Rebooted),
+                Presence::Rebooted => {
+                    state.hosts[host].presence = Presence::Off;
+                    state.table.remove(&instance_key(host));
+                }
+                _ => return None,
+            },
+            Action::Fault(fault) => {
+                use Fault::{Decline, Fail, Leave, LoseExecutorState, Reject};
+                state.is_outcome_uncertain |= self.rejections()[1].is_some()
+                    && matches!(
+                        fault,
+                        Decline(_) | Fail(..) | Leave(_) | LoseExecutorState(_) | Reject(_)
+                    );
+                self.inject_fault(state, fault)?;
+            }
         }
         state.normalize_intent_ids();
-        state.merge_equivalents();
+        state.merge_equivalents(self.rejections()[1].is_some());
         Some(())
     }
 
     /// Work in flight can proceed. After it, probing and stopping everything admits a start.
     fn can_converge(&self, state: &State) -> bool {
         let rows = || state.table.rows.values();
-        if state.hosts.iter().any(|host| host.run.is_some() || !host.reports.is_empty()) {
+        if state.hosts.iter().any(|host| {
+            host.run.is_some() || !host.reports.is_empty() || host.presence == Presence::Rebooted
+        }) {
             return true;
         }
         if rows().any(|row| !row.pending.is_empty()) {
             return rows().any(|row| row.next_intent().is_some());
         }
-        let mut state = State { configured: state.configured.or(Some(0)), ..state.clone() };
+        let corrected = state.configured.filter(|_| self.rejections()[1].is_none()).or(Some(0));
+        let mut state = State { configured: corrected, ..state.clone() };
+        if state.is_outcome_uncertain {
+            self.refresh(&mut state);
+        }
         for host in HOSTS {
             self.apply_action(&mut state, Action::Join(host));
             for op in [Op::Probe { at_most: self.exclusive_role() }, Op::Stop] {
@@ -357,28 +466,59 @@ impl ClusterModel {
 
 impl State {
     /// The agent runs. With `failure` it returns an error, after its effect if that is true.
-    fn finish_run(&mut self, host: usize, failure: Option<bool>) -> Option<()> {
-        let AgentRun { id, op, definitions, probe, is_declined, began_after_fencing } =
-            self.hosts[host].run.take()?;
+    fn finish_run(
+        &mut self,
+        host: usize,
+        failure: Option<bool>,
+        rejections: [Option<OcfCode>; 2],
+    ) -> Option<()> {
+        let AgentRun {
+            id,
+            op,
+            definitions,
+            probe,
+            is_declined,
+            configured,
+            was_inactive,
+            began_after_fencing,
+        } = self.hosts[host].run.take()?;
         if is_declined {
             self.hosts[host].reports.push(Report::Declined(id));
             return Some(());
         }
-        let is_peer_up = began_after_fencing || self.hosts[1 - host].presence != Presence::Off;
-        let or_error = |code| if failure.is_some() { OcfCode::Error } else { code };
+        let is_peer_up = began_after_fencing || !self.hosts[1 - host].is_fenced();
+        let mut rejection = std::mem::take(&mut self.hosts[host].rejection);
+        let mut call = |definition: Definition, code| {
+            let code = failure
+                .map(|_| OcfCode::Error)
+                .or(rejections[usize::from(definition)])
+                .unwrap_or(code);
+            rejection.record(op, &definition, was_inactive, code);
+            rejection.interpret(op, &definition, configured == Some(definition), code)
+        };
         let outcome = match probe {
             Some(mut probe) => loop {
                 match probe.next() {
                     ProbeStep::Call(definition) => {
                         let role = self.hosts[host].actual_roles[usize::from(definition)];
-                        probe.record(or_error(OcfCode::for_role(role)));
+                        probe.record(call(definition, OcfCode::for_role(role)));
                     }
                     ProbeStep::Report { outcome, .. } => break outcome,
                 }
             },
-            None if failure == Some(false) => OcfCode::Error.into(),
-            None => or_error(self.apply_operation(host, op, &definitions, is_peer_up)).into(),
+            None => {
+                let mut effective = definitions.clone();
+                effective
+                    .retain(|it| failure != Some(false) && rejections[usize::from(*it)].is_none());
+                let code = self.apply_operation(host, op, &effective, is_peer_up);
+                let mut codes = definitions.iter().rev().map(|it| call(*it, code));
+                codes
+                    .find(|it| !it.is_success())
+                    .unwrap_or(failure.map_or(code, |_| OcfCode::Error))
+                    .into()
+            }
         };
+        self.hosts[host].rejection = rejection;
         self.hosts[host].reports.push(Report::Completed(id, outcome));
         Some(())
     }
@@ -429,10 +569,11 @@ impl State {
     }
 
     /// Safety depends only on the highest possible role. The other two fields only decide what is
-    /// reported, and how exit codes are read that the model's agents never return.
-    fn merge_equivalents(&mut self) {
+    /// reported, and how rejections are read.
+    fn merge_equivalents(&mut self, has_rejections: bool) {
         for row in self.table.rows.values_mut() {
-            (row.settled, row.was_running) = (RoleSet::up_to(row.settled.highest()), false);
+            (row.settled, row.was_running) =
+                (RoleSet::up_to(row.settled.highest()), row.was_running && has_rejections);
             row.monitors.iter_mut().for_each(|monitor| monitor.last = None);
         }
         self.table.rows.retain(|_, row| *row != Instance::default());
@@ -453,6 +594,13 @@ impl State {
         )
     }
 
+    fn has_rejected_stop(&self, host: usize) -> bool {
+        let op_of = |id| Some(self.table.rows.get(&instance_key(host))?.intent(id)?.op);
+        self.hosts[host].reports.iter().any(|report| {
+            matches!(report, Report::Completed(id, it) if it.code.is_rejection() && op_of(*id) == Some(Op::Stop))
+        })
+    }
+
     fn count_with_role(&self, role: Role) -> usize {
         self.hosts.iter().flat_map(|host| host.actual_roles).filter(|own| *own >= role).count()
     }
@@ -469,6 +617,8 @@ impl Model for ClusterModel {
             hosts,
             configured: Some(0),
             faults_left: self.max_faults,
+            is_outcome_uncertain: false,
+            has_run_expired_activation: false,
         }]
     }
 
@@ -481,10 +631,15 @@ impl Model for ClusterModel {
             // The monitor of the lower role is the one whose result frees the exclusive role.
             let (special, expects) = match self.kind {
                 ResourceKind::Promotable => ([Op::Promote, Op::Demote], Started),
-                ResourceKind::Migratable => ([Op::MigrateTo(peer), Op::MigrateFrom(peer)], Stopped),
+                _ => ([Op::MigrateTo(peer), Op::MigrateFrom(peer)], Stopped),
             };
             let common = [Op::Probe { at_most: role }, Op::Start, Op::Stop, Op::Reload];
-            let ops = common.into_iter().chain(special).filter(|_| pending < 2);
+            let is_plain = matches!(self.kind, ResourceKind::Mistyped(_));
+            let ops = common
+                .into_iter()
+                .chain(special)
+                .take(if is_plain { 3 } else { 6 })
+                .filter(|_| pending < 2);
             // The executor declines these for a stopped instance.
             let runs =
                 state.table.rows.get(&instance_key(host)).is_some_and(Instance::may_be_active);
@@ -497,28 +652,17 @@ impl Model for ClusterModel {
                 _ if own.reports.is_empty() => Action::Finish(host),
                 _ => Action::LogReport(host),
             });
+            actions.extend((own.presence != Presence::Member).then_some(Action::FenceLost(host)));
             if state.faults_left > 0 {
-                use Fault::{
-                    Crash, Decline, Duplicate, Fence, Leave, LoseExecutorState, ManualSwitchover,
-                    StopWithoutQuorum,
-                };
-                let faults = [
-                    Crash,
-                    Duplicate,
-                    LoseExecutorState,
-                    Decline,
-                    StopWithoutQuorum,
-                    ManualSwitchover,
-                    Leave,
-                    Fence,
-                ];
-                actions.extend(faults.map(|fault| Action::Fault(fault(host))));
+                actions.extend(HOST_FAULTS.map(|fault| Action::Fault(fault(host))));
                 actions
                     .extend([false, true].map(|effect| Action::Fault(Fault::Fail(host, effect))));
             }
         }
         if state.faults_left > 0 {
-            actions.extend([Fault::Refresh, Fault::Edit, Fault::Delete].map(Action::Fault));
+            actions.extend(
+                [Fault::Refresh, Fault::Edit, Fault::Delete, Fault::Election].map(Action::Fault),
+            );
         }
         let is_target =
             |host| state.table.rows.get(&instance_key(host)).is_some_and(Instance::is_receiving);
@@ -528,7 +672,9 @@ impl Model for ClusterModel {
                     &[[true, false], [false, true], [true; 2]]
                 }
                 Action::Dispatch(host, Op::MigrateTo(_)) => &[[host == 1, host == 0]],
-                Action::Fault(Fault::Fence(host)) if is_target(host) => &[[host == 1, host == 0]],
+                Action::Fault(Fault::Fence(host) | Fault::Lose(host)) if is_target(host) => {
+                    &[[host == 1, host == 0]]
+                }
                 _ => &[],
             };
             steps.extend(early.iter().chain([&[false; 2]]).map(|early| Step(*early, action)));
@@ -554,6 +700,13 @@ impl Model for ClusterModel {
             Property::<Self>::always("at most one holder", |model, state| {
                 state.count_with_role(model.exclusive_role()) <= 1
             }),
+            Property::<Self>::always("no expired activation begins", |_, state| {
+                !state.has_run_expired_activation
+            }),
+            Property::<Self>::always("a mistyped value fails no stop", |_, state| {
+                state.is_outcome_uncertain
+                    || !HOSTS.into_iter().any(|host| state.has_rejected_stop(host))
+            }),
         ];
         if self.weakening.is_none() {
             properties.extend([
@@ -562,7 +715,8 @@ impl Model for ClusterModel {
                     let host = &state.hosts[1];
                     state.faults_left == 0
                         && !host.is_manually_changed
-                        && host.actual_roles[1] == model.exclusive_role()
+                        && host.actual_roles[usize::from(model.rejections()[1].is_none())]
+                            == model.exclusive_role()
                 }),
             ]);
         }

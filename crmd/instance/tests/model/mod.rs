@@ -7,9 +7,11 @@
 
 mod cluster;
 mod fence_race;
+mod handover;
 mod two_nodes;
 mod weakened_rules;
 
+use rota_instance::OcfCode;
 use stateright::{Checker, HasDiscoveries, Model};
 
 use cluster::{ClusterModel, ResourceKind};
@@ -21,7 +23,9 @@ fn max_faults() -> u8 {
 }
 
 fn check_model(kind: ResourceKind) {
-    let model = ClusterModel { kind, max_faults: max_faults(), weakening: None };
+    // The mistake itself counts as a fault.
+    let max_faults = max_faults().max(1 + u8::from(matches!(kind, ResourceKind::Mistyped(_))));
+    let model = ClusterModel { kind, max_faults, weakening: None };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
     println!("{kind:?}: {} states, depth {}", checker.unique_state_count(), checker.max_depth());
@@ -35,6 +39,12 @@ fn a_promotable_clone_never_has_two_promoted_instances() {
 #[test]
 fn a_migrating_resource_is_never_active_twice() {
     check_model(ResourceKind::Migratable);
+}
+
+#[test]
+fn a_definition_that_always_fails_causes_no_failed_stop_and_can_be_corrected() {
+    check_model(ResourceKind::Mistyped(OcfCode::NotConfigured));
+    check_model(ResourceKind::Mistyped(OcfCode::NotInstalled));
 }
 
 #[test]

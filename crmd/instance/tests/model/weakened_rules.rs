@@ -2,7 +2,7 @@
 
 use rota_instance::{Event, OcfCode, Op, Refusal, Role, RoleSet};
 
-use super::cluster::{Definition, ResourceKind, Table, instance_key};
+use super::cluster::{Definition, HasExpired, ResourceKind, Table, instance_key};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum WeakenedRule {
@@ -31,10 +31,14 @@ pub enum WeakenedRule {
     LateMigrationRuns,
     StopConfiguredOnly,
     ProbeConfiguredOnly,
+    MigrationToLostNodeRuns,
+    ActivationsNeverExpire,
+    RejectedStopFails,
+    AnyRejectedStopSucceeded,
 }
 
 impl WeakenedRule {
-    pub const ALL: [(Self, ResourceKind); 25] = [
+    pub const ALL: [(Self, ResourceKind); 29] = [
         (Self::NoActiveLimit, ResourceKind::Migratable),
         (Self::NoPromotedLimit, ResourceKind::Promotable),
         (Self::NoProbeBeforeActivation, ResourceKind::Migratable),
@@ -60,6 +64,10 @@ impl WeakenedRule {
         (Self::LateMigrationRuns, ResourceKind::Migratable),
         (Self::StopConfiguredOnly, ResourceKind::Migratable),
         (Self::ProbeConfiguredOnly, ResourceKind::Migratable),
+        (Self::MigrationToLostNodeRuns, ResourceKind::Migratable),
+        (Self::ActivationsNeverExpire, ResourceKind::Migratable),
+        (Self::RejectedStopFails, ResourceKind::Mistyped(OcfCode::NotConfigured)),
+        (Self::AnyRejectedStopSucceeded, ResourceKind::Mistyped(OcfCode::NotConfigured)),
     ];
 
     pub fn overrides(self, op: Op, refusal: Refusal) -> bool {
@@ -72,7 +80,7 @@ impl WeakenedRule {
         )
     }
 
-    pub fn step(self, table: &mut Table, host: usize, mut event: Event<Definition, ()>) {
+    pub fn step(self, table: &mut Table, host: usize, mut event: Event<Definition, HasExpired>) {
         let before = table.clone();
         let row = table.rows.entry(instance_key(host)).or_default();
         match (self, &mut event) {

@@ -12,6 +12,7 @@ use rota_policy::{ConfiguredLimits, ResourceLimits};
 use rota_transition::ResourceOp;
 
 use super::ControllerContext;
+use super::handover::ServiceAccess;
 use crate::protocol::entry::{DispatchRequest, Entry, Member};
 use crate::state::{ClusterState, RemoteNode};
 
@@ -22,6 +23,10 @@ pub(super) struct Dispatcher {
 }
 
 impl Dispatcher {
+    pub fn limits(&self) -> &ConfiguredLimits {
+        &self.limits
+    }
+
     pub fn set_limits(&mut self, limits: Arc<ConfiguredLimits>) {
         self.limits = limits;
     }
@@ -46,7 +51,11 @@ impl Dispatcher {
                 operation: operation.clone(),
                 interval: *interval,
             },
-            RequestedAction::Run(_) => {
+            RequestedAction::Run(op) => {
+                let access = ServiceAccess::new(op, member.id, &self.limits, context.state);
+                if let Some(why) = access.filter(|_| !op.is_probe).and_then(|it| it.refusal()) {
+                    return Some(Entry::Rejected { why });
+                }
                 match self.build_request(member.id, action_request, migrate_from, zone, context) {
                     Some(request) => Entry::Dispatch(Box::new(request)),
                     None => Entry::Rejected {

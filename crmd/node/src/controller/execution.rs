@@ -158,6 +158,7 @@ impl Controller {
             let conditions = WaitConditions {
                 other_transitions: others,
                 requests: &self.requests,
+                limits: self.dispatcher.limits(),
                 throttle: &self.throttle,
                 state,
                 now: context.now.moment,

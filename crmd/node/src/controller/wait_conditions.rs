@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 
 use rota_executor::Instance;
 use rota_ids::{Moment, NodeId, NodeName, OpKind, Text, strip_instance_suffix};
+use rota_policy::ConfiguredLimits;
 use rota_transition::{Action, ResourceOp, Task};
 
 use super::NodeOperation;
 use super::fencing::QuorumGuard;
+use super::handover::ServiceAccess;
 use super::lost_dependencies::LostDependencies;
 use super::requests::Requests;
 use super::throttle::RestartThrottle;
@@ -21,6 +23,7 @@ use crate::table::Key;
 pub(super) struct WaitConditions<'a> {
     pub other_transitions: &'a Transitions,
     pub requests: &'a Requests,
+    pub limits: &'a ConfiguredLimits,
     pub throttle: &'a RestartThrottle,
     pub state: &'a ClusterState,
     pub now: Moment,
@@ -88,41 +91,36 @@ impl WaitConditions<'_> {
         }
     }
 
-    /// Whether `op` must wait for an action on an orphan, a member's registration, or the stop of a guest.
+    /// Whether `op` must wait for the release of its service, a member's registration, or the stop of a guest.
     fn must_defer(&self, op: &ResourceOp, node: &NodeName) -> bool {
-        // A new resource may be a renamed orphan, so its probe must not overlap the orphan's actions.
-        let is_orphan_action = |other: &NodeOperation| {
-            (other.node == *node || other.kind() == OpKind::MigrateTo)
-                && other.kind() != OpKind::Monitor
-                && other.resource != op.primitive_id()
-                && op.class != "stonith"
-                && !self.other_transitions.relations().is_configured(&other.resource)
-        };
-        op.is_probe && self.concurrent_operations.iter().any(is_orphan_action)
-            || op.kind() == OpKind::Start && self.is_service_being_released(op)
+        self.is_service_being_released(op, node)
             || is_activation(op.kind())
                 && (self.state.unregistered_members().next().is_some()
                     || waits_for_guest_stop(op, &self.concurrent_operations, self.state))
     }
 
-    /// Whether another resource is still stopping what may be the service of this start: an instance of the same
-    /// agent that runs with the same parameters, or with parameters that its resource no longer has.
-    fn is_service_being_released(&self, start: &ResourceOp) -> bool {
-        let Some(table) = self.state.instance_table() else { return false };
-        self.requests.iter().any(|request| {
-            let is_other_stop = |op: &&ResourceOp| {
-                op.kind() == OpKind::Stop && op.primitive_id() != start.primitive_id()
-            };
-            let Some(stop) = request.message.operation().filter(is_other_stop) else {
-                return false;
-            };
-            let row = table.get(&Key { node: request.node, name: stop.resource.clone() });
-            row.into_iter().flat_map(Instance::possible_definitions).any(|running| {
-                // An agent without parameters finds its service by the resource ID.
-                running.has_same_agent(start)
-                    && !running.params.is_empty()
-                    && (running.params == start.params || running.params != stop.params)
-            })
+    /// Whether another resource is still stopping what may be the service of `op`.
+    fn is_service_being_released(&self, op: &ResourceOp, node: &NodeName) -> bool {
+        let id_of = |name: &NodeName| Some(self.state.node_named(name)?.id);
+        let access = id_of(node).and_then(|id| ServiceAccess::new(op, id, self.limits, self.state));
+        let Some(access) = access.filter(|_| op.class != "stonith") else { return false };
+        let mut concurrent = self.concurrent_operations.iter();
+        // Without an instance table, any orphan may be the probed service.
+        if self.state.instance_table().is_none() {
+            return op.is_probe
+                && concurrent.any(|other| {
+                    (other.node == *node || other.kind() == OpKind::MigrateTo)
+                        && other.kind() != OpKind::Monitor
+                        && !self.other_transitions.relations().is_configured(&other.resource)
+                });
+        }
+        let concurrent =
+            concurrent.filter_map(|it| Some((it.kind(), &it.resource, id_of(&it.node)?)));
+        let requested = self.requests.iter().filter_map(|request| {
+            request.message.operation().map(|op| (op.kind(), &op.resource, request.node))
+        });
+        requested.chain(concurrent).any(|(kind, resource, node)| {
+            kind == OpKind::Stop && access.follows_stop_of(resource, node)
         })
     }
 

@@ -10,6 +10,7 @@ use rota_executor::action_request::{
 use rota_executor::{AgentOutcome, Instance, Now, OperationResult, record};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Text, WallTime};
 use rota_instance::Op;
+use rota_policy::definitions::{ActiveDefinition, Definitions};
 use rota_policy::observed::Observations;
 use rota_transition::ResourceOp;
 
@@ -19,19 +20,19 @@ use crate::protocol::entry::DispatchRequest;
 use crate::table::{InstanceTable, Key};
 
 /// Replaces the operation histories in `cib` with their state after the `expected` actions succeed. Returns the
-/// matching instance states, and the promoted instances that await their first monitor.
+/// matching instance states, the promoted instances that await their first monitor, and the definitions in use.
 pub(super) fn write_forecast(
     cib: &mut Cib,
-    table: &InstanceTable,
+    committed: &InstanceTable,
     expected: &[&ExpectedResult],
     now: WallTime,
-) -> (Observations, BTreeSet<(NodeName, Text)>) {
+) -> (Observations, BTreeSet<(NodeName, Text)>, Definitions) {
     let nodes =
         || cib.status.nodes.iter().filter_map(|it| Some((cib::parse_node_uuid(&it.id)?, it)));
     let ids: BTreeMap<Text, NodeId> = nodes().map(|(id, it)| (it.uname.clone(), id)).collect();
     let online = nodes().filter(|(_, it)| it.crmd.as_deref() == Some("online"));
     let online: BTreeMap<NodeId, Text> = online.map(|(id, it)| (id, it.uname.clone())).collect();
-    let mut table = table.clone();
+    let mut table = committed.clone();
     for (number, action) in (1..).zip(expected).filter(|(_, action)| action.is_there) {
         let Some(&node) = ids.get(&action.node.0) else { continue };
         match &action.what {
@@ -82,7 +83,37 @@ pub(super) fn write_forecast(
         let key = cib::parse_node_uuid(node).map(|node| Key { node, name: history.id.clone() });
         key.is_some_and(|key| table.records(&key).awaits_promoted_monitor)
     });
-    (observations, unconfirmed_promotions)
+    (observations, unconfirmed_promotions, definitions_in_use(committed, &table, &ids))
+}
+
+/// The definitions that are in use now, or will be once the actions in flight have succeeded.
+fn definitions_in_use(
+    committed: &InstanceTable,
+    forecast: &InstanceTable,
+    ids: &BTreeMap<Text, NodeId>,
+) -> Definitions {
+    let names: BTreeMap<NodeId, &Text> = ids.iter().map(|(name, id)| (*id, name)).collect();
+    let name_of = |node| names.get(&node).map(|name| Text::clone(name));
+    let mut definitions = Definitions::default();
+    definitions.validations = Some(committed.validations(name_of));
+    for (table, is_being_released) in [(forecast, false), (committed, true)] {
+        for (key, _) in table.rows().filter(|(_, row)| row.may_be_active()) {
+            let mut claimed = table.claimed_definitions(key);
+            claimed
+                .retain(|it| !is_being_released || !forecast.claimed_definitions(key).contains(it));
+            for it in claimed {
+                let mut active = ActiveDefinition::default();
+                active.instance = key.name.clone();
+                active.node = name_of(key.node).unwrap_or_default();
+                active.agent = (it.class.clone(), it.provider.clone(), it.agent.clone());
+                (active.params, active.digest) = (it.params.clone(), it.digest.clone());
+                active.may_be_promoted = table.may_be_promoted(key);
+                active.is_being_released = is_being_released;
+                definitions.active.push(active);
+            }
+        }
+    }
+    definitions
 }
 
 /// Builds a node's resource histories from the instance table. Shutdown locks are taken from `previous`: they are

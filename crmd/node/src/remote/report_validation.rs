@@ -3,7 +3,7 @@
 use rota_cib::Cib;
 use rota_cib::change::{self, sanitize_exit_reason};
 use rota_executor::remote::Hello;
-use rota_executor::{Definition, Report};
+use rota_executor::{Definition, Report, is_validation};
 use rota_ids::{Incarnation, OpKind, WallTime};
 use rota_instance::Op;
 
@@ -42,6 +42,11 @@ pub fn validate_report(
     let (order, instance) = (report.order, report.instance.clone());
     let are_plain = report.definitions.iter().all(|it| has_valid_names(it));
     let Some(result) = &mut report.result else { return ReportValidity::Valid(report) };
+    // Release 0.2.0 runs a validation as an ordinary action, and does not test whether the agent can validate.
+    if result.recorded && intent.and_then(|it| it.payload.operation()).is_some_and(is_validation) {
+        (result.recorded, result.record.rc, result.record.op_status) =
+            (false, 0, rota_cib::status::DONE);
+    }
     let record = &result.record;
     let is_as_requested = match intent.and_then(|it| Some((it.op, it.payload.operation()?))) {
         Some((op, call)) => {

@@ -144,6 +144,7 @@ fn collect_warnings(
     warnings.extend(fencing_warnings::misconfiguration_warnings(snapshot, now));
     warnings.extend(degraded::degraded_warnings(cib, &report.resources));
     warnings.extend(degraded::disabled_monitors_warning(cib, &report.resources));
+    warnings.extend(degraded::rejected_change_warnings(snapshot, now));
     warnings.extend(degraded::alert_warnings(state));
     warnings.extend(left_running_warnings(state));
     warnings

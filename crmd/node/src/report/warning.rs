@@ -228,6 +228,12 @@ pub(super) enum Warning {
         .resources.join(" ")
     )]
     MonitorsDisabled { resources: Vec<Text> },
+    #[error(
+        "{resource} keeps running with its old parameters, because its agent rejected the new ones on {node} \
+         ({reason}). It cannot restart or fail over until you correct them. To validate them again, run 'rota \
+         resource refresh {resource}'"
+    )]
+    ChangeRejected { resource: Text, node: Text, reason: Text },
     #[error("{resource} is degraded on {node}: {reason}")]
     Degraded { resource: Text, node: Text, reason: Text },
 }

@@ -103,6 +103,18 @@ pub(crate) enum ApplyError {
          running on {node}, so the same service could run twice. Start or fence {node} first"
     )]
     RenameWhileLeftRunning { old: Text, new: Text, node: NodeName },
+    #[error(
+        "no primitive resource {resource} is recorded as active on {node}; see 'rota status --full'"
+    )]
+    NotActive { resource: Text, node: NodeName },
+    #[error("an action of {resource} is still running on {node}; wait until it has ended")]
+    ActionPending { resource: Text, node: NodeName },
+    #[error("the monitor of {resource} reports it as running on {node}; stop the service first")]
+    MonitorReportsRunning { resource: Text, node: NodeName },
+    #[error(
+        "{node} is unclean and must be fenced. If it is powered off, run 'rota stonith confirm {node}'"
+    )]
+    NodeIsUnclean { node: NodeName },
     #[error("the instance table is not active")]
     TableInactive,
     #[error("it has not been probed on {}", name_or_removed(.node.as_ref()))]

@@ -8,14 +8,16 @@ use std::sync::Arc;
 use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::OperationRecord;
-use rota_executor::{Definition, Instance, OperationResult, Report};
+use rota_executor::{AgentOutcome, Definition, Instance, Now, OperationResult, Report, record};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, OpKind, Text, WallTime};
-use rota_instance::{Op, ProbeCause};
+use rota_instance::{OcfCode, Op, ProbeCause};
 use rota_membership::View;
+use rota_transition::{OpKey, ResourceOp};
 
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
-use crate::protocol::entry::DispatchRequest;
+use crate::protocol::entry::{DispatchRequest, Member};
+use crate::protocol::level::DEFINITION_LIFECYCLE;
 use crate::table::{Event, InstanceTable, Key, Role};
 
 pub(crate) use reader::InstanceReader;
@@ -35,11 +37,13 @@ pub(crate) struct Instances<'a> {
     cib: &'a Cib,
     view: &'a View,
     directory: Directory<'a>,
+    feature_level: u32,
 }
 
 impl<'a> Instances<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
+            feature_level: state.reached,
             table: &mut state.instances,
             cib: &state.cib,
             view: &state.view,
@@ -79,10 +83,13 @@ impl<'a> Instances<'a> {
     ) -> Result<(), ApplyError> {
         self.reader()?.check_admission(request, is_target_lost)?;
         self.table_mut()?.enqueue(&request.key, request.intent.clone());
-        for alias in self.reader()?.aliases_affected_by(request) {
-            self.table_mut()?.apply_event(&alias, Event::Invalidated(ProbeCause::Unknown));
-        }
-        Ok(())
+        let (reader, DispatchRequest { key, intent, .. }) = (self.reader()?, request);
+        let adopters = if self.feature_level >= DEFINITION_LIFECYCLE {
+            reader.adopters_affected_by(key, intent, |claim, it| claim.suspends_monitors_of(it))
+        } else {
+            reader.adopters_of_same_agent(request)
+        };
+        adopters.iter().try_for_each(|key| self.request_probe(key, ProbeCause::Unknown))
     }
 
     /// Applies an executor's report. Returns the instance's key if the table accepted a result.
@@ -94,6 +101,15 @@ impl<'a> Instances<'a> {
     ) -> Result<Option<Key>, ApplyError> {
         let node = self.directory.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
+        let row = self.table.as_ref().and_then(|table| table.get(&key));
+        let intent = row.and_then(|row| row.intent(id)).cloned();
+        let adopters = match intent.as_ref().filter(|_| self.feature_level >= DEFINITION_LIFECYCLE)
+        {
+            Some(intent) => self
+                .reader()?
+                .adopters_affected_by(&key, intent, |claim, it| claim.invalidates_probe_of(it)),
+            None => Vec::new(),
+        };
         let table = self.table_mut()?;
         if !table.accepts_reports_from(node, report.incarnation) {
             return Err(ApplyError::OutdatedReport);
@@ -116,6 +132,12 @@ impl<'a> Instances<'a> {
         } else if !table.complete_intent(&key, id, result, &report.definitions) {
             self.suspect_migration_target(result);
             return Ok(None);
+        }
+        adopters
+            .iter()
+            .for_each(|it| table.apply_event(it, Event::Invalidated(ProbeCause::Unknown)));
+        if intent.is_some_and(|intent| table.update_validations(&key, &intent, result)) {
+            state_changes.push(StateChange::Status);
         }
         // Trigger rescheduling if a role change has ended a monitor, which the transition may rely on.
         state_changes
@@ -234,10 +256,71 @@ impl<'a> Instances<'a> {
     ) -> Result<(), ApplyError> {
         let is_refresh =
             matches!(change, Change::ForgetOperations { filter: OperationFilter::All, .. });
+        let has_rejected_probe = self.feature_level >= DEFINITION_LIFECYCLE
+            && self
+                .table_mut()?
+                .records(key)
+                .failures()
+                .any(|it| it.is_probe() && OcfCode::parse(it.rc).is_rejection());
+        // A rejected probe has not shown what runs, so it is repeated when its failure is cleared.
+        if has_rejected_probe
+            && matches!(
+                change,
+                Change::ForgetOperations {
+                    filter: OperationFilter::Failures | OperationFilter::FailuresOf { .. },
+                    ..
+                }
+            )
+        {
+            self.request_probe(key, ProbeCause::Unknown)?;
+        }
         if is_refresh && self.reader()?.is_unmanaged_orphan(key, at) {
             self.table_mut()?.remove(key);
         } else {
             edit_row(self.table_mut()?, key, change);
+        }
+        Ok(())
+    }
+
+    /// Records a resource's instances on a node as stopped, on an administrator's authority.
+    pub fn confirm_stopped(
+        &mut self,
+        resource: &Text,
+        node: &Member,
+        at: WallTime,
+    ) -> Result<(), ApplyError> {
+        let table = self.table_mut()?;
+        let rows = || {
+            table.rows_of(resource).filter(|(key, row)| key.node == node.id && row.may_be_active())
+        };
+        let reports_running = |row: &Instance| {
+            row.monitors.iter().any(|it| it.last.and_then(OcfCode::role) > Some(Role::Stopped))
+        };
+        let (resource, name) = (resource.clone(), node.name.clone());
+        if rows().next().is_none() {
+            return Err(ApplyError::NotActive { resource, node: name });
+        } else if rows().any(|(_, row)| !row.pending.is_empty() || row.is_receiving()) {
+            return Err(ApplyError::ActionPending { resource, node: name });
+        } else if rows().any(|(_, row)| reports_running(row)) {
+            return Err(ApplyError::MonitorReportsRunning { resource, node: name });
+        }
+        for key in rows().map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            if table.is_present(node.id) {
+                let stop = OpKey {
+                    resource: key.name.clone(),
+                    operation: OpKind::Stop.into(),
+                    interval: 0,
+                };
+                let stop =
+                    ResourceOp { resource: key.name.clone(), key: stop, ..ResourceOp::default() };
+                let success = AgentOutcome::immediate(Now { wall: at, ..Now::default() }, 0);
+                table.confirm_stopped(
+                    &key,
+                    record::completed_record(&name, &stop, None, &success, 0),
+                );
+            } else {
+                table.remove(&key);
+            }
         }
         Ok(())
     }

@@ -111,6 +111,7 @@ impl CauseTracer<'_, '_> {
                 Reason::Unknown
             }
             ActionKind::Monitor => return self.monitor_cause(aid),
+            ActionKind::Validate => self.definition_change_cause(act.rid?, act.node),
             ActionKind::Cancel => {
                 let why = match act.reason.as_ref() {
                     Some(ActionReason::OperationRemoved) => {

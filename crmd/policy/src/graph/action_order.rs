@@ -91,7 +91,7 @@ impl ActionListBuilder<'_, '_> {
             ActionKind::Monitor if act.interval_ms > 0 && self.is_existing_monitor(rid, aid) => {
                 CreationStage::ExistingMonitor
             }
-            ActionKind::Reload => CreationStage::Definition,
+            ActionKind::Reload | ActionKind::Validate => CreationStage::Definition,
             ActionKind::Start | ActionKind::Stop if checked => CreationStage::Definition,
             ActionKind::ClearFailures | ActionKind::Delete => CreationStage::Cleanup,
             ActionKind::Monitor if act.interval_ms == 0 => CreationStage::Probe,

@@ -13,6 +13,8 @@ use crate::model::{NodeIdx, ResourceIdx};
 use crate::nvset_resolver::to_millis;
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, DraftAction, ParamChange, edge};
 
+const CHECK_LEVEL: &str = "OCF_CHECK_LEVEL";
+
 /// Builds the transition graph.
 pub(crate) fn build_graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
     let order = ordered_actions(world, acts);
@@ -195,6 +197,8 @@ fn digests_of(
         ActionKind::Promote
         | ActionKind::Demote
         | ActionKind::Reload
+        | ActionKind::Validate
+        | ActionKind::Notify
         | ActionKind::MigrateFrom
         | ActionKind::Monitor => {
             digests.start =
@@ -271,6 +275,10 @@ fn build_resource_op(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> 
         is_probe: extra.is_some_and(|e| e.is_probe),
         params: {
             let mut sorted: Vec<(Text, Text)> = params.to_vec();
+            // At this level, an agent also checks the parameters against its host.
+            if act.kind == ActionKind::Validate && sorted.iter().all(|it| it.0 != CHECK_LEVEL) {
+                sorted.push((CHECK_LEVEL.into(), "10".into()));
+            }
             sorted.sort();
             sorted
         },

@@ -2,12 +2,14 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text, options};
+use rota_instance::identity::DefinitionStatus;
 use rustc_hash::FxHashMap;
 
 use super::{
     Constraints, NoQuorumPolicy, Node, NodeAvailability, NodeIdx, NodeType, PrimitiveConf,
     Properties, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores, Table,
 };
+use crate::definitions::{ActiveDefinition, Validations};
 use crate::nvset_resolver::NvSetResolver;
 
 /// The unpacked CIB. It is read-only once the history has been processed.
@@ -24,6 +26,12 @@ pub(crate) struct WorkingSet<'a> {
     pub quorum: bool,
     /// The caller's options.
     pub options: crate::options::Options,
+    /// The definitions that may be in use although the configuration no longer has them.
+    pub retired_definitions: Vec<(ActiveDefinition, DefinitionStatus)>,
+    /// The validations of changed parameters; `None` if changes are not validated.
+    pub validations: Option<Validations>,
+    /// The primitives whose configured parameters have failed their validation.
+    pub rejected_changes: std::collections::BTreeSet<Text>,
     /// Whether there is a fence device or a watchdog.
     pub has_fencer: bool,
     /// Every node, remote and guest nodes among them.

@@ -9,6 +9,7 @@ pub(crate) mod cleanup;
 pub(crate) mod create;
 pub(crate) mod definition_changes;
 pub(crate) mod fence;
+mod handover;
 mod history_records;
 pub(crate) mod migrate;
 pub(crate) mod notify;
@@ -18,6 +19,7 @@ mod probe_order;
 mod pseudo_actions;
 pub(crate) mod recurring;
 pub(crate) mod remote;
+mod validation;
 
 use self::actions::Actions;
 use crate::assign::Assignment;
@@ -41,7 +43,8 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     let world = world.with_unassigned(&unpaired);
     remote::order_remote_actions(&world, &mut acts);
     probe_order::order_probes(&world, &mut acts);
-    probe::order_probes_after_orphans(&world, &mut acts);
+    let handovers = handover::Handovers::new(&world, &acts);
+    handovers.add_requirements(&world, &mut acts);
     probe_order::order_moves_after_probes(&world, &mut acts);
 
     acts.propagate_flags(&world);
@@ -56,5 +59,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     fence::defer_stops_until_fenced(&world, &mut acts);
     acts.refine_start_reasons(&world);
     pseudo_actions::adjust_pseudo_actions(&world, &mut acts);
+    handovers.order_activations(&world, &mut acts);
+    validation::create(&world, &mut acts);
     (world, acts)
 }

@@ -7,8 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::assign::Assignment;
 use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx, ResourceKind};
 use crate::observed::ProbeNeed;
-use crate::options::Semantics;
-use crate::schedule::actions::{ActionDetails, ActionKind, Actions, edge, new_action};
+use crate::schedule::actions::{ActionDetails, ActionKind, Actions, new_action};
 use crate::schedule::anonymous_instances::instances_by_node;
 
 /// Creates the probes for each node.
@@ -65,30 +64,6 @@ fn create_required_probes(world: &Assignment<'_>, acts: &mut Actions) {
         });
         if let Some(rid) = instances.min_by_key(|&rid| !world.rscs[rid].running_on.contains(&nid)) {
             add_probe(world, acts, rid, nid);
-        }
-    }
-}
-
-/// Orders a resource's probe after the probe and stop of each orphan with the same agent. The resource may be the
-/// orphan under a new name; if probed first, it would still count as running after the orphan's stop.
-pub(crate) fn order_probes_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
-    if world.options.semantics != Semantics::Live {
-        return;
-    }
-    let agent = |rid| world.conf(rid).map(|conf| &conf.agent);
-    let is_deleted =
-        |rid: &ResourceIdx| world.rscs[*rid].orphan && world.rscs[*rid].parent.is_none();
-    for orphan in world.rscs.ids().filter(is_deleted) {
-        let is_similar =
-            |rid: &ResourceIdx| !world.rscs[*rid].orphan && agent(*rid) == agent(orphan);
-        for first in
-            [ActionKind::Monitor, ActionKind::Stop].map(|verb| acts.find_all(orphan, verb)).concat()
-        {
-            for rid in world.rscs.ids().filter(is_similar) {
-                if let Some(probe) = acts.find(rid, ActionKind::Monitor, acts.acts[first].node) {
-                    acts.order(first, probe, edge::ORDER);
-                }
-            }
         }
     }
 }

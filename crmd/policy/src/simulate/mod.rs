@@ -33,7 +33,12 @@ pub fn status_and_plan(
     let world = unpack_state(cib, now, options);
     let tree = status_tree::from_working_set(&world);
     let (first, _) = crate::plan::plan_from_state(world, None, options);
-    let pinned = crate::blocked_moves::replan_with_pinned(&first, None, cib, now, options);
+    let pinned = crate::blocked_moves::replan_with_pinned(
+        &first,
+        None,
+        |it| unpack_state(cib, now, it),
+        options,
+    );
     ((render::header(&tree), render::status(&tree)), pinned.map_or(first, |(plan, _)| plan))
 }
 

@@ -7,7 +7,9 @@ use rota_cib::resource::Resource;
 use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, zone};
+use rota_executor::Intent;
 use rota_ids::{NodeId, NodeName, Text, WallTime, strip_instance_suffix};
+use rota_instance::identity::{Claim, DefinitionStatus, Service};
 use rota_instance::{Limits, Op, Refusal, RoleSet};
 use rota_membership::View;
 
@@ -189,19 +191,56 @@ impl<'a> InstanceReader<'a> {
             && self.cib.config.top_level_resource(strip_instance_suffix(&key.name)).is_none()
     }
 
-    /// If the request stops or demotes an orphan, the configured instances that may be the same service. A renamed
-    /// resource leaves an orphan, and both names can address one service.
-    pub(super) fn aliases_affected_by(&self, request: &DispatchRequest) -> Vec<Key> {
+    /// If the intent stops or demotes a deleted or superseded definition, the configured instances for whose adopted
+    /// service `is_affected` holds.
+    pub(super) fn adopters_affected_by(
+        &self,
+        key: &Key,
+        intent: &Intent,
+        is_affected: fn(Claim<'_>, Service<'_>) -> bool,
+    ) -> Vec<Key> {
+        let call =
+            intent.payload.operation().filter(|_| matches!(intent.op, Op::Stop | Op::Demote));
+        let Some(call) = call else { return Vec::new() };
+        let is_configured = |it: &Key| {
+            self.cib.config.top_level_resource(strip_instance_suffix(&it.name)).is_some()
+        };
+        let mut adopters = Vec::new();
+        for definition in self.table.claimed_definitions(key) {
+            // The request carries the configured agent and parameters.
+            let status = if call.params.is_empty() && !is_configured(key) {
+                DefinitionStatus::Deleted
+            } else if definition.has_same_agent(call) && definition.params == call.params {
+                continue;
+            } else {
+                DefinitionStatus::Superseded
+            };
+            let claim = Claim::new(definition.service(), status, false);
+            adopters.extend(self.table.adopters(key, |it| is_affected(claim, it)));
+        }
+        adopters.retain(is_configured);
+        adopters
+    }
+
+    /// The rule of feature levels 31 and 32 in place of [`Self::adopters_affected_by`]: the stop or demotion of an
+    /// orphan affects all adopted instances of its agent.
+    pub(super) fn adopters_of_same_agent(&self, request: &DispatchRequest) -> Vec<Key> {
         let (DispatchRequest { key: orphan, intent, limits }, config) = (request, &self.cib.config);
         // An orphan has the default limits. Testing them first avoids most searches of the configuration.
         let ends_orphan = matches!(intent.op, Op::Stop | Op::Demote)
             && *limits == Limits::default()
             && config.top_level_resource(strip_instance_suffix(&orphan.name)).is_none();
-        if !ends_orphan {
+        if !ends_orphan || !self.table.may_run_service(orphan) {
             return Vec::new();
         }
         let configured = config.resources.iter().flat_map(|it| it.primitives());
         let keys = configured.flat_map(|it| self.table.rows_of(&it.id)).map(|(key, _)| key);
-        keys.filter(|key| self.table.may_be_alias(key, orphan)).cloned().collect()
+        let agent = self.table.empty_history(orphan).agent;
+        keys.filter(|key| key.node == orphan.node)
+            .filter(|key| {
+                self.table.adopted_definitions(key).any(|it| Some(&it.agent) == agent.as_ref())
+            })
+            .cloned()
+            .collect()
     }
 }

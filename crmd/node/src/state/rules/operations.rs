@@ -194,10 +194,17 @@ fn history_deletion(node: NodeId, resource: &Text, filter: OperationFilter) -> C
 
 /// Applies an administrator's confirmation that a resource is stopped on a node.
 pub(super) fn confirm_stopped(
-    _state: &mut ClusterState,
-    _confirmation: &ConfirmStopped,
-    _at: WallTime,
-    _state_changes: &mut Vec<StateChange>,
+    state: &mut ClusterState,
+    ConfirmStopped { resource, node, .. }: &ConfirmStopped,
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    Err(ApplyError::UnsupportedEntry)
+    let member = state.node_named(node).cloned();
+    let member = member.ok_or_else(|| ApplyError::UnknownNode { node: node.clone() })?;
+    if state.is_lost(member.id) {
+        return Err(ApplyError::NodeIsUnclean { node: member.name });
+    }
+    Instances::new(state).confirm_stopped(resource, &member, at)?;
+    state_changes.push(StateChange::Doubt);
+    Ok(())
 }

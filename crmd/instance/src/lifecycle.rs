@@ -1,0 +1,72 @@
+//! The stages of a definition (agent and parameters) that has not run.
+//!
+//! A change to a running instance is first *proposed* to the agent ([`Validation`]). A definition that the agent
+//! refuses to work with is *rejected* ([`Rejection`]). One that may have run is in [`crate::Instance::definitions`]
+//! until a stop, a probe or an administrator releases it.
+
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+use crate::operation::{OcfCode, Op};
+
+/// The agent action that checks parameters. Like a notification, it has no effect on the instance's state, so it is
+/// logged as [`Op::Notify`].
+pub const VALIDATE_ACTION: &str = "validate-all";
+
+/// The validation of the parameters that are to replace those of a running instance.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Validation {
+    /// The digest of the new parameters.
+    pub digest: Text,
+    /// Why the agent has refused them, if it has.
+    pub rejection: Option<Text>,
+    /// Whether the agent has answered, and nothing has happened since that could change its answer.
+    pub is_conclusive: bool,
+}
+
+/// The definition that an agent has rejected in every call since its instance was inactive.
+///
+/// Many agents check their parameters before every action. Nothing runs with parameters that have only ever been
+/// rejected, so their rejected stop is no failure. The stop still runs, in case the agent can clean up.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Rejection<D>(Option<D>);
+
+impl<D> Default for Rejection<D> {
+    fn default() -> Self {
+        Self(None)
+    }
+}
+
+impl<D: Clone + PartialEq> Rejection<D> {
+    /// Whether no definition is rejected.
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Records the exit code of an agent call. `was_inactive` says whether the instance's completed operations had left
+    /// it stopped when the operation began.
+    pub fn record(&mut self, op: Op, definition: &D, was_inactive: bool, code: OcfCode) {
+        match op {
+            Op::Notify => {}
+            Op::Start | Op::Stop | Op::Probe { .. } | Op::Monitor { .. } if code.is_rejection() => {
+                if was_inactive {
+                    self.0 = Some(definition.clone());
+                }
+            }
+            _ => self.0 = None,
+        }
+    }
+
+    /// What the recorded exit code means for the instance. The probe of a definition that `is_configured` remains a
+    /// failure, so that it is repeated after the correction.
+    pub fn interpret(&self, op: Op, definition: &D, is_configured: bool, code: OcfCode) -> OcfCode {
+        match op {
+            _ if self.0.as_ref() != Some(definition) => code,
+            Op::Stop => OcfCode::Success,
+            Op::Probe { .. } if !is_configured => OcfCode::NotRunning,
+            _ => code,
+        }
+    }
+}

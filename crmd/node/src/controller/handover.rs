@@ -1,0 +1,71 @@
+//! Checks an action against the services that other resources may be running, in the committed instance table.
+
+use rota_ids::{NodeId, NodeName, OpKind, Text, strip_instance_suffix};
+use rota_instance::identity::{Access, Claim, Conflict, Service};
+use rota_policy::{ConfiguredLimits, ResourceLimits};
+use rota_transition::ResourceOp;
+
+use crate::state::ClusterState;
+use crate::table::Key;
+
+/// A probe, start or promotion that is about to be requested.
+pub(super) struct ServiceAccess<'a> {
+    op: &'a ResourceOp,
+    node: NodeId,
+    access: Access,
+    limits: &'a ConfiguredLimits,
+    state: &'a ClusterState,
+}
+
+impl<'a> ServiceAccess<'a> {
+    /// Returns `None` for other operations, and for those of deleted resources.
+    pub fn new(
+        op: &'a ResourceOp,
+        node: NodeId,
+        limits: &'a ConfiguredLimits,
+        state: &'a ClusterState,
+    ) -> Option<Self> {
+        let start = limits.get(&op.resource).map(ResourceLimits::start_access)?;
+        let access = match op.kind() {
+            _ if op.is_probe => Access::Probe,
+            OpKind::Start => start,
+            OpKind::Promote => Access::Promote,
+            _ => return None,
+        };
+        Some(Self { op, node, access, limits, state })
+    }
+
+    /// Whether the action must wait for the stop of this resource on this node.
+    pub fn follows_stop_of(&self, resource: &str, node: NodeId) -> bool {
+        let mut rows = self.state.instance_table().into_iter().flat_map(|it| it.rows_of(resource));
+        self.state.is_online(node)
+            && rows.any(|(key, _)| key.node == node && self.conflict(key) != Conflict::None)
+    }
+
+    /// Why the action is not admitted, if another resource still has its service.
+    pub fn refusal(&self) -> Option<Text> {
+        self.limits.retired_instances().find_map(|(name, node)| {
+            let id = self.state.node_named(&NodeName(node.clone()))?.id;
+            (self.conflict(&Key { node: id, name: name.clone() }) == Conflict::Exclusive).then(
+                || format!("the same service may still be running as {name} on {node}").into(),
+            )
+        })
+    }
+
+    fn conflict(&self, other: &Key) -> Conflict {
+        let (op, state) = (self.op, self.state);
+        let is_other = strip_instance_suffix(&other.name) != op.primitive_id();
+        let Some((table, node)) =
+            state.instance_table().zip(state.name_of(other.node)).filter(|_| is_other)
+        else {
+            return Conflict::None;
+        };
+        let service = Service::new((&op.class, op.provider.as_deref(), &op.agent), &op.params);
+        let conflicts = table.claimed_definitions(other).into_iter().map(|it| {
+            let status = self.limits.definition_status(&other.name, &node.0, &it.digest);
+            let claim = Claim::new(it.service(), status, table.may_be_promoted(other));
+            claim.conflict(service, self.access, other.node == self.node)
+        });
+        conflicts.max().unwrap_or(Conflict::None)
+    }
+}

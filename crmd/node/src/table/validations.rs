@@ -1,0 +1,94 @@
+//! The agents' verdicts on the parameters that are to replace those of running instances.
+
+use rota_cib::change::sanitize_exit_reason;
+use rota_executor::{Intent, OperationResult, is_validation};
+use rota_ids::{NodeId, Text};
+use rota_instance::lifecycle::Validation;
+use rota_policy::definitions::Validations;
+
+use super::{InstanceTable, Key, Role};
+
+impl InstanceTable {
+    /// All validations, by instance name and node name.
+    pub(crate) fn validations(&self, name_of: impl Fn(NodeId) -> Option<Text>) -> Validations {
+        let all = self.validations.iter();
+        all.filter_map(|(key, it)| Some(((key.name.clone(), name_of(key.node)?), it.clone())))
+            .collect()
+    }
+
+    /// Records a requested validation. A probe or monitor is redirected from the proposed parameters to those in use:
+    /// it would either fail, or make the change appear to be applied.
+    pub(super) fn track_proposed_change(&mut self, key: &Key, intent: &mut Intent) {
+        if let Some(call) = intent.payload.operation().filter(|it| is_validation(it)) {
+            let known = self.validations.entry(key.clone()).or_default();
+            if known.digest != call.digests.start {
+                *known = Validation::default();
+                known.digest.clone_from(&call.digests.start);
+            }
+        } else if let Some(configured) = &intent.definition
+            && intent.op.is_probe_or_monitor()
+        {
+            let proposals = self.validations.iter().filter(|(other, it)| {
+                other.name == key.name
+                    && it.digest == configured.digest
+                    && (other.node == key.node || it.rejection.is_some())
+            });
+            let nearest = proposals.min_by_key(|(other, _)| other.node != key.node);
+            if let Some(in_use) =
+                nearest.and_then(|(other, _)| self.get(other)?.definitions.first())
+            {
+                intent.definition = Some(in_use.clone());
+            }
+        }
+    }
+
+    /// Applies an operation result to the validations. Returns whether the transition must be computed again.
+    pub(crate) fn update_validations(
+        &mut self,
+        key: &Key,
+        intent: &Intent,
+        result: &OperationResult,
+    ) -> bool {
+        let (succeeded, record) = (result.code().is_success(), &result.record);
+        // The rejected parameters may refer to something that the started resource provides.
+        if intent.op.is_activation() && succeeded {
+            return self.expire_rejections(|other| other.node == key.node);
+        }
+        let Some(call) = intent.payload.operation().filter(|it| is_validation(it)) else {
+            return false;
+        };
+        let Some(known) =
+            self.validations.get_mut(key).filter(|it| it.digest == call.digests.start)
+        else {
+            return true;
+        };
+        let reason = record.exit_reason.as_deref().filter(|it| !it.is_empty());
+        let reason =
+            reason.map_or_else(|| format!("exit code {}", record.rc).into(), sanitize_exit_reason);
+        let before = std::mem::replace(&mut known.rejection, (!succeeded).then_some(reason));
+        known.is_conclusive = true;
+        before.is_some() || !succeeded
+    }
+
+    /// Has the selected rejections validated again. Returns whether there were any.
+    pub(super) fn expire_rejections(&mut self, select: impl Fn(&Key) -> bool) -> bool {
+        let mut has_expired = false;
+        for (key, validation) in &mut self.validations {
+            if validation.rejection.is_some() && select(key) {
+                has_expired |= std::mem::take(&mut validation.is_conclusive);
+            }
+        }
+        has_expired
+    }
+
+    /// Drops an instance's validation once the instance has stopped, or uses the new parameters.
+    pub(super) fn drop_obsolete_validation(&mut self, key: &Key) {
+        let Some(validation) = self.validations.get(key) else { return };
+        if self.get(key).is_none_or(|row| {
+            row.presumed == Role::Stopped
+                || row.definitions.iter().any(|it| it.digest == validation.digest)
+        }) {
+            self.validations.remove(key);
+        }
+    }
+}
