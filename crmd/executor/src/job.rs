@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rota_ids::OpKind;
-use rota_instance::lifecycle::Rejection;
+use rota_instance::lifecycle::{Rejection, counts_as_inactive};
 use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{OcfCode, Op, Role};
 use rota_transition::ResourceOp;
@@ -25,7 +25,7 @@ pub(crate) struct Job {
     pub run: RunId,
     /// Whether the instance was known to run when the job began.
     pub was_running: bool,
-    /// Whether the instance's completed operations had left it stopped when the job began.
+    /// The value of [`counts_as_inactive`] when the job began.
     #[serde(default)]
     was_inactive: bool,
     stage: JobStage,
@@ -76,7 +76,7 @@ impl Job {
                 JobStage::Act(retained.first().cloned().into_iter().collect())
             }
         };
-        let was_inactive = instance.settled.highest() == Role::Stopped;
+        let was_inactive = counts_as_inactive(instance, op);
         Self { request: action, op, run, was_running: instance.was_running, was_inactive, stage }
     }
 

@@ -7,7 +7,9 @@
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
+use crate::instance::Instance;
 use crate::operation::{OcfCode, Op};
+use crate::role::Role;
 
 /// The agent action that checks parameters. Like a notification, it has no effect on the instance's state, so it is
 /// logged as [`Op::Notify`].
@@ -45,8 +47,7 @@ impl<D: Clone + PartialEq> Rejection<D> {
         self.0.is_none()
     }
 
-    /// Records the exit code of an agent call. `was_inactive` says whether the instance's completed operations had left
-    /// it stopped when the operation began.
+    /// Records the exit code of an agent call. `was_inactive` is [`counts_as_inactive`] at the start of the operation.
     pub fn record(&mut self, op: Op, definition: &D, was_inactive: bool, code: OcfCode) {
         match op {
             Op::Notify => {}
@@ -69,4 +70,11 @@ impl<D: Clone + PartialEq> Rejection<D> {
             _ => code,
         }
     }
+}
+
+/// Whether a rejection of this operation shows that nothing runs with its definition. A probe also decides this for a
+/// start whose outcome is unknown, such as one that the node has declined.
+pub fn counts_as_inactive<D, P>(instance: &Instance<D, P>, op: Op) -> bool {
+    instance.settled.highest() == Role::Stopped
+        || matches!(op, Op::Probe { .. }) && !instance.was_running
 }

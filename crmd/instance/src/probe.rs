@@ -89,10 +89,11 @@ impl<D: Clone + PartialEq> Probe<D> {
         if let Some(definition) = untried.filter(|_| present.is_empty()) {
             return ProbeStep::Call(definition);
         }
-        // New parameters that the agent rejects have started nothing, so the old ones decide.
+        // New parameters that the agent rejects have started nothing, so usable old ones decide.
         let first_retained = self.retained_definitions.iter().find_map(call_of);
-        let configured =
-            configured.filter(|call| first_retained.is_none() || !code(*call).is_rejection());
+        let configured = configured.filter(|call| {
+            first_retained.is_none_or(|old| code(old).is_rejection()) || !code(*call).is_rejection()
+        });
         if !present.iter().any(is_running) {
             let other = configured.filter(|call| !is_absent(call) && !present.contains(call));
             present.extend(other);

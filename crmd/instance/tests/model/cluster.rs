@@ -2,7 +2,7 @@
 
 use rota_ids::NodeId;
 use rota_instance::Role::{Promoted, Started, Stopped};
-use rota_instance::lifecycle::Rejection;
+use rota_instance::lifecycle::{Rejection, counts_as_inactive};
 use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{
     ActiveLimit, Event, Instance, Instances, Intent, IntentId, Key, Limits, OcfCode, Op, Outcome,
@@ -83,7 +83,7 @@ pub struct State {
     /// None once the resource is deleted.
     configured: Option<Definition>,
     faults_left: u8,
-    /// A call has failed, or its result was lost, so the mistyped definition may count as running.
+    /// A call has failed, or its result was lost, so the mistyped definition may count as running until it is probed.
     is_outcome_uncertain: bool,
     has_run_expired_activation: bool,
 }
@@ -249,7 +249,7 @@ impl ClusterModel {
             (_, Some(WeakenedRule::AnyRejectedStopSucceeded)) => true,
             (_, Some(WeakenedRule::RejectedStopFails)) => false,
             (kind, _) => {
-                matches!(kind, ResourceKind::Mistyped(_)) && row.settled.highest() == Stopped
+                matches!(kind, ResourceKind::Mistyped(_)) && counts_as_inactive(row, intent.op)
             }
         };
         let mut row = row.clone();
@@ -419,11 +419,16 @@ impl ClusterModel {
                 _ => return None,
             },
             Action::Fault(fault) => {
-                use Fault::{Decline, Fail, Leave, LoseExecutorState, Reject};
+                use Fault::{Decline, Election, Fail, Leave, LoseExecutorState, Reject};
                 state.is_outcome_uncertain |= self.rejections()[1].is_some()
                     && matches!(
                         fault,
-                        Decline(_) | Fail(..) | Leave(_) | LoseExecutorState(_) | Reject(_)
+                        Decline(_)
+                            | Election
+                            | Fail(..)
+                            | Leave(_)
+                            | LoseExecutorState(_)
+                            | Reject(_)
                     );
                 self.inject_fault(state, fault)?;
             }
@@ -446,9 +451,6 @@ impl ClusterModel {
         }
         let corrected = state.configured.filter(|_| self.rejections()[1].is_none()).or(Some(0));
         let mut state = State { configured: corrected, ..state.clone() };
-        if state.is_outcome_uncertain {
-            self.refresh(&mut state);
-        }
         for host in HOSTS {
             self.apply_action(&mut state, Action::Join(host));
             for op in [Op::Probe { at_most: self.exclusive_role() }, Op::Stop] {
