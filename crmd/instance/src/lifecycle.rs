@@ -56,7 +56,7 @@ impl<D: Clone + PartialEq> Rejection<D> {
                     self.0 = Some(definition.clone());
                 }
             }
-            _ => self.0 = None,
+            _ => drop(self.0.take_if(|rejected| rejected == definition)),
         }
     }
 

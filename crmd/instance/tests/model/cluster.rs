@@ -221,6 +221,9 @@ impl ClusterModel {
             Op::Reload | Op::MigrateTo(_) => Some(*retained?),
             _ => None,
         };
+        // Without any definition, a probe fails.
+        state.is_outcome_uncertain |=
+            self.rejections()[1].is_some() && op.is_probe_or_monitor() && definition.is_none();
         let id = IntentId(1, 0);
         let intent =
             Intent { id, op, definition, ignores_failure: false, is_stale: false, payload: false };
