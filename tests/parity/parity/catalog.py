@@ -201,6 +201,18 @@ QUICK = (
 )
 
 DELIBERATE = (
+    # Pacemaker has no restart here, or has more instances, only because it runs the service twice.
+    Difference(
+        "A resource does not start while a deleted or changed resource may still run",
+        (Harm.RESTARTED,),
+        ("swap-parameters", "rename-with-exclusive-discovery"),
+    ),
+    Difference("Pacemaker starts the service a second time", (Harm.LEFT_DOWN,), ("rename-in-node-maintenance",)),
+    Difference(
+        "When a parameter is corrected, Rota retries a failed start at once",
+        (Harm.RESTARTED,),
+        ("group/typo/start-rc9/multiple-active=stop_start/busy",),
+    ),
     Difference(
         "After an instance fails to promote, Rota prefers the other instances until the failure is cleared",
         (Harm.RESTARTED,),
