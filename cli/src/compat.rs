@@ -41,6 +41,11 @@ pub(crate) mod released_text {
         line.contains(name)
     }
 
+    /// A transition summary line without Pacemaker's catch-all reason, and its resource, if it has that reason.
+    pub fn without_generic_reason(line: &str) -> Option<(&str, &str)> {
+        line.strip_suffix("  due to node availability").zip(line.split_whitespace().nth(1))
+    }
+
     /// The resource that a transition summary line, in `crm_simulate`'s columns, restarts or reloads.
     pub fn restarted_resource(line: &str) -> Option<&str> {
         let mut columns = line.split_whitespace();

@@ -198,7 +198,7 @@ def other_forms(page):
     inspect(page, "dependencies")
     page.get_by_role("dialog").get_by_role("button", name="Edit address-monitor").click()
     fill(page, {"timeout": "25s"})
-    apply(page, "rota resource update address op monitor interval=1s timeout=25s")
+    apply(page, "rota resource update address op monitor id=address-monitor timeout=25s")
     assert "timeout=25s" in rota("resource", "config", "address")
 
 

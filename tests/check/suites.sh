@@ -16,6 +16,9 @@ browser           ci,full        the web UI in Chromium
 browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
 alert-rules       ci,full        the Prometheus rules and the dashboard's queries, under promtool
 health            full           the forecasts of 'rota health', compared with power cuts in the sandbox
+http-api          ci,full        API tokens and ACLs, and schemathesis against the OpenAPI description
+records           ci,full        the audit trail, past availability and the text of incidents
+browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
@@ -203,6 +206,25 @@ suite_health() {
     require_packages python3:/usr/bin/python3
     build
     /usr/bin/python3 -B tests/operations/health.py
+}
+
+suite_http_api() {
+    require_root
+    require_packages iproute2:ip util-linux:unshare
+    require_python "$tools/schemathesis" schemathesis==4.32.5
+    build
+    "$tools/schemathesis/bin/python" -B tests/operations/api.py
+}
+
+suite_records() {
+    require_packages python3:/usr/bin/python3
+    build
+    /usr/bin/python3 -B tests/operations/records.py
+}
+
+suite_browser_incident() {
+    mkdir -p "$target/screenshots"
+    playwright tests/browser/incident.py "$target/screenshots"
 }
 
 suite_parity() { parity; }

@@ -38,6 +38,8 @@ const GROUPS: &GroupDescriptions = &[
     ("acl user", "Manage ACL users"),
     ("acl group", "Manage ACL groups"),
     ("acl permission", "Manage the permissions of ACL roles"),
+    ("api", "Manage access to the HTTP API"),
+    ("api token", "Manage the tokens of the HTTP API"),
     ("alert", "Manage alert agents"),
     ("alert recipient", "Manage alert recipients"),
     ("cib", "Export or replace the CIB as XML"),

@@ -1,5 +1,6 @@
 //! The client for the local daemon's socket.
 
+mod api_tokens;
 mod calls;
 mod cib;
 mod cluster_settings;

@@ -1,5 +1,6 @@
 //! Commands that talk to the daemon or manage hosts. Those that only read or edit the CIB are in [`crate::edit`].
 
+mod api_tokens;
 pub mod backup;
 pub mod cib;
 pub mod cluster;
@@ -35,6 +36,7 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     cluster::upgrade::COMMANDS,
     cluster::import::COMMANDS,
     status::subcommands::COMMANDS,
+    api_tokens::COMMANDS,
     backup::COMMANDS,
     cib::COMMANDS,
     confirm_stopped::COMMANDS,

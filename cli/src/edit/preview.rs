@@ -1,6 +1,6 @@
 //! Previews a command by scheduling the configuration that it would produce.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Author, Rules, apply_with};
 use rota_cib::constraint::Role;
@@ -8,7 +8,7 @@ use rota_cib::secret::REDACTED;
 use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
-use rota_policy::explain::Reason;
+use rota_policy::explain::{ActionExplanation, Reason};
 use rota_policy::{Plan, simulate};
 use rota_status::SchedulerContext;
 
@@ -182,11 +182,33 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
         crate::compat::released_text::restarted_resource(line).is_some_and(|id| hidden.contains(id))
     };
     let lines = plan.summary.iter().filter(|line| !is_hidden(line));
-    let lines: String = lines.map(|line| format!("  {line}\n")).collect();
+    let stops = plan.explained.iter().filter(|action| action.task == "stop");
+    let causes: BTreeMap<&str, &str> =
+        stops.filter_map(|stop| Some((stop.resource.as_deref()?, stop_cause(stop)))).collect();
+    let render = |line: &String| match crate::compat::released_text::without_generic_reason(line) {
+        Some((action, id)) => {
+            let cause = causes.get(id).map(|cause| format!("      {cause}\n"));
+            format!("  {action}\n{}", cause.unwrap_or_default())
+        }
+        None => format!("  {line}\n"),
+    };
+    let lines: String = lines.map(render).collect();
     if lines.is_empty() {
         return "No resource would start, stop or move.\n".to_owned();
     }
     format!("What would change:\n{lines}")
+}
+
+/// Why a resource stops. The temporary ban of a restart would only confuse.
+fn stop_cause(stop: &ActionExplanation) -> &str {
+    match &stop.cause {
+        Reason::Location { constraint, .. }
+            if constraint.starts_with(super::RESTART_BAN_PREFIX) =>
+        {
+            "it stops for the restart, and then starts again"
+        }
+        _ => &stop.text,
+    }
 }
 
 /// Whether a predicted restart is caused only by redaction. Non-root users see placeholders for fence device passwords,

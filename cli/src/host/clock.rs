@@ -34,12 +34,17 @@ pub fn now() -> WallTime {
     WallTime(i64::try_from(since.as_secs()).unwrap_or(i64::MAX))
 }
 
+/// Parses a duration that may be in days or weeks, such as `30d`.
+pub fn parse_long_duration(text: &str) -> Option<std::time::Duration> {
+    // Retry with a `P` prefix, because only ISO 8601 durations support days and weeks (P30D, P2W).
+    let parse = rota_cib::value::parse_duration;
+    parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())))
+}
+
 /// Parses an age or a date into milliseconds since 1970.
 pub fn parse_since_ms(text: &str) -> Result<i64, Error> {
     let now = now().0;
-    // Retry with a `P` prefix, because only ISO 8601 durations support days and weeks (P30D, P2W).
-    let parse = rota_cib::value::parse_duration;
-    let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
+    let ago = parse_long_duration(text);
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
     let zone = zone();
     let moment = ago.or_else(|| rota_cib::date::parse(&zero_pad_date(text), zone));

@@ -173,28 +173,28 @@ fn availability_changes_are_recorded_with_their_causes() {
     let applied = fixture.cluster.configure(WEB_RESOURCES_XML);
     fixture.record(applied);
     let applied = fixture.cluster.log_result(2, ("web", "start", 0), 0, 0);
-    let started = "start of web on n2 done";
+    let started = "start of web on n2 succeeded";
     assert_eq!(
         fixture.record_as_text(applied),
-        [started.to_owned(), format!("web is available ({started})")]
+        [started.to_owned(), format!("web is available: {started}")]
     );
     // Fence devices have no availability.
     let applied = fixture.cluster.log_result(2, ("f", "start", 0), 0, 0);
-    assert_eq!(fixture.record_as_text(applied), ["start of f on n2 done"]);
+    assert_eq!(fixture.record_as_text(applied), ["start of f on n2 succeeded"]);
     let applied = fixture.cluster.log_result(2, ("web", "monitor", 10_000), 7, 0);
-    let failed = "monitor of web on n2 (every 10 s) not running";
+    let failed = "monitor of web on n2 (every 10 s) failed (not running)";
     assert_eq!(
         fixture.record_as_text(applied),
-        [failed.to_owned(), format!("web became unavailable ({failed})")]
+        [failed.to_owned(), format!("web became unavailable: {failed}")]
     );
     let applied = fixture.cluster.log_result(2, ("web", "stop", 0), 0, 0);
-    assert_eq!(fixture.record_as_text(applied), ["stop of web on n2 done"]);
+    assert_eq!(fixture.record_as_text(applied), ["stop of web on n2 succeeded"]);
     let applied = fixture.cluster.log_result(3, ("web", "start", 0), 0, 0);
     fixture.record(applied);
     let applied = fixture.cluster.set_members(&[1, 2]);
     assert_eq!(
         fixture.record_as_text(applied),
-        ["n3 was lost", "web became unavailable (n3 was lost)"]
+        ["n3 was lost", "web became unavailable: n3 was lost"]
     );
 }
 
@@ -214,7 +214,7 @@ fn planned_stop_is_distinguished_from_a_failure() {
     let HistoryEvent::Service { up: false, why, wanted: true, .. } = &records[1].what else {
         panic!("{records:?}")
     };
-    assert_eq!(why, "stop of web on n2 done: it is disabled");
+    assert_eq!(why, "it is disabled");
 }
 
 /// Whether the only availability change in these records is a planned stop.
@@ -296,7 +296,7 @@ fn failed_start_after_a_planned_stop_begins_an_outage() {
         panic!("{records:?}")
     };
     let text = records[1].what.to_string();
-    assert!(text.starts_with("web is unavailable (start of web on n2 "), "{text}");
+    assert!(text.starts_with("web is unavailable: start of web on n2 "), "{text}");
     // It is recorded once.
     let applied = fixture.cluster.log_result(3, ("web", "start", 0), 1, 0);
     assert_eq!(fixture.record(applied).len(), 1);
@@ -304,7 +304,7 @@ fn failed_start_after_a_planned_stop_begins_an_outage() {
     assert!(
         fixture
             .record_as_text(applied)
-            .contains(&"web is available (start of web on n1 done)".to_owned())
+            .contains(&"web is available: start of web on n1 succeeded".to_owned())
     );
 }
 
@@ -318,12 +318,12 @@ fn resource_is_available_again_when_its_partitioned_node_returns() {
     let applied = fixture.cluster.set_members(&[1, 3]);
     assert_eq!(
         fixture.record_as_text(applied),
-        ["n2 was lost", "web became unavailable (n2 was lost)"]
+        ["n2 was lost", "web became unavailable: n2 was lost"]
     );
     let applied = fixture.cluster.set_members(&[1, 2, 3]);
     assert_eq!(
         fixture.record_as_text(applied),
-        ["n2 joined the cluster", "web is available (n2 is back)"]
+        ["n2 joined the cluster", "web is available: n2 is back"]
     );
     let applied = fixture.cluster.log_result(2, ("web", "monitor", 10_000), 7, 0);
     assert_eq!(fixture.record(applied).len(), 2, "it is known to have served");
@@ -339,7 +339,7 @@ fn loss_of_a_partitioned_node_is_not_backdated() {
     let applied = fixture.cluster.set_members(&[2, 3]);
     let then = applied.proposal.at.0 * 1_000;
     let records = fixture.record(applied);
-    assert_eq!(records[1].what.to_string(), "web became unavailable (n1 was lost)");
+    assert_eq!(records[1].what.to_string(), "web became unavailable: n1 was lost");
     assert_eq!(records[1].at_ms, then);
 }
 
@@ -370,7 +370,7 @@ fn full_outage_is_dated_when_this_host_last_ran() {
         .iter()
         .map(|record| (record.at_ms, record.what.to_string()))
         .collect();
-    assert!(at.contains(&(20_000, "web became unavailable (n2 was lost)".to_owned())), "{at:?}");
+    assert!(at.contains(&(20_000, "web became unavailable: n2 was lost".to_owned())), "{at:?}");
     let joined = at.iter().filter(|(ms, _)| *ms != 20_000).map(|(_, text)| text.as_str());
     assert_eq!(
         joined.collect::<Vec<_>>(),
@@ -393,6 +393,6 @@ fn outage_with_quorum_loss_is_dated_from_that_loss() {
     let lost = fixture.record(applied).pop().unwrap();
     assert_eq!(
         (lost.at_ms, lost.what.to_string()),
-        (30_000, "web became unavailable (n2 was lost)".into())
+        (30_000, "web became unavailable: n2 was lost".into())
     );
 }

@@ -31,11 +31,7 @@ fn cluster(size: u32, resources: &str, constraints: &str) -> (StatusReport, Cib)
     );
     let mut cib = xml::read(text.as_bytes()).unwrap();
     (1..=size).for_each(|n| simulate::set_node(&mut cib, &format!("n{n}"), ONLINE));
-    let options = SchedulerContext::default().into_options(Zone::default());
-    for _ in 0..4 {
-        let plan = rota_policy::plan(&cib, NOW, &options);
-        simulate::execute(&mut cib, &plan.graph, &Vec::new(), NOW);
-    }
+    settle(&mut cib);
     let node = |n| json!({"id": n, "name": format!("n{n}"), "state": "online", "votes": true});
     let status = json!({
         "cluster": "c", "via": "n1", "quorum": true, "fencing": true, "term": 1, "view": 1,
@@ -43,6 +39,14 @@ fn cluster(size: u32, resources: &str, constraints: &str) -> (StatusReport, Cib)
         "fencing_history": [], "fencing_now": [], "pending": [], "warnings": [],
     });
     (serde_json::from_value(status).unwrap(), cib)
+}
+
+fn settle(cib: &mut Cib) {
+    let options = SchedulerContext::default().into_options(Zone::default());
+    for _ in 0..4 {
+        let plan = rota_policy::plan(cib, NOW, &options);
+        simulate::execute(cib, &plan.graph, &Vec::new(), NOW);
+    }
 }
 
 fn assessment<'a>(
@@ -134,4 +138,31 @@ fn an_unfinished_forecast_is_unknown_and_results_last_for_one_cib_version() {
     assert_eq!(level(&three, false), HealthLevel::Ok);
     three.1.header.version.num_updates += 1;
     assert_eq!(level(&three, false), HealthLevel::Unknown);
+}
+
+#[test]
+fn a_service_in_a_guest_survives_only_if_its_virtual_machine_does() {
+    let resources = "<primitive id='db' class='ocf' provider='t' type='VM'><meta_attributes id='m'>
+        <nvpair id='r' name='remote-node' value='guest'/></meta_attributes></primitive>
+        <primitive id='app' class='ocf' provider='t' type='D'/>";
+    let ban =
+        |id, n| format!("<rsc_location id='{id}{n}' rsc='{id}' node='n{n}' score='-INFINITY'/>");
+    for (vm_ban, expected) in [(String::new(), [0, 0]), (ban("db", 2), [2, 0])] {
+        let (mut status, mut cib) =
+            cluster(2, resources, &(ban("app", 1) + &ban("app", 2) + &vm_ban));
+        // Rota's guests are enrolled, and have no connection resource.
+        cib.status.nodes.iter_mut().for_each(|node| node.history.retain(|it| it.id != "guest"));
+        simulate::set_node(&mut cib, "guest", ONLINE);
+        let guest = cib.status.nodes.iter_mut().find(|it| it.uname == "guest").unwrap();
+        guest.other =
+            vec![("enrolled".into(), "true".into()), ("remote_node".into(), "true".into())];
+        settle(&mut cib);
+        let vm = json!({"id": "db", "agent": "", "parents": [], "role": "Started", "nodes": ["n1"],
+            "failed": false, "managed": true, "blocked": false});
+        let guest = json!({"id": 9, "name": "guest", "state": "online", "votes": false, "kind": "guest",
+            "parent": "db", "joined": true, "version": "", "networks": {}});
+        status.resources.push(serde_json::from_value(vm).unwrap());
+        status.remotes.push(serde_json::from_value(guest).unwrap());
+        assert_eq!(outage_counts(&assessment(&(status, cib), &FencingAbility::Power)), expected);
+    }
 }

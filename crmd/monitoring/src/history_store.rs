@@ -139,6 +139,24 @@ impl HistoryStore {
     /// # Errors
     /// When the history is unavailable.
     pub fn read(&self, query: HistoryQuery) -> Result<Vec<(RecordPosition, Vec<u8>)>, String> {
+        self.read_at_most(query, usize::MAX)
+    }
+
+    /// Reads up to `limit` of the records that follow `position`.
+    pub(crate) fn read_after(
+        &self,
+        position: RecordPosition,
+        limit: usize,
+    ) -> Result<Vec<(RecordPosition, Vec<u8>)>, String> {
+        let from = RecordPosition { part: position.part.saturating_add(1), ..position };
+        self.read_at_most(HistoryQuery { from, newest: None }, limit)
+    }
+
+    fn read_at_most(
+        &self,
+        query: HistoryQuery,
+        limit: usize,
+    ) -> Result<Vec<(RecordPosition, Vec<u8>)>, String> {
         let archive = self.archive.read().unwrap_or_else(PoisonError::into_inner).clone();
         let Some(archive) = archive else {
             let cause = self.failure().unwrap_or_default();
@@ -150,9 +168,9 @@ impl HistoryStore {
             Ok(decode_position(&key).map(|position| (position, event)))
         };
         let found: Result<Vec<_>, String> = match query.newest {
-            None => events.filter_map(|event| read(event).transpose()).collect(),
+            None => events.take(limit).filter_map(|event| read(event).transpose()).collect(),
             Some(count) => {
-                let newest = events.rev().take(count);
+                let newest = events.rev().take(count.min(limit));
                 let found: Result<Vec<_>, String> =
                     newest.filter_map(|event| read(event).transpose()).collect();
                 found.map(|mut found| {

@@ -15,7 +15,7 @@ use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::RequestId;
 use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX};
-use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::entry::{Entry, ProposalId};
 use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::Lease;
@@ -35,8 +35,8 @@ pub(crate) struct Proposer {
 
 /// A request that waits for the leadership check.
 enum PendingRead {
-    LocalChange(RequestId, Entry),
-    PeerChange(NodeId, Proposal),
+    LocalChange(RequestId, ExtendedEntry),
+    PeerChange(NodeId, ExtendedProposal),
     WatchdogLease(NodeId, Lease),
 }
 
@@ -59,7 +59,7 @@ impl Proposer {
             && is_likely_no_op(&entry.base, cx, health)
             && let Some(id) = self.begin_read(cx)
         {
-            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry.base));
+            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry));
         } else {
             cx.propose_for(ProposalPurpose::Client(request), entry);
         }
@@ -73,8 +73,8 @@ impl Proposer {
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) {
-        let Ok(proposal) = Proposal::decode(&bytes) else { return };
-        if is_likely_no_op(&proposal.entry, cx, health)
+        let Ok(proposal) = ExtendedProposal::decode(&bytes) else { return };
+        if is_likely_no_op(&proposal.base.entry, cx, health)
             && let Some(id) = self.begin_read(cx)
         {
             self.pending_reads.insert(id, PendingRead::PeerChange(from, proposal));
@@ -102,7 +102,7 @@ impl Proposer {
         }
         let is_redated = proposal.adjust_to_leader_clock(cx.now.wall);
         if ValidationQueue::is_required_for(&proposal.entry) {
-            return self.validation.enqueue(extended.base);
+            return self.validation.enqueue(extended);
         }
         if cx.state.is_unversioned() && !proposal.entry.is_unversioned() {
             return;
@@ -138,12 +138,14 @@ impl Proposer {
         let is_current = index.is_some_and(|index| applied >= index);
         let is_no_op = |entry: &Entry| is_current && cx.state.is_noop(entry);
         match self.pending_reads.remove(&id)? {
-            PendingRead::LocalChange(request, entry) if is_no_op(&entry) => cx.reply_done(request),
+            PendingRead::LocalChange(request, entry) if is_no_op(&entry.base) => {
+                cx.reply_done(request)
+            }
             PendingRead::LocalChange(request, entry) => {
                 cx.propose_for(ProposalPurpose::Client(request), entry)
             }
-            PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.entry) => {
-                cx.send(peer, Message::Unchanged { id: proposal.id, applied: applied.0 });
+            PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.base.entry) => {
+                cx.send(peer, Message::Unchanged { id: proposal.base.id, applied: applied.0 });
             }
             PendingRead::PeerChange(_, proposal) => {
                 self.receive_proposal(proposal.encode().ok()?, cx, health)
@@ -217,7 +219,7 @@ impl Proposer {
     ) -> bool {
         let Some(proposal) = self.validation.next(cx.replica.applied_index()) else { return false };
         // Recheck a finalize entry: a node may have been rolled back, and unlogged actions must end first.
-        if let Entry::Finalize { level } = proposal.entry
+        if let Entry::Finalize { level } = proposal.base.entry
             && (upgrade::check_finalize(level, cx, health).is_err()
                 || controller.has_unlogged_actions(&cx.state))
         {

@@ -19,6 +19,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::{View, ViewChange};
 use serde::{Deserialize, Serialize};
 
+mod api_tokens;
 pub(crate) mod attributes;
 pub(crate) mod cib_store;
 pub(crate) mod credentials;
@@ -142,6 +143,9 @@ pub struct ClusterState {
     pub listed: BTreeMap<Text, PlugsByNode>,
     /// The digests of unused join tokens, and their expiry.
     pub tokens: VecDeque<([u8; 32], WallTime)>,
+    /// The tokens of the HTTP API.
+    #[serde(default, skip_serializing_if = "api_tokens::ApiTokens::is_empty")]
+    api_tokens: api_tokens::ApiTokens,
     /// The latest key rotation.
     #[serde(default)]
     pub keys: Option<KeyRotation>,
@@ -303,6 +307,7 @@ impl ClusterState {
             return (AppliedEntry { id, answer: None, news: Vec::new() }, None);
         }
         let mut state_changes = Vec::new();
+        let extension = extension.filter(|it| !matches!(it, Extension::RequestedBy(_)));
         // Below its feature level an extension is ignored, as it is by an older release.
         let result = if let Some(extension) = extension.filter(|it| it.level() <= self.reached) {
             rules::apply_extension(self, extension, proposal.at, &mut state_changes).map(|()| None)

@@ -9,6 +9,7 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{Effect, RequestId};
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::ExtendedEntry;
 use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, LEADER_VALIDATION};
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
@@ -73,6 +74,7 @@ pub(crate) fn check_finalize(
 
 pub(crate) fn finalize_upgrade(
     request: RequestId,
+    user: Option<rota_ids::Text>,
     cx: &mut Context<impl LogStore>,
     health: &ReplicaHealth,
 ) {
@@ -80,7 +82,11 @@ pub(crate) fn finalize_upgrade(
     match check_finalize(level, cx, health) {
         Err(error) => cx.refuse(request, error),
         Ok(()) if cx.state.reached >= level => cx.reply_done(request),
-        Ok(()) => cx.propose_for(ProposalPurpose::Client(request), Entry::Finalize { level }),
+        Ok(()) => {
+            // Every node supports the new level, and so can read the user's name.
+            let entry = ExtendedEntry::requested_by(Entry::Finalize { level }, user);
+            cx.propose_for(ProposalPurpose::Client(request), entry);
+        }
     }
 }
 

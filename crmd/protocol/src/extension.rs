@@ -7,6 +7,7 @@ use rota_ids::{NodeName, Text, WallTime};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
+pub use crate::api_token::ApiTokenChange;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
 use crate::limits::PROPOSAL_HEAD_BYTES;
 
@@ -14,6 +15,10 @@ use crate::limits::PROPOSAL_HEAD_BYTES;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Extension {
+    /// The user who requested the base entry, for the history. It does not change the entry's effect.
+    RequestedBy(Text),
+    /// A change to the API tokens, and the user who made it.
+    ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.
     ConfirmStopped(ConfirmStopped),
 }
@@ -43,11 +48,16 @@ impl ConfirmStopped {
 pub struct ExtendedEntry {
     /// The entry as code that knows only the released types sees it.
     pub base: Entry,
-    /// If present, this determines the entry's effect.
+    /// If present, this determines the entry's effect, unless it is [`Extension::RequestedBy`].
     pub extension: Option<Extension>,
 }
 
 impl ExtendedEntry {
+    /// An entry with the name of the user who requested it, if that is known.
+    pub fn requested_by(base: Entry, user: Option<Text>) -> Self {
+        Self { base, extension: user.map(Extension::RequestedBy) }
+    }
+
     /// Whether the entry is within the log's size limit.
     pub fn fits_into_log(&self) -> bool {
         rmp_serde::to_vec_named(&(&self.base, &self.extension))

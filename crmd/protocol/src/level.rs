@@ -147,7 +147,9 @@ impl Extension {
     /// The lowest feature level that can apply this extension.
     pub const fn level(&self) -> u32 {
         match self {
-            Self::ConfirmStopped(_) => EXTENSIBLE_ENTRIES,
+            Self::RequestedBy(_) | Self::ApiToken(..) | Self::ConfirmStopped(_) => {
+                EXTENSIBLE_ENTRIES
+            }
         }
     }
 }

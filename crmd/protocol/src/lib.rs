@@ -2,6 +2,7 @@
 //!
 //! The codecs are not generic, so they are compiled once, in this crate.
 
+pub mod api_token;
 pub mod cluster_settings;
 mod compat;
 pub mod disk;

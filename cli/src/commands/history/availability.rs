@@ -7,6 +7,7 @@ use rota_status::history::availability::{AvailabilityReport, Outage};
 use rota_status::{NodeCondition, StatusReport};
 use serde_json::json;
 
+use super::past_members::{PastMembers, Period};
 use super::{parse_since_ms, read_records, wants_json};
 use crate::args::Command;
 use crate::args::CommandArgs;
@@ -57,14 +58,15 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
             .collect(),
         some => some.iter().map(|word| (*word).to_owned()).collect(),
     };
-    let members = |name: String| Ok((expand_to_primitives(&cib.config, &name)?, name));
-    let named = named.into_iter().map(members).collect::<Result<Vec<_>, Error>>()?;
+    named.iter().try_for_each(|name| expand_to_primitives(&cib.config, name).map(drop))?;
+    let past = PastMembers::new(&records, &cib.config);
     if !as_json {
         out!("Since {} ({}):", format_millis(from), format_duration(now - from));
     }
     let mut missed = false;
-    for (members, name) in &named {
-        let Some(stats) = combined_availability(members, &records, (from, now), &report) else {
+    for name in &named {
+        let members = past.primitives(name, (from, now));
+        let Some(stats) = combined_availability(&members, &records, (from, now), &report) else {
             continue;
         };
         missed |= target.is_some_and(|target| stats.remaining_budget_ms(target) < 0);
@@ -90,11 +92,11 @@ fn is_fence_device(resource: &rota_cib::resource::Resource) -> bool {
     !primitives.is_empty() && primitives.iter().all(class)
 }
 
-/// The combined availability of `members`: available only while all of them are.
+/// The combined availability of `members`: available only while all of them are, each within its own period.
 fn combined_availability(
-    members: &[Text],
+    members: &[(Text, Period)],
     records: &[Record],
-    period_ms: (i64, i64),
+    (since_ms, until_ms): Period,
     report: &StatusReport,
 ) -> Option<AvailabilityReport> {
     let is_clean = |name: &NodeName| {
@@ -105,8 +107,13 @@ fn combined_availability(
             report.resources.iter().filter(|one| rota_ids::strip_instance_suffix(&one.id) == id);
         all.into_iter().any(|one| one.nodes.iter().any(is_clean) && !one.failed)
     };
-    let all_stats = members.iter().map(|id| {
-        AvailabilityReport::from_records(id, records.iter(), period_ms, is_available(id))
+    let all_stats = members.iter().map(|(id, period)| {
+        let mut outages =
+            AvailabilityReport::from_records(id, records.iter(), *period, is_available(id)).outages;
+        if let Some(last) = outages.last_mut().filter(|_| period.1 < until_ms) {
+            last.to_ms.get_or_insert(period.1);
+        }
+        AvailabilityReport { since_ms, until_ms, outages }
     });
     all_stats.reduce(AvailabilityReport::combine).map(AvailabilityReport::since_first_enabled)
 }

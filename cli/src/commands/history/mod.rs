@@ -2,10 +2,12 @@
 
 pub mod availability;
 mod linked_commits;
+mod past_members;
 pub mod undo;
 
 use std::ops::ControlFlow;
 
+use rota_cib::change::{Edit, Item};
 use rota_status::history::{HistoryEvent, Record, RecordPosition};
 use serde_json::{Value, json};
 
@@ -63,21 +65,38 @@ impl<'w> RecordFilter<'w> {
     }
 
     fn matches(&self, record: &Record) -> bool {
-        let text = || record.what.to_string();
-        let is_change = matches!(
-            record.what,
-            HistoryEvent::Configured(_)
-                | HistoryEvent::Timing { .. }
-                | HistoryEvent::Agreed { .. }
-                | HistoryEvent::Altered { .. }
-        );
         self.since_ms.is_none_or(|since| record.at_ms >= since)
-            && (!self.only_changes || is_change)
+            && (!self.only_changes || record.what.is_administrative())
             && (self.search_terms.is_empty() || {
-                let text = text();
+                let text = searchable_text(&record.what);
                 self.search_terms.iter().all(|word| contains_word(&text, word))
             })
     }
+}
+
+/// An event's line, followed by the objects that the line abbreviates.
+fn searchable_text(event: &HistoryEvent) -> String {
+    let mut parts = vec![event.describe_with_author()];
+    match event {
+        HistoryEvent::Configured(change) => {
+            // The attribute values of the changed elements, which are redacted.
+            let xml = diff::render_edits(&change.edits, &change.back);
+            parts.extend(xml.split('"').skip(1).step_by(2).map(str::to_owned));
+            let describe = |edit: &Edit| match edit {
+                Edit::Put { item, .. } => Some(match &**item {
+                    Item::Node(node) => node.uname.to_string(),
+                    other => other.key().1.to_string(),
+                }),
+                _ => None,
+            };
+            parts.extend(change.edits.iter().filter_map(describe));
+        }
+        HistoryEvent::Planned { actions, .. } => {
+            parts.extend(actions.iter().map(|(action, _)| action.to_string()));
+        }
+        _ => {}
+    }
+    parts.join("\n")
 }
 
 /// Whether `text` contains `arg` as a whole word, so that `n1` does not match `n10`.
@@ -105,14 +124,8 @@ fn print_record(position: RecordPosition, record: &Record, as_json: bool) {
     if as_json {
         return out!("{}", record_json(position, record));
     }
-    let author = match &record.what {
-        HistoryEvent::Configured(change) if !change.by.user.is_empty() => {
-            let client = [change.by.client.as_str(), "on", change.by.origin.as_str()].join(" ");
-            format!("{} ({}): ", change.by.user, client.trim())
-        }
-        _ => String::new(),
-    };
-    out!("{:>8}  {}  {author}{}", position.to_string(), format_millis(record.at_ms), record.what);
+    let text = record.what.describe_with_author();
+    out!("{:>8}  {}  {text}", position.to_string(), format_millis(record.at_ms));
 }
 
 fn record_json(position: RecordPosition, record: &Record) -> Value {

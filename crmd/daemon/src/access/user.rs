@@ -6,6 +6,7 @@ use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist};
 use rota_access::{ACTING_USER_KEY, UNRESTRICTED_USERS};
 use rota_cib::change::{Author, Change};
 use rota_ids::Text;
+use rota_node::{ClientRequest, ExtendedRequest};
 use tonic::transport::server::UdsConnectInfo;
 use tonic::{Request, Status};
 
@@ -52,6 +53,36 @@ pub fn authenticate<T>(request: &Request<T>, admin_gid: Option<u32>) -> Result<U
 }
 
 impl User {
+    /// The user of a system account that may use the admin socket. May block on a directory service.
+    pub fn from_account(name: &str) -> Result<Self, Status> {
+        let account = Account::from_name(name).map_err(|error| {
+            Status::permission_denied(format!("could not look up the user {name:?}: {error}"))
+        })?;
+        let user = account.map(|account| Self {
+            uid: account.uid.as_raw(),
+            gid: account.gid.as_raw(),
+            pid: None,
+            groups: account_groups(&account),
+            name: account.name,
+            impersonated_user: None,
+        });
+        user.filter(|it| it.is_root() || it.groups.iter().any(|group| group == ADMIN_GROUP))
+            .ok_or_else(|| {
+                Status::permission_denied(format!(
+                    "this node has no user {name:?} in the group {ADMIN_GROUP}"
+                ))
+            })
+    }
+
+    /// Attributes a request to this user in the history.
+    pub fn request(&self, request: ClientRequest) -> ExtendedRequest {
+        match request {
+            // A configuration change names its own author.
+            ClientRequest::Change(ref change) if change.edits_configuration() => request.into(),
+            _ => ExtendedRequest::Attributed(Box::new(request), self.author()),
+        }
+    }
+
     /// Resolves the user and group names on a blocking thread, because a directory service may be
     /// slow.
     pub async fn resolve_names(self) -> Self {
@@ -81,14 +112,7 @@ impl User {
             .ok()
             .flatten()
             .filter(|user| !user.uid.is_root() && user.uid != geteuid());
-        let ids = user
-            .as_ref()
-            .and_then(|user| getgrouplist(&CString::new(name.as_str()).ok()?, user.gid).ok());
-        let groups = ids
-            .into_iter()
-            .flatten()
-            .filter_map(|id| Some(Group::from_gid(id).ok()??.name))
-            .collect();
+        let groups = user.as_ref().map(account_groups).unwrap_or_default();
         let (uid, gid) = user
             .map_or((NO_ACCOUNT_ID, NO_ACCOUNT_ID), |user| (user.uid.as_raw(), user.gid.as_raw()));
         Self { uid, gid, name, groups, ..self }
@@ -146,6 +170,12 @@ impl User {
         author.user = self.author();
         author.origin = node.into();
     }
+}
+
+fn account_groups(account: &Account) -> Vec<String> {
+    let name = CString::new(account.name.as_str()).ok();
+    let ids = name.and_then(|name| getgrouplist(&name, account.gid).ok());
+    ids.into_iter().flatten().filter_map(|id| Some(Group::from_gid(id).ok()??.name)).collect()
 }
 
 fn has_supplementary_group(pid: i32, uid: u32, group: u32) -> bool {

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use rota_health::{Assessment, HealthReport};
 use rota_host::clock::now;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::StatusReport;
 use tonic::Status;
 
 use super::status::StatusReporter;
@@ -17,25 +16,19 @@ use crate::rpc::{run_blocking, shutting_down_error};
 /// How long one request may begin new simulations. It is well below the timeout of a Prometheus scrape.
 const SIMULATION_BUDGET: Duration = Duration::from_secs(2);
 
-/// A health report, and the state that it was derived from.
-pub struct HealthCheck {
-    pub health: HealthReport,
-    pub status: StatusReport,
-    pub snapshot: StatusSnapshot,
-}
-
 impl StatusReporter {
     /// Checks the cluster's health. The result is not filtered by ACLs.
     pub async fn check_health(
         self: &Arc<Self>,
         with_forecast: bool,
-    ) -> Result<HealthCheck, Status> {
-        let deadline = Instant::now() + SIMULATION_BUDGET;
+    ) -> Result<HealthReport, Status> {
+        let requested = Instant::now();
         // Concurrent requests take turns, so that the simulations use at most one core.
         let cache = match with_forecast {
             true => Some(Arc::clone(&self.simulations).lock_owned().await),
             false => None,
         };
+        let budget = SIMULATION_BUDGET.saturating_sub(requested.elapsed());
         let snapshot =
             self.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         let reporter = Arc::clone(self);
@@ -47,11 +40,11 @@ impl StatusReporter {
             let stalled = snapshot.replicas.iter().filter(|(_, replica)| replica.disk_stalled);
             check.stalled_nodes =
                 stalled.filter_map(|(id, _)| snapshot.state.name_of(*id).cloned()).collect();
-            let health = match cache {
+            let deadline = Instant::now() + budget;
+            Ok(match cache {
                 Some(mut cache) => check.with_forecast(&mut cache, || Instant::now() < deadline),
                 None => check.current(),
-            };
-            Ok(HealthCheck { health, status, snapshot })
+            })
         })
         .await
     }

@@ -1,5 +1,6 @@
 //! The gRPC service for the command line, on a Unix socket.
 
+mod api_tokens;
 mod disks;
 mod health;
 mod instances;
@@ -18,6 +19,7 @@ use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, ExtendedRequest};
 use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
+use rota_wire::admin::api_tokens_server::ApiTokensServer;
 use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
@@ -93,6 +95,7 @@ pub fn serve(
     };
     let service = Arc::new(service);
     let disks = DisksServer::from_arc(Arc::clone(&service));
+    let api_tokens = ApiTokensServer::from_arc(Arc::clone(&service));
     let health = HealthServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
     let service = AdminServer::from_arc(service)
@@ -102,6 +105,7 @@ pub fn serve(
         let server = Server::builder()
             .add_service(service)
             .add_service(storage)
+            .add_service(api_tokens)
             .add_service(health)
             .add_service(instances)
             .add_service(disks);
@@ -147,13 +151,15 @@ impl AdminService {
 
     async fn issue_token(
         &self,
+        user: &User,
         build_request: impl FnOnce([u8; 32]) -> ClientRequest,
     ) -> Result<Response<TokenReply>, Status> {
         let internal = |error: rota_settings::Error| Status::internal(error.to_string());
         let mut token =
             JoinToken::new(Vec::new(), self.handlers.keys.ca_certificates()).map_err(internal)?;
         if let (false, reason) = cluster::success_and_reason(
-            self.submit_with_timeout(build_request(secret_digest(&token.secret))).await?,
+            self.submit_with_timeout(user.request(build_request(secret_digest(&token.secret))))
+                .await?,
         ) {
             return Err(Status::failed_precondition(reason));
         }
@@ -217,7 +223,7 @@ impl Admin for AdminService {
         let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
         user.set_change_author(&mut change, &self.settings.node);
         access.authorize_change(self.inputs(), &mut change).await?;
-        Ok(format.encode(self.submit(ClientRequest::Change(change), wait).await?))
+        Ok(format.encode(self.submit(user.request(ClientRequest::Change(change)), wait).await?))
     }
 
     async fn set_private(
@@ -238,7 +244,7 @@ impl Admin for AdminService {
         request: Request<SetDelayedRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let format = ReplyFormat::for_request(&request);
-        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let request = request.into_inner();
         let write = match request.node.as_str() {
             "" => None,
@@ -250,7 +256,7 @@ impl Admin for AdminService {
             sets_delay: request.sets_delay,
             write,
         });
-        Ok(format.encode(self.submit_with_timeout(client_request).await?))
+        Ok(format.encode(self.submit_with_timeout(user.request(client_request)).await?))
     }
 
     async fn private(
@@ -297,7 +303,8 @@ impl Admin for AdminService {
     }
 
     async fn fence(&self, request: Request<FenceRequest>) -> Result<Response<FenceReply>, Status> {
-        let requester = self.authorize(&request, RequiredPermission::Administer).await?.0.author();
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let requester = user.author();
         let FenceRequest { node, action, timeout_ms } = request.into_inner();
         let node = fence::resolve_node_name(self.inputs(), node).await?;
         let target = node.clone();
@@ -323,8 +330,9 @@ impl Admin for AdminService {
             Some(goal) => Some(FenceWaiter::new(self.inputs(), &node, goal).await?),
             None => None,
         };
-        let (done, message) =
-            cluster::success_and_reason(self.submit_with_timeout(client_request).await?);
+        let (done, message) = cluster::success_and_reason(
+            self.submit_with_timeout(user.request(client_request)).await?,
+        );
         let reply = match waiter.filter(|_| done) {
             Some(waiter) => {
                 let timeout = Duration::from_millis(timeout_ms);
@@ -344,29 +352,30 @@ impl Admin for AdminService {
     }
 
     async fn token(&self, request: Request<TokenRequest>) -> Result<Response<TokenReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let valid = i64::try_from(request.into_inner().valid_seconds).unwrap_or(i64::MAX);
         let expires = WallTime(now().wall.0.saturating_add(valid));
-        self.issue_token(|digest| ClientRequest::Token { digest, expires }).await
+        self.issue_token(&user, |digest| ClientRequest::Token { digest, expires }).await
     }
 
     async fn remote_token(
         &self,
         request: Request<RemoteTokenRequest>,
     ) -> Result<Response<TokenReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let RemoteTokenRequest { valid_seconds: seconds, node } = request.into_inner();
         let node = cluster::await_remote_enrollment(self.inputs(), node).await?;
-        self.issue_token(|digest| {
+        self.issue_token(&user, |digest| {
             ClientRequest::Remote(RemoteEvent::TokenMade { node, digest, seconds })
         })
         .await
     }
 
     async fn stop(&self, request: Request<StopRequest>) -> Result<Response<StopReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
-        let (stopped, message) =
-            cluster::success_and_reason(self.submit_with_timeout(ClientRequest::Leave).await?);
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let (stopped, message) = cluster::success_and_reason(
+            self.submit_with_timeout(user.request(ClientRequest::Leave)).await?,
+        );
         Ok(Response::new(StopReply { stopped, message }))
     }
 
@@ -374,13 +383,14 @@ impl Admin for AdminService {
         &self,
         request: Request<RemoveNodeRequest>,
     ) -> Result<Response<RemoveNodeReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let name = fence::resolve_node_name(self.inputs(), request.into_inner().node).await?;
         // The removed node still holds the keys, so they are rotated.
         let keys = Some(cluster::generate_keys(&self.settings.cluster)?);
         let older = cluster::key_rotation_warning(self.inputs()).await;
         let (done, message) = match cluster::success_and_reason(
-            self.submit_with_timeout(ClientRequest::Remove { node: name, keys }).await?,
+            self.submit_with_timeout(user.request(ClientRequest::Remove { node: name, keys }))
+                .await?,
         ) {
             (true, _) => (true, older),
             refused => refused,
@@ -389,17 +399,18 @@ impl Admin for AdminService {
     }
 
     async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let mut request = request.into_inner();
         cluster::resolve_nodes(self.inputs(), &mut request).await?;
         let client_request = cluster::parse_alter_request(request, &self.settings.cluster)?;
         cluster::await_member_readiness(self.inputs(), &client_request).await;
         let needs_trial = matches!(client_request, ClientRequest::Links(_));
-        let (done, message) =
-            match cluster::success_and_reason(self.submit_with_timeout(client_request).await?) {
-                (true, _) if needs_trial => cluster::await_link_validation(self.inputs()).await,
-                reply => reply,
-            };
+        let (done, message) = match cluster::success_and_reason(
+            self.submit_with_timeout(user.request(client_request)).await?,
+        ) {
+            (true, _) if needs_trial => cluster::await_link_validation(self.inputs()).await,
+            reply => reply,
+        };
         Ok(Response::new(AlterReply { done, message }))
     }
 

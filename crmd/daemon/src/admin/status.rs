@@ -116,7 +116,7 @@ impl StatusReporter {
     }
 
     /// Builds a report without applying ACLs. Blocks.
-    fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
+    pub fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
         let now = now().wall;
         let mut draft = StatusDraft::new(snapshot, &self.settings.node.as_str().into(), now);
         let mut warnings = self.inspect_host(&mut draft.report, snapshot, now);

@@ -11,13 +11,15 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, gethostname};
 use rota_health::HealthReport;
+use rota_host::clock::now;
 use rota_monitoring::HistoryStore;
 use rota_monitoring::metrics::{self, Counters};
 use rota_monitoring::web::commands::CliRunner;
 use rota_monitoring::web::{
-    self, AccessPolicy, Backend, BackendReply, Document, DocumentError, DocumentSource, FqdnPolicy,
-    SessionStore, SessionUser,
+    self, AccessPolicy, Backend, BackendReply, Caller, Document, DocumentError, DocumentSource,
+    FqdnPolicy, Restriction, SessionStore, SessionUser,
 };
+use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::WebLinkReply;
 use sha2::{Digest, Sha256};
@@ -27,12 +29,14 @@ use tonic::{Code, Status};
 
 use crate::access::user::{ADMIN_GROUP, User};
 use crate::access::{RequiredPermission, UserAccess};
-use crate::admin::health::HealthCheck;
 use crate::admin::status::StatusReporter;
 use crate::config;
 use crate::rpc::{run_blocking, shutting_down_error};
 
 const BIND_RETRY: Duration = Duration::from_secs(3);
+
+/// Half of Prometheus's default scrape timeout.
+const METRICS_HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The web server of this node.
 pub struct WebServer {
@@ -40,7 +44,6 @@ pub struct WebServer {
     sessions: Arc<SessionStore>,
     /// The endpoint that sign-in links point to; `None` if no endpoint allows signing in.
     login: Option<LoginEndpoint>,
-    cli_runner: CliRunner,
 }
 
 /// The endpoint for signing in.
@@ -70,7 +73,8 @@ impl WebServer {
         counters: Arc<Counters>,
         history: Arc<OnceLock<HistoryStore>>,
     ) -> Result<Arc<Self>> {
-        let documents = Arc::new(DocumentRenderer { reporter, counters, history });
+        let cli_runner = cli_runner(settings)?;
+        let documents = Arc::new(DocumentRenderer { reporter, counters, history, cli_runner });
         let sessions = Arc::<SessionStore>::default();
         let (mut endpoints, mut login) = (Vec::new(), None);
         if let Some(address) = settings.metrics {
@@ -115,14 +119,7 @@ impl WebServer {
                 .name("page".to_owned())
                 .spawn(move || serve(endpoints, &backend))?;
         }
-        let program = std::env::current_exe().context("could not locate rotad")?;
-        let mut environment = config::command_environment(settings);
-        // Pass on `OCF_ROOT`, so that the web UI's forms describe the agents that this daemon runs.
-        let ocf_root = settings.ocf_root.as_ref().map(|root| root.to_string_lossy().into_owned());
-        environment.extend(ocf_root.map(|root| ("OCF_ROOT".to_owned(), root)));
-        let program = vec![program.with_file_name("rota").to_string_lossy().into_owned()];
-        let cli_runner = CliRunner { program, environment };
-        Ok(Arc::new(Self { documents, sessions, login, cli_runner }))
+        Ok(Arc::new(Self { documents, sessions, login }))
     }
 
     /// The event history, once it is open.
@@ -146,15 +143,22 @@ impl WebServer {
                 BIND_RETRY.as_secs()
             )));
         }
-        let session_user = SessionUser {
-            name: user.name().to_owned(),
-            rota: run_as(&user, &self.cli_runner)?,
-            documents: self.documents.source_for(Some(user)),
-        };
+        let session_user = self.documents.session_user(user)?;
         let ticket = self.sessions.issue_ticket(session_user, Instant::now());
         let ticket = ticket.map_err(|error| Status::internal(error.to_string()))?;
         Ok(WebLinkReply { link: format!("{address}#{ticket}"), fingerprint: fingerprint.clone() })
     }
+}
+
+/// Runs the `rota` that is installed beside this daemon.
+fn cli_runner(settings: &Settings) -> Result<CliRunner> {
+    let program = std::env::current_exe().context("could not locate rotad")?;
+    let mut environment = config::command_environment(settings);
+    // Pass on `OCF_ROOT`, so that the web UI's forms describe the agents that this daemon runs.
+    let ocf_root = settings.ocf_root.as_ref().map(|root| root.to_string_lossy().into_owned());
+    environment.extend(ocf_root.map(|root| ("OCF_ROOT".to_owned(), root)));
+    let program = vec![program.with_file_name("rota").to_string_lossy().into_owned()];
+    Ok(CliRunner { program, environment })
 }
 
 /// Wraps `cli_runner` to run as `user`, so that the admin socket applies that user's ACLs.
@@ -251,9 +255,40 @@ struct DocumentRenderer {
     reporter: Arc<StatusReporter>,
     counters: Arc<Counters>,
     history: Arc<OnceLock<HistoryStore>>,
+    cli_runner: CliRunner,
 }
 
 impl DocumentRenderer {
+    fn session_user(self: &Arc<Self>, user: User) -> Result<SessionUser, Status> {
+        Ok(SessionUser {
+            name: user.name().to_owned(),
+            rota: run_as(&user, &self.cli_runner)?,
+            documents: self.source_for(Some(user)),
+        })
+    }
+
+    /// Checks an API token. Nothing is cached, so a revocation or a change of roles applies to the next request.
+    async fn token_caller(self: &Arc<Self>, digest: [u8; 32]) -> Result<Caller, Status> {
+        let inputs = &self.reporter.inputs;
+        let found = inputs.query(move |node| {
+            let token = node.state().api_tokens(now().wall).find(|token| token.digest == digest);
+            (token.cloned(), node.is_quorate())
+        });
+        let (token, has_quorum) = found.await.ok_or_else(shutting_down_error)?;
+        let token = token
+            .ok_or_else(|| Status::unauthenticated("the token is unknown, expired or revoked"))?;
+        let user = run_blocking(move || User::from_account(&token.user)).await?;
+        let access = UserAccess::for_user(inputs, &user).await.ok_or_else(shutting_down_error)?;
+        let mut caller = Caller::new(Arc::new(self.session_user(user)?));
+        caller.may_read_all = access.require(inputs, RequiredPermission::ReadAll).await.is_ok();
+        caller.restriction = match (token.read_only, has_quorum) {
+            (true, _) => Some(Restriction::ReadOnly),
+            (false, false) => Some(Restriction::NoQuorum),
+            (false, true) => None,
+        };
+        Ok(caller)
+    }
+
     /// Renders documents for a user, or for anonymous clients.
     fn source_for(self: &Arc<Self>, user: Option<User>) -> DocumentSource {
         let documents = Arc::clone(self);
@@ -290,19 +325,34 @@ impl DocumentRenderer {
         if document == Document::Events {
             return run_blocking(move || Ok(web::events_json(history.get()))).await;
         }
-        let HealthCheck { health, status, snapshot } = reporter.check_health(true).await?;
+        // A slow or failing simulation must not cost the other metrics.
+        let check = tokio::time::timeout(METRICS_HEALTH_TIMEOUT, reporter.check_health(true)).await;
+        let snapshot =
+            reporter.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         run_blocking(move || {
-            Ok(metrics::render_with_health(&status, &snapshot, &health, &counters))
+            let (status, _) = reporter.build_report(&snapshot);
+            Ok(match check {
+                Ok(Ok(health)) => {
+                    metrics::render_with_health(&status, &snapshot, &health, &counters)
+                }
+                _ => metrics::render_with_replicas(&status, &snapshot, &counters),
+            })
         })
         .await
     }
 }
 
 impl Backend for DocumentRenderer {
+    fn authenticate(self: Arc<Self>, digest: [u8; 32]) -> BackendReply<Caller> {
+        Box::pin(async move { self.token_caller(digest).await.map_err(document_error) })
+    }
+
+    fn history(&self) -> Option<HistoryStore> {
+        self.history.get().cloned()
+    }
+
     fn health(self: Arc<Self>) -> BackendReply<HealthReport> {
-        Box::pin(async move {
-            Ok(self.reporter.check_health(true).await.map_err(document_error)?.health)
-        })
+        Box::pin(async move { self.reporter.check_health(true).await.map_err(document_error) })
     }
 }
 

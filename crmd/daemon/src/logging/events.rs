@@ -48,8 +48,8 @@ impl EventLog {
 
 fn log_membership(report: &Report, name: impl Fn(&NodeId) -> String) {
     match report {
-        Report::PeerHeard { peer, incarnation, birth } => {
-            tracing::info!(%incarnation, ?birth, "{} is reachable", name(peer));
+        Report::PeerHeard { peer, incarnation, .. } => {
+            tracing::info!(%incarnation, "{} is reachable", name(peer));
         }
         Report::PeerLost { peer, silent_for, reason, .. } => {
             let cause = match reason {

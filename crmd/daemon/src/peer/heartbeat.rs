@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use rota_ids::{Incarnation, LinkId, NodeId};
-use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses};
+use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses, PrivilegeOutcome};
 use rota_node::Event;
 use rota_node::links::address_on_link;
 use rota_settings::{Roster, Settings};
@@ -37,7 +37,17 @@ pub fn start(
     let report = Box::new(move |report| inputs.send(LoopInput::Event(Event::Membership(report))));
     let handle =
         rota_membership_net::start(config, report).context("could not start heartbeats")?;
-    tracing::info!(privileges = ?handle.privileges(), "heartbeats started");
+    let describe = |outcome: &PrivilegeOutcome| match outcome {
+        PrivilegeOutcome::Granted => "on".to_owned(),
+        PrivilegeOutcome::Refused(cause) => format!("refused ({cause})"),
+        PrivilegeOutcome::NotAsked => "off".to_owned(),
+    };
+    let privileges = handle.privileges();
+    tracing::info!(
+        "heartbeats started; real-time priority: {}, locked memory: {}",
+        describe(&privileges.realtime),
+        describe(&privileges.locked_memory)
+    );
     links::log_missing_addresses(settings.listen_addresses());
     Ok(handle)
 }

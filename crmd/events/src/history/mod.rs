@@ -1,5 +1,6 @@
 //! The history: configuration changes, transitions, operation results and availability.
 
+mod audit;
 mod availability_tracker;
 mod recorder;
 

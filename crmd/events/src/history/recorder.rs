@@ -16,6 +16,7 @@ use rota_node::links::LinkChangeRequest;
 use rota_node::state::{ClusterState, StateChange};
 use rota_status::history::Operation;
 
+use super::audit::{audit_event, requester};
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
 use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
 use crate::cluster_event::{ClusterEvent, remote_node_change};
@@ -156,26 +157,12 @@ impl HistoryRecorder {
         let mut lost_ms = at_ms;
         let mut all: Vec<HistoryEvent> = Vec::new();
         if let Some(before) = &applied.before {
-            all.extend(config_change_event(before, &state.cib, entry_author(entry), false));
+            let author = entry_author(applied, extension, state);
+            all.extend(config_change_event(before, &state.cib, author, false));
         }
         for state_change in &applied.news {
             if let StateChange::View(change) = state_change {
-                // If all nodes were down, none recorded the loss, so date it to when this host last ran. A loss of the
-                // current incarnation is only a partition, and is dated normally.
-                let is_before = |(node, incarnation): &(NodeId, Incarnation)| {
-                    *node == self.me.node && *incarnation != self.me.life
-                };
-                let has_anybody_stayed = change.joined.len() < state.view.members.len();
-                let were_all_away = change.lost.iter().any(is_before) && !has_anybody_stayed;
-                if let Some(awake) = clock.awake_ms.filter(|_| were_all_away) {
-                    lost_ms = awake;
-                }
-                // Without quorum the membership change was delayed, so backdate the loss.
-                let since = change
-                    .lost
-                    .iter()
-                    .filter_map(|(node, _)| self.unreachable_since_ms.remove(node));
-                lost_ms = since.min().filter(|_| applied.is_live).unwrap_or(lost_ms);
+                lost_ms = self.loss_time_ms(change, applied, state, clock).unwrap_or(lost_ms);
                 all.extend(self.membership_events(change, state));
             }
             if let StateChange::Remotes(changes) = state_change {
@@ -192,6 +179,7 @@ impl HistoryRecorder {
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
         all.extend(fencing_or_admin_event(applied, extension, state));
+        all.extend(audit_event(applied, extension, state));
         // Skip fail count attributes, because failures have history records of their own.
         let attributes = applied.attributes.iter().filter(|it| !is_failure_attribute(&it.name));
         all.extend(attributes.map(|state_change| HistoryEvent::Attribute {
@@ -210,6 +198,27 @@ impl HistoryRecorder {
             Record { at_ms, via: via.clone(), what: history_event }
         };
         all.into_iter().map(record).collect()
+    }
+
+    /// When the lost nodes went down, if that was before the membership change.
+    fn loss_time_ms(
+        &mut self,
+        change: &ViewChange,
+        applied: &AppliedEntry,
+        state: &ClusterState,
+        clock: RecordTimes,
+    ) -> Option<i64> {
+        // If all nodes were down, none recorded the loss, so date it to when this host last ran. A loss of the
+        // current incarnation is only a partition, and is dated normally.
+        let is_before = |(node, incarnation): &(NodeId, Incarnation)| {
+            *node == self.me.node && *incarnation != self.me.life
+        };
+        let has_survivor = change.joined.len() < state.view.members.len();
+        let were_all_down = change.lost.iter().any(is_before) && !has_survivor;
+        // Without quorum the membership change was delayed, so backdate the loss.
+        let since =
+            change.lost.iter().filter_map(|(node, _)| self.unreachable_since_ms.remove(node));
+        since.min().filter(|_| applied.is_live).or(clock.awake_ms.filter(|_| were_all_down))
     }
 
     fn membership_events(
@@ -273,7 +282,7 @@ impl HistoryRecorder {
         });
         let transition = transition_id(entry);
         let availability_event =
-            if is_device { None } else { self.availability_change(&operation, transition, cib) };
+            if is_device { None } else { self.availability_change(&operation, entry, cib) };
         let is_noise = operation.status == CANCELLED
             || operation.task == "notify"
             || !operation.should_alert();
@@ -286,7 +295,7 @@ impl HistoryRecorder {
     fn availability_change(
         &mut self,
         operation: &Operation,
-        transition: Option<TransitionId>,
+        entry: &Entry,
         cib: &Cib,
     ) -> Option<HistoryEvent> {
         let Some(availability) = self.availability.apply_operation(operation, &cib.config) else {
@@ -294,6 +303,7 @@ impl HistoryRecorder {
         };
         // A promotable resource becomes unavailable with its demotion.
         let is_stop = matches!(operation.task.as_str(), "stop" | "demote") && operation.succeeded();
+        let transition = transition_id(entry);
         let planned = self.recent_transitions.iter().find(|(id, _)| Some(*id) == transition);
         let Operation { instance, task, interval_ms, node, .. } = operation;
         // The action's name in the transition.
@@ -305,9 +315,8 @@ impl HistoryRecorder {
         let is_user_requested = planned.is_some_and(|(_, summary)| summary.by_people)
             || is_shutdown_requested(cib, node);
         let cause = match reason {
-            Some(reason) if operation.succeeded() => {
-                format!("{}: {reason}", operation.describe())
-            }
+            _ if is_stop && unlogged_op_time_ms(entry).is_some() => format!("{node} lost quorum"),
+            Some(reason) if is_stop => reason.to_string(),
             _ => operation.describe(),
         };
         Some(self.availability_event(availability, cause.into(), is_stop && is_user_requested))
@@ -399,11 +408,18 @@ fn config_change_event(
     Some(HistoryEvent::Configured(Box::new(change)))
 }
 
-fn entry_author(entry: &Entry) -> Author {
-    match entry {
+fn entry_author(
+    applied: &AppliedEntry,
+    extension: Option<&Extension>,
+    state: &ClusterState,
+) -> Author {
+    let origin = state.name_of(applied.proposal.id.node).map(|it| it.0.clone()).unwrap_or_default();
+    match &applied.proposal.entry {
         Entry::Change(Change::Configure(request)) => request.author.clone(),
         Entry::Change(Change::ReplaceConfig(request)) => request.author.clone(),
-        _ => Author::default(),
+        _ => requester(extension)
+            .map(|user| Author { user: user.clone(), origin, client: Text::default() })
+            .unwrap_or_default(),
     }
 }
 
@@ -428,6 +444,10 @@ fn fencing_or_admin_event(
         let words = format!("{by} confirmed that {resource} is stopped on {node}").into();
         return applied.is_done.then_some(HistoryEvent::Altered { words });
     }
+    let altered = |action: &str| {
+        let by = requester(extension).map(|user| format!(", by {user}")).unwrap_or_default();
+        HistoryEvent::Altered { words: format!("{action}{by}").into() }
+    };
     Some(match &applied.proposal.entry {
         _ if !applied.is_done => return None,
         Entry::FencingNote(fencing_entry) if !applied.is_repeated => {
@@ -448,13 +468,9 @@ fn fencing_or_admin_event(
             }
         }
         Entry::Agreed(common) => HistoryEvent::Agreed { common: common.clone() },
-        Entry::Finalize { level } => HistoryEvent::Altered {
-            words: format!("upgrade finalized: feature level {level}").into(),
-        },
-        Entry::KeysMade(_) => HistoryEvent::Altered { words: "cluster keys rotated".into() },
-        Entry::LinksWanted(request) => {
-            HistoryEvent::Altered { words: describe_link_request(request).into() }
-        }
+        Entry::Finalize { level } => altered(&format!("upgrade finalized: feature level {level}")),
+        Entry::KeysMade(_) => altered("cluster keys rotated"),
+        Entry::LinksWanted(request) => altered(&describe_link_request(request)),
         Entry::LinksTried { refused: Some(cause), .. } => {
             HistoryEvent::Altered { words: format!("link change rejected: {cause}").into() }
         }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
+use super::error::RequestError;
 use crate::limits::{COMMAND_TIMEOUT, NAME_BYTES_MAX, OUTPUT_BYTES_MAX};
 
 pub use crate::compat::web_commands_aliases::*;
@@ -24,12 +25,14 @@ struct AllowedCommand {
     preview_flag: Option<&'static str>,
     /// The options that are passed when the command is executed rather than previewed.
     run_flags: &'static [&'static str],
+    /// Whether the command only reads, so that a read-only token may run it.
+    is_query: bool,
 }
 
 impl AllowedCommand {
     /// A command with a preview.
     const fn with_preview(name: &'static str, names_max: usize) -> Self {
-        Self { name, names_max, preview_flag: Some("--dry-run"), run_flags: &[] }
+        Self { name, names_max, preview_flag: Some("--dry-run"), run_flags: &[], is_query: false }
     }
 
     /// A command without a preview.
@@ -38,7 +41,11 @@ impl AllowedCommand {
         names_max: usize,
         run_flags: &'static [&'static str],
     ) -> Self {
-        Self { name, names_max, preview_flag: None, run_flags }
+        Self { name, names_max, preview_flag: None, run_flags, is_query: false }
+    }
+
+    const fn query(name: &'static str, names_max: usize, flags: &'static [&'static str]) -> Self {
+        Self { is_query: true, ..Self::without_preview(name, names_max, flags) }
     }
 }
 
@@ -51,8 +58,9 @@ const ALLOWED_COMMANDS: &[AllowedCommand] = &[
     AllowedCommand::with_preview("node unmaintenance", 1),
     AllowedCommand::with_preview("resource enable", 1),
     AllowedCommand::with_preview("resource disable", 1),
-    AllowedCommand::with_preview("resource restart", 1),
+    AllowedCommand::with_preview("resource restart", 2),
     AllowedCommand::with_preview("resource move", 2),
+    AllowedCommand::with_preview("resource ban", 2),
     AllowedCommand::with_preview("resource clear", 1),
     AllowedCommand::with_preview("resource cleanup", 1),
     AllowedCommand::with_preview("resource manage", 1),
@@ -68,19 +76,19 @@ const ALLOWED_COMMANDS: &[AllowedCommand] = &[
     AllowedCommand::with_preview("stonith enable", 1),
     AllowedCommand::with_preview("stonith disable", 1),
     AllowedCommand::with_preview("stonith delete", 1),
-    AllowedCommand::without_preview("config", 0, &[JSON]),
-    AllowedCommand::without_preview("resource list", 0, &["--nodesc"]),
-    AllowedCommand::without_preview("stonith list", 0, &["--nodesc"]),
-    AllowedCommand::without_preview("resource describe", 1, &[JSON]),
-    AllowedCommand::without_preview("stonith describe", 1, &[JSON]),
+    AllowedCommand::query("config", 0, &[JSON]),
+    AllowedCommand::query("resource list", 0, &["--nodesc"]),
+    AllowedCommand::query("stonith list", 0, &["--nodesc"]),
+    AllowedCommand::query("resource describe", 1, &[JSON]),
+    AllowedCommand::query("stonith describe", 1, &[JSON]),
     AllowedCommand { run_flags: &["--yes"], ..AllowedCommand::with_preview("history undo", 1) },
     AllowedCommand::without_preview("stonith fence", 1, &[]),
     AllowedCommand::without_preview("stonith confirm", 1, &["--i-verified-it-is-off"]),
-    AllowedCommand::without_preview("stonith check", 0, &[JSON]),
-    AllowedCommand::without_preview("resource why", 1, &[]),
-    AllowedCommand::without_preview("history show", 1, &[]),
-    AllowedCommand::without_preview("history", 0, &["--changes", "--limit=200", JSON]),
-    AllowedCommand::without_preview("availability", 0, &[JSON]),
+    AllowedCommand::query("stonith check", 0, &[JSON]),
+    AllowedCommand::query("resource why", 1, &[]),
+    AllowedCommand::query("history show", 1, &[]),
+    AllowedCommand::query("history", 0, &["--changes", "--limit=200", JSON]),
+    AllowedCommand::query("availability", 0, &[JSON]),
 ];
 
 /// Every possible command, with `x` for each name, for testing against the CLI's grammar.
@@ -93,19 +101,24 @@ pub fn example_commands() -> impl Iterator<Item = Vec<&'static str>> {
     })
 }
 
+/// The commands that do more than read.
+pub(super) fn change_names() -> impl Iterator<Item = &'static str> {
+    ALLOWED_COMMANDS.iter().filter(|allowed| !allowed.is_query).map(|allowed| allowed.name)
+}
+
 /// A browser's command request.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CommandRequest {
     /// The command's name.
-    command: String,
+    pub(super) command: String,
     /// The command's positional arguments, such as node or resource names.
     #[serde(default)]
-    names: Vec<String>,
+    pub(super) names: Vec<String>,
     /// Whether to show only the preview.
     #[serde(default)]
     #[serde(rename = "plan")]
-    dry_run: bool,
+    pub(super) dry_run: bool,
 }
 
 /// Why a request is rejected.
@@ -116,12 +129,11 @@ pub enum InvalidCommand {
     Command,
     /// The command has missing, extra or invalid arguments.
     #[error(
-        "the web UI sent a command whose argument (a node, resource or history entry) is missing or invalid; reload \
-     the page and try again"
+        "an argument of the command (a node, resource or history entry) is missing, surplus or invalid"
     )]
     Names,
     /// A preview was requested, but the command has none.
-    #[error("the web UI cannot preview the effect of this command")]
+    #[error("this command has no preview")]
     Plan,
 }
 
@@ -177,13 +189,17 @@ pub struct CommandOutput {
     succeeded: bool,
     /// The command's standard output.
     #[serde(rename = "text")]
-    stdout: String,
+    pub(super) stdout: String,
     /// The command's standard error.
     #[serde(rename = "notes")]
-    stderr: String,
+    pub(super) stderr: String,
 }
 
 impl CommandOutput {
+    pub(super) fn into_result(self) -> Result<Self, RequestError> {
+        if self.succeeded { Ok(self) } else { Err(RequestError::from_command(&self.stderr)) }
+    }
+
     fn failed(stderr: String) -> Self {
         Self { succeeded: false, stdout: String::new(), stderr }
     }

@@ -40,16 +40,16 @@ const STDIN_SECRET_COMMANDS: [&str; 4] =
 pub struct EditForm {
     /// A name from [`TEMPLATES`].
     #[serde(rename = "edit")]
-    template_name: String,
+    pub(super) template_name: String,
     #[serde(default)]
-    names: Vec<String>,
+    pub(super) names: Vec<String>,
     /// The names and values to set. An empty value removes the setting.
     #[serde(default)]
-    values: Vec<(String, String)>,
+    pub(super) values: Vec<(String, String)>,
     /// Whether to show only the preview.
     #[serde(default)]
     #[serde(rename = "plan")]
-    dry_run: bool,
+    pub(super) dry_run: bool,
 }
 
 /// How to run `rota` for an [`EditForm`].
@@ -61,6 +61,19 @@ pub struct Invocation {
     pub input: String,
 }
 
+impl Invocation {
+    pub(super) fn without_input(arguments: &[&str]) -> Self {
+        Self {
+            arguments: arguments.iter().map(|it| (*it).to_owned()).collect(),
+            input: String::new(),
+        }
+    }
+}
+
+pub(super) fn template_names() -> impl Iterator<Item = &'static str> {
+    TEMPLATES.iter().map(|(name, _)| *name)
+}
+
 /// Why a form is rejected. Values are never quoted, because they may be secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidForm {
@@ -68,9 +81,7 @@ pub enum InvalidForm {
     #[error("the web UI does not support the requested kind of configuration change")]
     Edit,
     /// The names or pairs do not fit the template.
-    #[error(
-        "the submitted form does not have the expected number of fields; reload the page and try again"
-    )]
+    #[error("the request does not have the names and values that this change needs")]
     Fields,
     /// A name could be taken for an option or a pair.
     #[error("{0:?} is not a valid name: it must not be empty, begin with '-' or contain '='")]
@@ -111,7 +122,9 @@ impl EditForm {
             return Err(InvalidForm::Fields);
         }
         let mut names = self.names.iter().chain(self.values.iter().map(|(name, _)| name));
-        if let Some(name) = names.find(|name| !is_valid_name(name)) {
+        // A rule may compare with a negative number, which `rota` does not take for an option.
+        if let Some(name) = names.find(|name| !is_valid_name(name) && name.parse::<i32>().is_err())
+        {
             return Err(InvalidForm::Name(name.clone()));
         }
         match self.values.iter().find(|(_, value)| value.contains(char::is_control)) {
@@ -171,6 +184,9 @@ mod tests {
             invocation(json!({"edit": "resource update", "names": names, "values": values}))
         };
         assert_eq!(update(json!(["-f"]), json!([])), Err(InvalidForm::Name("-f".into())));
+        assert!(
+            invocation(json!({"edit": "location rule", "names": ["a", "x", "gt", "-5"]})).is_ok()
+        );
         let wait = update(json!(["a"]), json!([["--wait", "1"]]));
         assert_eq!(wait, Err(InvalidForm::Name("--wait".into())));
         let two_lines = update(json!(["a"]), json!([["password", "x\ny"]]));

@@ -1,17 +1,21 @@
-//! The HTTP server for the web UI and [`crate::metrics`].
+//! The HTTP server for the web UI, the API and [`crate::metrics`].
 //!
 //! The page is the files in `page/`, built into the program. It polls the status report and
 //! the newest history entries. Only a signed-in user ([`SessionStore`]) can make changes, which run as
 //! `rota` commands ([`commands`], [`edits`]).
 
+mod api;
 mod backend;
 pub mod commands;
 pub mod edits;
+mod error;
 mod options;
 mod routes;
 mod serve;
 mod sessions;
+mod state;
 mod status;
+mod tokens;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -21,11 +25,12 @@ use serde_json::{Value, json};
 
 pub use crate::compat::status_json;
 pub use crate::compat::web_aliases::*;
-pub use backend::{Backend, BackendReply};
+pub use backend::{Backend, BackendReply, Caller, Restriction};
 pub use routes::{AccessPolicy, FqdnPolicy};
 pub use serve::{serve, serve_with_backend, tls_acceptor};
 pub use sessions::{SessionStore, SessionUser};
 pub use status::render_status;
+pub use tokens::TokenSecret;
 
 use crate::history_store::{HistoryQuery, HistoryStore};
 use crate::limits::WEB_EVENTS_MAX;
@@ -76,7 +81,18 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
         let record = Record::decode(bytes).filter(|record| !is_routine(&record.what))?;
         let text = record.what.to_string();
         let number = position.to_string();
-        Some(json!({ "number": number, "at_ms": record.at_ms, "text": text, "kind": event_category(&record.what) }))
+        let user = match &record.what {
+            HistoryEvent::Configured(change) => Some(&change.by.user),
+            _ => None,
+        };
+        Some(json!({
+            "number": number,
+            "at_ms": record.at_ms,
+            "text": text,
+            "user": user,
+            "administrative": record.what.is_administrative(),
+            "kind": event_category(&record.what),
+        }))
     });
     serde_json::Value::from_iter(records).to_string()
 }
@@ -85,10 +101,11 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
 fn event_category(event: &HistoryEvent) -> Value {
     match event {
         HistoryEvent::Configured(_) => json!({ "is": "change" }),
-        HistoryEvent::Operation { operation, .. } if operation.succeeded() => {
-            json!({ "is": "operation" })
+        HistoryEvent::Operation { operation, .. } => {
+            let has_failed = !operation.succeeded() && !operation.is_discovery();
+            let category = if has_failed { "failure" } else { "operation" };
+            json!({ "is": category, "resource": operation.resource() })
         }
-        HistoryEvent::Operation { .. } => json!({ "is": "failure" }),
         HistoryEvent::Planned { .. } => json!({ "is": "plan" }),
         HistoryEvent::Node { node, how: change } => {
             let category = if matches!(change, NodeChange::Lost | NodeChange::Unheard) {
@@ -96,7 +113,9 @@ fn event_category(event: &HistoryEvent) -> Value {
             } else {
                 "node"
             };
-            json!({ "is": category, "node": node })
+            let joined =
+                matches!(change, NodeChange::Came | NodeChange::Restarted | NodeChange::Heard);
+            json!({ "is": category, "node": node, "joined": joined })
         }
         HistoryEvent::Fencing { target, .. } | HistoryEvent::FenceAsked { target, .. } => {
             json!({ "is": "fencing", "node": target })

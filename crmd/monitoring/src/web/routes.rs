@@ -8,21 +8,24 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{
-    AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue,
-    REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, REFERRER_POLICY,
+    X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use serde_json::json;
-use tokio::sync::Semaphore;
+use serde_json::{Value, json};
 
-use super::commands::CommandRequest;
+use super::commands::{CommandRequest, change_names};
 use super::edits::{EditForm, Invocation};
-use super::sessions::{SessionStore, SessionUser};
-use super::{Backend, Document, DocumentError, DocumentSource, options};
-use crate::limits::{COMMANDS_MAX, REQUEST_BYTES_MAX, REQUEST_TIMEOUT};
+use super::error::RequestError;
+use super::sessions::SessionStore;
+use super::state::{RouterState, bearer_token};
+use super::{Backend, Document, DocumentSource, TokenSecret, api, options};
+use crate::limits::{REQUEST_BYTES_MAX, REQUEST_TIMEOUT};
+
+type Reply = Result<Response, RequestError>;
 
 /// The embedded files of the web UI: path, content type and text.
 const FILES: &[(&str, &str, &str)] = &[
@@ -45,6 +48,9 @@ const FILES: &[(&str, &str, &str)] = &[
     ("/impact.js", "text/javascript", include_str!("page/impact.js")),
     ("/nodes.js", "text/javascript", include_str!("page/nodes.js")),
     ("/pager.js", "text/javascript", include_str!("page/pager.js")),
+    ("/incidents.js", "text/javascript", include_str!("page/incidents.js")),
+    ("/timeline.js", "text/javascript", include_str!("page/timeline.js")),
+    ("/sign-in.js", "text/javascript", include_str!("page/sign-in.js")),
     ("/store.js", "text/javascript", include_str!("page/store.js")),
 ];
 
@@ -76,17 +82,10 @@ pub enum FqdnPolicy {
 const METRICS: &str = "/metrics";
 const HEALTH: &str = "/health";
 
-#[derive(Clone)]
-struct RouterState {
-    policy: AccessPolicy,
-    /// Limits how many `rota` commands run concurrently.
-    command_permits: Arc<Semaphore>,
-}
-
 /// The router of a listener.
 pub fn routes(policy: AccessPolicy, backend: Option<Arc<dyn Backend>>) -> Router {
-    let state = RouterState { policy, command_permits: Arc::new(Semaphore::new(COMMANDS_MAX)) };
-    let mut pages = Router::new();
+    let state = RouterState::new(policy, backend.clone());
+    let mut pages = api::routes();
     for &(path, content_type, text) in FILES {
         let content_type = HeaderValue::from_str(&format!("{content_type}; charset=utf-8"));
         let content_type = content_type.unwrap_or(HeaderValue::from_static("text/plain"));
@@ -125,15 +124,15 @@ async fn buffer_request(request: Request, next: Next) -> Response {
     }
 }
 
-async fn get_status(state: State<RouterState>, headers: HeaderMap) -> Response {
+async fn get_status(state: State<RouterState>, headers: HeaderMap) -> Reply {
     state.serve_document(&headers, Document::Status, JSON).await
 }
 
-async fn get_events(state: State<RouterState>, headers: HeaderMap) -> Response {
+async fn get_events(state: State<RouterState>, headers: HeaderMap) -> Reply {
     state.serve_document(&headers, Document::Events, JSON).await
 }
 
-async fn get_metrics(state: State<RouterState>, headers: HeaderMap) -> Response {
+async fn get_metrics(state: State<RouterState>, headers: HeaderMap) -> Reply {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     state.serve_document(&headers, Document::Metrics, content_type).await
 }
@@ -150,23 +149,22 @@ async fn get_health(State(backend): State<Arc<dyn Backend>>) -> Response {
     }
 }
 
-/// Exchanges a ticket for a session key.
-async fn sign_in(State(state): State<RouterState>, ticket: String) -> Response {
+/// Exchanges a ticket for a session key. An API token is its own key, and so works on every node.
+async fn sign_in(State(state): State<RouterState>, ticket: String) -> Reply {
     let Some(sessions) = &state.policy.guests else {
-        let reason = "signing in is disabled on this unencrypted address; use the address of 'web' in rotad.toml\n";
-        return (StatusCode::FORBIDDEN, reason).into_response();
+        let reason = "signing in is disabled on this unencrypted address; use the address of 'web' in rotad.toml";
+        return Err(RequestError::new("forbidden", reason));
     };
-    match sessions.sign_in(ticket.trim(), Instant::now()) {
-        Some((key, user)) => {
-            tracing::info!(user = user.name, "signed in to the web UI");
-            let content_type = [(CONTENT_TYPE, HeaderValue::from_static(JSON))];
-            (content_type, json!({ "key": key, "name": user.name }).to_string()).into_response()
-        }
-        None => {
-            let reason = "this link has expired or was already used: 'rota web' on that host prints a new one\n";
-            (StatusCode::FORBIDDEN, reason).into_response()
-        }
-    }
+    let ticket = ticket.trim();
+    let (key, user) = match TokenSecret::parse(ticket) {
+        Some(token) => (ticket.to_owned(), state.token_caller(&token).await?.user),
+        None => sessions.sign_in(ticket, Instant::now()).ok_or_else(|| {
+            let reason = "this link has expired or was already used: 'rota web' on that host prints a new one";
+            RequestError::new("forbidden", reason)
+        })?,
+    };
+    tracing::info!(user = user.name, "signed in to the web UI");
+    Ok(json_response(&json!({ "key": key, "name": user.name })))
 }
 
 async fn sign_out(State(state): State<RouterState>, headers: HeaderMap) -> StatusCode {
@@ -176,104 +174,45 @@ async fn sign_out(State(state): State<RouterState>, headers: HeaderMap) -> Statu
     StatusCode::NO_CONTENT
 }
 
-async fn post_command(
-    State(state): State<RouterState>,
-    headers: HeaderMap,
-    body: String,
-) -> Response {
-    let Some(user) = state.session_user(&headers) else { return unauthorized() };
-    let request: CommandRequest = match serde_json::from_str(&body) {
-        Ok(request) => request,
-        Err(error) => return bad_request(&error),
+async fn post_command(State(state): State<RouterState>, headers: HeaderMap, body: String) -> Reply {
+    let caller = state.caller(&headers).await?;
+    let request: CommandRequest = serde_json::from_str(&body).map_err(RequestError::usage)?;
+    let invocation = Invocation::without_input(&request.to_args().map_err(RequestError::usage)?);
+    let output = match change_names().any(|name| name == request.command) {
+        true => state.run_change(caller, invocation).await?,
+        false => state.run_query(caller, invocation).await?,
     };
-    let arguments = match request.to_args() {
-        Ok(args) => args.into_iter().map(str::to_owned).collect(),
-        Err(reason) => return bad_request(&reason),
-    };
-    state.run_command(user, Invocation { arguments, input: String::new() }, false).await
+    Ok(json_response(&json!(output)))
 }
 
-async fn post_edit(State(state): State<RouterState>, headers: HeaderMap, form: String) -> Response {
-    let Some(user) = state.session_user(&headers) else { return unauthorized() };
-    match serde_json::from_str::<EditForm>(&form).map(|edit| edit.invocation()) {
-        Ok(Ok(invocation)) => state.run_command(user, invocation, true).await,
-        Ok(Err(reason)) => bad_request(&reason),
-        Err(error) => bad_request(&error),
-    }
+async fn post_edit(State(state): State<RouterState>, headers: HeaderMap, body: String) -> Reply {
+    let caller = state.caller(&headers).await?;
+    let form: EditForm = serde_json::from_str(&body).map_err(RequestError::usage)?;
+    let invocation = form.invocation().map_err(RequestError::usage)?;
+    let arguments = json!(invocation.arguments);
+    let mut answer = json!(state.run_change(caller, invocation).await?);
+    answer["arguments"] = arguments;
+    Ok(json_response(&answer))
 }
 
-fn bad_request(reason: &impl ToString) -> Response {
-    (StatusCode::BAD_REQUEST, reason.to_string()).into_response()
+fn json_response(body: &Value) -> Response {
+    ([(CONTENT_TYPE, JSON)], body.to_string()).into_response()
 }
 
 impl RouterState {
-    /// Runs `rota` as the signed-in user. With `echo`, the reply includes the arguments.
-    async fn run_command(
-        &self,
-        user: Arc<SessionUser>,
-        invocation: Invocation,
-        echo: bool,
-    ) -> Response {
-        let Ok(permit) = Arc::clone(&self.command_permits).try_acquire_owned() else {
-            let reason = "too many commands from the web UI are running; try again\n";
-            return (StatusCode::SERVICE_UNAVAILABLE, reason).into_response();
-        };
-        // Spawn a task, so that closing the browser cannot abort a restart and leave the service stopped.
-        let run = tokio::spawn(async move {
-            let _permit = permit;
-            let Invocation { arguments, input } = invocation;
-            let mut answer = json!(user.rota.run_with_input(&arguments, &input).await);
-            if echo {
-                answer["arguments"] = json!(arguments);
-            }
-            answer.to_string()
-        });
-        match run.await {
-            Ok(answer) => ([(CONTENT_TYPE, JSON)], answer).into_response(),
-            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
-        }
-    }
-
-    fn session_user(&self, headers: &HeaderMap) -> Option<Arc<SessionUser>> {
-        self.policy.guests.as_ref()?.find(bearer_token(headers)?, Instant::now())
-    }
-
     async fn serve_document(
         &self,
         headers: &HeaderMap,
         document: Document,
         content_type: &'static str,
-    ) -> Response {
-        let user = self.session_user(headers);
+    ) -> Reply {
         // Report an expired key even where anonymous access is allowed.
-        let anonymous = self.policy.open.as_ref().filter(|_| bearer_token(headers).is_none());
-        let Some(source) = user.as_ref().map(|user| &user.documents).or(anonymous) else {
-            return unauthorized();
+        let source = match self.policy.open.clone().filter(|_| bearer_token(headers).is_none()) {
+            Some(anonymous) => anonymous,
+            None => Arc::clone(&self.caller(headers).await?.user.documents),
         };
-        match source(document).await {
-            Ok(text) => {
-                ([(CONTENT_TYPE, HeaderValue::from_static(content_type))], text).into_response()
-            }
-            Err(reason) => {
-                let code = match reason {
-                    DocumentError::Ending => StatusCode::SERVICE_UNAVAILABLE,
-                    DocumentError::Forbidden(_) => StatusCode::FORBIDDEN,
-                    DocumentError::Stranger(_) => StatusCode::UNAUTHORIZED,
-                };
-                (code, format!("{reason}\n")).into_response()
-            }
-        }
+        Ok(([(CONTENT_TYPE, content_type)], source(document).await?).into_response())
     }
-}
-
-fn unauthorized() -> Response {
-    (StatusCode::UNAUTHORIZED, "sign in first: 'rota web' on that host prints a link\n")
-        .into_response()
-}
-
-/// A request's session key. It is not a cookie, so other sites cannot use it.
-fn bearer_token(headers: &HeaderMap) -> Option<&str> {
-    headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")
 }
 
 async fn check_host_header(

@@ -82,9 +82,7 @@ impl TokenTable {
         lifetime: Duration,
         capacity: usize,
     ) -> Result<String, getrandom::Error> {
-        let mut secret = [0; 32];
-        getrandom::fill(&mut secret)?;
-        let secret = URL_SAFE_NO_PAD.encode(secret);
+        let secret = random_secret()?;
         self.0.retain(|_, entry| entry.expires_at > now);
         let first =
             self.0.iter().min_by_key(|(_, entry)| entry.expires_at).map(|(digest, _)| *digest);
@@ -108,7 +106,13 @@ impl TokenTable {
     }
 }
 
-fn digest(secret: &str) -> [u8; 32] {
+pub(super) fn random_secret() -> Result<String, getrandom::Error> {
+    let mut secret = [0; 32];
+    getrandom::fill(&mut secret)?;
+    Ok(URL_SAFE_NO_PAD.encode(secret))
+}
+
+pub(super) fn digest(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()
 }
 

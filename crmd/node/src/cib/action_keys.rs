@@ -2,7 +2,7 @@
 
 use rota_executor::action_request::{ActionRequest, RequestedAction};
 use rota_ids::{OpKind, Text};
-use rota_transition::{Action, ResourceOp, Task};
+use rota_transition::{Action, Graph, ResourceOp, Task};
 
 /// The display name of an action request: `vip_start_0`.
 pub fn request_key(request: &ActionRequest) -> Text {
@@ -34,6 +34,21 @@ pub fn action_key(action: &Action) -> Option<Text> {
         Task::LiftShutdownLock { resource } => format!("unlock {resource}{node}"),
     };
     Some(key.into())
+}
+
+/// The actions in the order for a summary, which may be truncated: fencing, stops, starts, and then the rest.
+pub(crate) fn in_summary_order(graph: &Graph) -> impl Iterator<Item = &Action> {
+    use OpKind::{Demote, MigrateFrom, MigrateTo, Promote, Start, Stop};
+    let role_changes = [Demote, MigrateTo, MigrateFrom, Stop, Start, Promote];
+    let mut actions = Vec::from_iter(&graph.actions);
+    actions.sort_by_cached_key(|action| match &action.task {
+        Task::Fence { .. } => 0,
+        Task::Resource(op) => {
+            role_changes.iter().position(|it| *it == op.kind()).map_or(usize::MAX, |at| at + 1)
+        }
+        _ => usize::MAX,
+    });
+    actions.into_iter()
 }
 
 /// Whether an operation is a stop or a demotion.

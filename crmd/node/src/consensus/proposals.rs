@@ -239,7 +239,7 @@ impl Proposals {
             if leader == self.own_id
                 && ValidationQueue::is_required_for(&pending.proposal.base.entry)
             {
-                validation.enqueue(pending.proposal.base.clone());
+                validation.enqueue(pending.proposal.clone());
                 pending.sent_at = Some(now.moment);
                 pending.send_count += 1;
                 continue;

@@ -9,7 +9,8 @@ use rota_cib::{Cib, change};
 use rota_ids::{WallTime, strip_instance_suffix};
 use rota_replica::{LogIndex, LogStore, Replica};
 
-use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::entry::{Entry, ProposalId};
+use crate::protocol::extension::ExtendedProposal;
 use crate::protocol::level::LEADER_VALIDATION;
 use crate::state::{ApplyError, ClusterState};
 
@@ -19,7 +20,7 @@ const QUEUE_MAX: usize = 1_024;
 /// Proposals that wait for validation on the leader.
 #[derive(Default)]
 pub(crate) struct ValidationQueue {
-    queue: VecDeque<Proposal>,
+    queue: VecDeque<ExtendedProposal>,
     /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
     /// that are each valid may be invalid together.
     barrier: u64,
@@ -37,10 +38,10 @@ impl ValidationQueue {
     }
 
     /// Queues a proposal, unless it is queued or appended already.
-    pub fn enqueue(&mut self, proposal: Proposal) {
+    pub fn enqueue(&mut self, proposal: ExtendedProposal) {
         if self.queue.len() < QUEUE_MAX
-            && self.appended != Some(proposal.id)
-            && self.queue.iter().all(|other| other.id != proposal.id)
+            && self.appended != Some(proposal.base.id)
+            && self.queue.iter().all(|other| other.base.id != proposal.base.id)
         {
             self.queue.push_back(proposal);
         }
@@ -55,25 +56,25 @@ impl ValidationQueue {
     }
 
     /// The next proposal, once all earlier ones are applied.
-    pub fn next(&mut self, applied: LogIndex) -> Option<Proposal> {
+    pub fn next(&mut self, applied: LogIndex) -> Option<ExtendedProposal> {
         if applied.0 >= self.barrier { self.queue.pop_front() } else { None }
     }
 
     /// Validates a proposal and appends it, or its rejection, to the Raft log. Returns whether the append succeeded.
     pub fn append<S: LogStore>(
         &mut self,
-        mut proposal: Proposal,
+        mut proposal: ExtendedProposal,
         state: &ClusterState,
         replica: &mut Replica<S>,
     ) -> bool {
-        if let Entry::Change(change) = &proposal.entry
+        if let Entry::Change(change) = &proposal.base.entry
             && state.reached >= LEADER_VALIDATION
-            && let Err(why) = validate(state, change, proposal.at)
+            && let Err(why) = validate(state, change, proposal.base.at)
         {
-            proposal.entry = Entry::Rejected { why: truncate_reason(&why.to_string()) };
+            proposal.base.entry = Entry::Rejected { why: truncate_reason(&why.to_string()) };
         }
         let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
-        self.appended = position.map(|_| proposal.id);
+        self.appended = position.map(|_| proposal.base.id);
         position.inspect(|position| self.barrier = position.index.0).is_some()
     }
 }

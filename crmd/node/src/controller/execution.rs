@@ -87,7 +87,7 @@ impl Controller {
         );
         context.wants.push(ControllerRequest::FenceOnly(result.fences));
         self.broadcast_transition(&graph, &reason, context);
-        let actions = graph.actions.iter().filter_map(cib::action_key).collect();
+        let actions = cib::in_summary_order(&graph).filter_map(cib::action_key).collect();
         let transition = self.transition_number();
         context.todo.push(Effect::Tale(LogEvent::Planned { transition, why: reason, actions }));
         // Each transition issues its own shutdown requests.

@@ -104,7 +104,7 @@ impl Controller {
         let known = |action: &Action| {
             Some((cib::action_key(action)?, self.transitions.reasons().for_action(action)))
         };
-        let actions = graph.actions.iter().filter_map(known);
+        let actions = cib::in_summary_order(graph).filter_map(known);
         let actions = actions.map(|(key, reason)| (key, reason.cloned())).take(SUMMARY_ACTIONS_MAX);
         let plan = TransitionSummary {
             term: self.term,

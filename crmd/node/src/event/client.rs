@@ -5,6 +5,7 @@ use rota_cib::change::{Change, NewValue};
 use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, Text, WallTime};
 
+use crate::protocol::api_token::ApiTokenChange;
 use crate::protocol::entry::{DampenedWrite, Member};
 use crate::protocol::extension::ConfirmStopped;
 use crate::protocol::keys::KeySet;
@@ -98,6 +99,10 @@ pub enum ClientRequest {
 pub enum ExtendedRequest {
     /// A request that release 0.2.0 has.
     Base(Box<ClientRequest>),
+    /// Like `Base`, with the user to record in the history.
+    Attributed(Box<ClientRequest>, Text),
+    /// A change to the API tokens, and the user who makes it.
+    ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.
     ConfirmStopped(ConfirmStopped),
 }

@@ -7,7 +7,7 @@ use super::Node;
 use crate::event::{ClientRequest, ExtendedRequest, Now, RequestId};
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
-use crate::protocol::level::INSTANCE_TABLE;
+use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE};
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_removal, refuse_if,
 };
@@ -20,7 +20,13 @@ impl<S: LogStore> Node<S> {
         self.cx.now = now;
         self.detect_loop_stall();
         let result = match request {
-            ExtendedRequest::Base(request) => self.route_request(id, *request),
+            ExtendedRequest::Base(request) => self.route_request(id, *request, None),
+            ExtendedRequest::Attributed(request, user) => {
+                self.route_request(id, *request, Some(user))
+            }
+            ExtendedRequest::ApiToken(change, user) => {
+                self.submit_entry(id, Extension::ApiToken(change, user))
+            }
             ExtendedRequest::ConfirmStopped(it) => {
                 self.submit_entry(id, Extension::ConfirmStopped(it))
             }
@@ -30,7 +36,12 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    fn route_request(&mut self, id: RequestId, request: ClientRequest) -> Result<(), RequestError> {
+    fn route_request(
+        &mut self,
+        id: RequestId,
+        request: ClientRequest,
+        user: Option<Text>,
+    ) -> Result<(), RequestError> {
         let cx = &mut self.cx;
         let entry = match request {
             ClientRequest::Change(mut change) => {
@@ -71,7 +82,7 @@ impl<S: LogStore> Node<S> {
             }
             ClientRequest::Remote(event) => Entry::Remote(vec![event]),
             ClientRequest::Finalize => {
-                upgrade::finalize_upgrade(id, cx, &self.health);
+                upgrade::finalize_upgrade(id, user, cx, &self.health);
                 return Ok(());
             }
             ClientRequest::WaitIdle => {
@@ -87,7 +98,18 @@ impl<S: LogStore> Node<S> {
             }
             ClientRequest::Leave => self.shutdown.request(cx),
         };
-        self.submit_entry(id, entry)
+        self.submit_for_user(id, entry, user)
+    }
+
+    /// Submits an entry, with the user's name if the feature level permits that.
+    fn submit_for_user(
+        &mut self,
+        id: RequestId,
+        entry: Entry,
+        user: Option<Text>,
+    ) -> Result<(), RequestError> {
+        let user = user.filter(|_| self.cx.state.reached >= EXTENSIBLE_ENTRIES);
+        self.submit_entry(id, ExtendedEntry::requested_by(entry, user))
     }
 
     fn confirm_fencing(
@@ -96,8 +118,10 @@ impl<S: LogStore> Node<S> {
         target: &NodeName,
         administrator: Text,
     ) -> Result<(), RequestError> {
-        match self.fencing.confirm(target, administrator, &mut self.cx, &self.remotes)? {
-            Some(verdict) => self.submit_entry(id, Entry::Verdict(verdict))?,
+        match self.fencing.confirm(target, administrator.clone(), &mut self.cx, &self.remotes)? {
+            Some(verdict) => {
+                self.submit_for_user(id, Entry::Verdict(verdict), Some(administrator))?
+            }
             None => self.cx.reply_done(id),
         }
         Ok(())

@@ -32,6 +32,12 @@ pub(crate) enum ApplyError {
     UnsupportedEntry,
     #[error("{}", NO_SUCH_TOKEN)]
     InvalidToken,
+    #[error("an API token named {0} exists; revoke it, or choose another name")]
+    ApiTokenExists(Text),
+    #[error("there is no API token named {0:?}; 'rota api token list' shows them")]
+    NoSuchApiToken(Text),
+    #[error("there are already {} API tokens; revoke one", super::api_tokens::API_TOKENS_MAX)]
+    TooManyApiTokens,
     #[error("{cause}; choose another with --node")]
     InvalidNodeName { cause: BadNodeName },
     #[error(

@@ -55,6 +55,8 @@ impl ClusterState {
         Lifecycle::new(&mut state).reset_to_survivor(survivor);
         state.assume_peers_off(survivor);
         state.watchdogs = Watchdogs::default();
+        // The survivor's log may lack a revocation.
+        state.api_tokens = Default::default();
         let others = state.roster.values().filter(|member| member.id != survivor).cloned();
         let with_entry = |member: Member| {
             let id = cib::node_uuid(member.id);

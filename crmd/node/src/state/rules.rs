@@ -105,6 +105,7 @@ pub(crate) fn apply_extension(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     match extension {
+        Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
         Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
         _ => Err(ApplyError::UnsupportedEntry),
     }

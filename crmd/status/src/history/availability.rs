@@ -147,7 +147,10 @@ impl AvailabilityReport {
     /// Excludes the time before the resource was first enabled.
     #[must_use]
     pub fn since_first_enabled(mut self) -> Self {
-        let first = self.outages.first().filter(|outage| outage.is_initial());
+        let first = self
+            .outages
+            .first()
+            .filter(|outage| outage.is_initial() && outage.from_ms <= self.since_ms);
         if let Some(to_ms) = first.and_then(|outage| outage.to_ms) {
             self.since_ms = to_ms;
         }

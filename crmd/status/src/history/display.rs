@@ -5,12 +5,38 @@ use std::fmt;
 
 use rota_cib::change::{ConfigSection, Edit, Item};
 use rota_cib::nvset::NvSet;
+use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::{REDACTED, contains_secret};
 use rota_ids::Text;
 
 use rota_protocol::cluster_settings::ClusterSetting;
 
 use super::record::{ConfigChange, HistoryEvent, NodeChange};
+
+impl HistoryEvent {
+    /// The event's text, preceded by the author of a configuration change.
+    pub fn describe_with_author(&self) -> String {
+        match self {
+            Self::Configured(change) if !change.by.user.is_empty() => {
+                let client = format!("{} on {}", change.by.client, change.by.origin);
+                format!("{} ({}): {self}", change.by.user, client.trim())
+            }
+            _ => self.to_string(),
+        }
+    }
+
+    /// Whether the event is a configuration change or another action of an administrator.
+    pub const fn is_administrative(&self) -> bool {
+        matches!(
+            self,
+            Self::Configured(_)
+                | Self::Timing { .. }
+                | Self::Agreed { .. }
+                | Self::Altered { .. }
+                | Self::FenceAsked { .. }
+        )
+    }
+}
 
 impl fmt::Display for HistoryEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -64,13 +90,13 @@ impl fmt::Display for HistoryEvent {
                 write!(f, "attribute {name} of {node} deleted")
             }
             Self::Service { resource, up: true, why, .. } => {
-                write!(f, "{resource} is available ({why})")
+                write!(f, "{resource} is available: {why}")
             }
             Self::Service { resource, still: true, why, .. } => {
-                write!(f, "{resource} is unavailable ({why})")
+                write!(f, "{resource} is unavailable: {why}")
             }
             Self::Service { resource, up: false, why, .. } => {
-                write!(f, "{resource} became unavailable ({why})")
+                write!(f, "{resource} became unavailable: {why}")
             }
         }
     }
@@ -138,9 +164,17 @@ fn display_name<'a>(item: &'a Item, id: &'a Text) -> &'a Text {
     if let Item::Node(node) = item { &node.uname } else { id }
 }
 
-/// Values that were set or unset on a node or a resource.
+/// The values that were set or unset on a node or a resource, and the members that a group gained or lost.
 fn describe_value_changes(old: &Item, new: &Item) -> Vec<String> {
-    let (before, after) = (collect_values(old), collect_values(new));
+    let mut items = Vec::new();
+    let (mut old, mut new) = (old.clone(), new.clone());
+    if let (Some(before), Some(after)) = (group_members(&mut old), group_members(&mut new)) {
+        let added = after.extract_if(.., |it| before.iter().all(|other| other.id != it.id));
+        items.extend(added.map(|member| format!("member {} added", member.id)));
+        let removed = before.extract_if(.., |it| after.iter().all(|other| other.id != it.id));
+        items.extend(removed.map(|member| format!("member {} removed", member.id)));
+    }
+    let (before, after) = (collect_values(&old), collect_values(&new));
     let removed = before.keys().filter(|key| !after.contains_key(key));
     let removed = removed.map(|(prefix, name)| format!("{prefix}{name} unset"));
     let set = after.iter().filter(|(key, value)| before.get(key) != Some(value));
@@ -148,15 +182,25 @@ fn describe_value_changes(old: &Item, new: &Item) -> Vec<String> {
         true => format!("{prefix}{name}={REDACTED}"),
         false => format!("{prefix}{name}={value}"),
     });
-    let mut items: Vec<String> = set.chain(removed).collect();
+    items.extend(set.chain(removed));
     if !items.is_empty() && without_values(old) != without_values(new) {
         items.push("and more".to_owned());
     }
     items
 }
 
-fn without_values(item: &Item) -> Item {
-    let mut item = item.clone();
+fn group_members(item: &mut Item) -> Option<&mut Vec<Primitive>> {
+    match item {
+        Item::Resource(Resource::Group(group)) => Some(&mut group.members),
+        Item::Resource(Resource::Clone(clone)) => match &mut clone.child {
+            CloneChild::Group(group) => Some(&mut group.members),
+            CloneChild::Primitive(_) => None,
+        },
+        _ => None,
+    }
+}
+
+fn without_values(mut item: Item) -> Item {
     match &mut item {
         Item::Node(node) => {
             node.attributes.clear();

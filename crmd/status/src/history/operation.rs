@@ -78,6 +78,11 @@ impl Operation {
         self.status == DONE && normalize_degraded_rc(self.rc) == self.expected_rc
     }
 
+    /// Whether this is a probe that found the resource started or promoted, which is no failure.
+    pub fn is_discovery(&self) -> bool {
+        self.is_probe && self.status == DONE && matches!(normalize_degraded_rc(self.rc), 0 | 8)
+    }
+
     /// Whether to send an alert. A probe with the expected result gets none.
     pub fn should_alert(&self) -> bool {
         !self.is_probe || !self.succeeded()
@@ -98,7 +103,12 @@ impl Operation {
             0 => String::new(),
             interval => format!(" (every {} s)", f64::from(interval) / 1e3),
         };
-        let end = if self.succeeded() { "done" } else { self.outcome_text() };
+        let end = match self.outcome_text() {
+            _ if self.succeeded() => "succeeded".to_owned(),
+            _ if self.is_discovery() => "found it active".to_owned(),
+            outcome => format!("failed ({outcome})"),
+        };
+        let task = if self.is_probe { "probe" } else { task };
         let separator = if self.reason.is_empty() { "" } else { ": " };
         format!("{task} of {instance} on {node}{every} {end}{separator}{}", self.reason)
     }

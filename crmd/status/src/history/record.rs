@@ -130,7 +130,7 @@ pub enum HistoryEvent {
         /// The cluster-wide setting, with its new value.
         common: rota_protocol::cluster_settings::ClusterSetting,
     },
-    /// Links, keys or the feature level were changed.
+    /// Any other administrative action, such as a key rotation or a cleanup.
     Altered {
         /// A description of the change, for display.
         words: Text,

@@ -14,8 +14,8 @@ impl Health for AdminService {
         request: Request<HealthRequest>,
     ) -> Result<Response<HealthReply>, Status> {
         self.authorize(&request, RequiredPermission::ReadAll).await?;
-        let check = self.handlers.reporter.check_health(request.get_ref().forecast).await?;
-        let json = serde_json::to_string(&check.health);
+        let report = self.handlers.reporter.check_health(request.get_ref().forecast).await?;
+        let json = serde_json::to_string(&report);
         let json = json.map_err(|error| Status::internal(error.to_string()))?;
         Ok(Response::new(HealthReply { json }))
     }

@@ -66,10 +66,14 @@ export async function showService(report, id) {
   const body = [live, details, me() ? make("details", "", make("summary", "", "Why it is placed this way"), why) : why];
   const area = members[0]?.agent.startsWith("stonith:") ? "stonith" : "resource";
   const buttons = verbs([
-    ["Restart …", "resource restart"], ["Disable …", `${area} disable`], ["Enable …", `${area} enable`],
+    ["Disable …", `${area} disable`], ["Enable …", `${area} enable`],
     ["Clean up …", "resource cleanup"], ["Unmanage …", "resource unmanage"], ["Manage …", "resource manage"],
     ["Clear moves …", "resource clear"],
   ], [name]);
+  // Instance numbers of an anonymous clone are not stable, so its node identifies an instance.
+  const restarts = id === name ? [["Restart …", [name]]] : where.map((node) => [`Restart on ${node} …`, [name, node]]);
+  buttons.unshift(...restarts.flatMap(([label, names]) => verbs([[label, "resource restart"]], names)));
+  if (me() && id !== name) body.push(make("p", "faint", `Except for a restart, these actions apply to all instances of ${name}.`));
   if (me()) buttons.unshift(mover(report, members[0]?.parents[0] ?? name, where));
   const isCurrent = openDialog(id, body, buttons);
   let config = null;

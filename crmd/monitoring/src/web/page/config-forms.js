@@ -110,9 +110,7 @@ export function operationValues(operation) {
  */
 export function editOperation(id, operation) {
   const values = operationValues(operation);
-  // The interval and the role select one of several monitors.
-  const selector = [...values].filter(([name]) => name === "interval" || name === "role");
-  const request = { edit: "resource operation", names: [id, operation.name], values: selector };
+  const request = { edit: "resource operation", names: [id, operation.name], values: [["id", operation.id]] };
   editPairs(`Operation ${operation.name} of ${id}`, request, async () => ({ options: (await loadOptions()).operation, values }));
 }
 

@@ -7,8 +7,10 @@ import { showGrid } from "./grid.js";
 import { showImpact } from "./impact.js";
 import { currentReport, storeStatus } from "./store.js";
 import { showNow, showVerdict } from "./now.js";
-import { showAvailability, showChanges, showFenced, showTimeline, tryDevices } from "./past.js";
+import { showAvailability, showChanges, showFenced, tryDevices } from "./past.js";
 import { get, me, signIn, signOut } from "./server.js";
+import { askForToken } from "./sign-in.js";
+import { drawTimeline, showTimeline } from "./timeline.js";
 
 const EVERY_MS = 1_000;
 const VIEWS = ["now", "timeline", "fencing", "changes", "availability", "grid", "configuration"];
@@ -35,8 +37,9 @@ function show() {
 
 function showMe() {
   const leave = button("Sign out", async () => { await signOut(); showMe(); open(); }, "link", "sign out");
-  const hint = report ? "Read-only. Run 'rota web' to sign in." : "";
-  fill(byId("me"), me() ? [`${me()} · `, leave] : [hint]);
+  const hint = report ? "Read-only. Run 'rota web' to sign in. " : "";
+  const token = button("Use a token …", () => askForToken(() => { showMe(); open(); }), "link", "token");
+  fill(byId("me"), me() ? [`${me()} · `, leave] : [hint, token]);
 }
 
 /** Asks again and again, and uses what has changed. */
@@ -93,7 +96,7 @@ let lastChange;
 
 function noteEvents(events) {
   showTimeline(events);
-  const change = events.findLast(({ kind }) => kind.is === "change")?.number ?? lastChange;
+  const change = events.findLast((event) => event.administrative)?.number ?? lastChange;
   if (change !== lastChange) reload();
   lastChange = change;
 }
@@ -132,6 +135,7 @@ follow("status.json", (next) => {
 }, noteAnswer);
 follow("events.json", noteEvents, () => {});
 for (const id of ["filter", "node-filter", "all-nodes", "grid-resources", "grid-nodes"]) byId(id).addEventListener("input", show);
+for (const id of ["event-filter", "event-scope"]) byId(id).addEventListener("input", drawTimeline);
 byId("config-filter").addEventListener("input", drawConfig);
 document.addEventListener("configuration-changed", reload);
 byId("trouble").addEventListener("change", show);

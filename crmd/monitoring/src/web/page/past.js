@@ -1,55 +1,8 @@
-// What happened: failovers as they went, who was fenced, who changed what, how much of the time things served.
+// The views of fencing, administrative changes and availability.
 
 import { byId, button, fill, length, make, moment, sentence, table } from "./parts.js";
 import { act } from "./command.js";
 import { me, run } from "./server.js";
-
-/** What lies further apart than this belongs to different stories. */
-const QUIET_MS = 15_000;
-
-/** Events in stories, each in the order in which it went; the newest story first. */
-function stories(events) {
-  const all = [];
-  for (const event of events) {
-    const last = all.at(-1);
-    if (last && event.at_ms - last.at(-1).at_ms < QUIET_MS) last.push(event);
-    else all.push([event]);
-  }
-  return all.reverse();
-}
-
-/** What came of each outage that nobody wanted, by the event that began it; its end may be in a later story. */
-function outages(events) {
-  const open = new Map();
-  const ends = new Map();
-  for (const event of events.filter(({ kind }) => kind.is === "service")) {
-    const { resource, up, wanted } = event.kind;
-    const began = open.get(resource);
-    if (up) open.delete(resource);
-    else if (!wanted && !began) open.set(resource, event);
-    if (up && began) ends.set(began, `${resource} was unavailable for ${length(event.at_ms - began.at_ms)}`);
-  }
-  for (const [resource, began] of open) ends.set(began, `${resource} has not recovered`);
-  return ends;
-}
-
-export function showTimeline(events) {
-  const ends = outages(events);
-  fill(byId("episodes"), stories(events).map((story) => {
-    const began = story[0].at_ms;
-    const lasted = story.at(-1).at_ms - began;
-    const lines = story.map((event) => {
-      const after = make("span", "after", `+${((event.at_ms - began) / 1_000).toFixed(2)} s`);
-      const kind = event.kind.up !== false ? event.kind.is : event.kind.wanted ? "change" : "failure";
-      return make("li", `event ${kind}`, after, make("span", "", event.text));
-    });
-    const away = story.map((event) => ends.get(event)).filter(Boolean);
-    return make("article", "",
-      make("h3", "", moment(began), lasted ? ` · ${length(lasted)}` : ""),
-      away.length ? make("p", "bad", away.join("; ")) : null,
-      make("ol", "", ...lines));
-  }));
-}
 
 export function showFenced(report) {
   const past = report.fencing_history.map((one) =>
@@ -100,7 +53,7 @@ export const showChanges = () => load(byId("changes"), "history", (answer) => {
       moment(change.at_ms),
       `${by.user ?? ""}${by.origin ? ` on ${by.origin}` : ""}`,
       change.text,
-      button("Undo …", () => act("history undo", [change.number]), "", `undo ${change.number}`),
+      change.what.Configured ? button("Undo …", () => act("history undo", [change.number]), "", `undo ${change.number}`) : null,
     ];
   });
   return [table(["Time", "User", "Change", ""], rows)];
