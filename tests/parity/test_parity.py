@@ -128,6 +128,7 @@ class Judge(unittest.TestCase):
             ('role="Started"', "app@node2 app@node3", []),
             ('role="Promoted"', "app@node3", ["app"]),
             ('role="Started" failed="true"', "", []),
+            ('role="Started" failure_ignored="true"', "", []),
         ):
             status = fromstring(
                 '<result><nodes><node name="node2" unclean="true"/></nodes><resources>'

@@ -38,6 +38,7 @@ pub use current_state::{
     unclean_nodes,
 };
 pub use graph::agent_params;
+pub use history::multiple_active::failure_to_count;
 pub use limits::{ConfiguredLimits, ResourceLimits};
 pub use options::{Options, Semantics};
 pub use plan::{InstancePlacement, Plan, plan, plan_live, plan_since, plan_with_limits};

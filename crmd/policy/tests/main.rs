@@ -3,14 +3,15 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod admission;
 mod corpus;
 mod dense_colocations;
 mod explain;
 mod failures;
 mod graph_and_checker;
+mod implicit_orderings;
 mod large_clones;
 mod migration;
+mod multiple_active;
 mod no_fence_device;
 mod notify;
 mod openstack;

@@ -201,6 +201,21 @@ QUICK = (
 )
 
 DELIBERATE = (
+    Difference(
+        "After a failed `migrate_to`, Rota probes the target",
+        (Harm.RESTARTED,),
+        ("migratable/colocate/migrate_to-hanging/multiple-active=block/busy",),
+    ),
+    Difference(
+        "`resource delete` needs `--force` for a blocked resource",
+        (Harm.COMMAND_FAILED, Harm.LEFT_DOWN),
+        ("clone/recreate/monitor-rc6/on-fail=block/idle",),
+    ),
+    Difference(
+        "`resource restart` is refused for a blocked resource",
+        (Harm.COMMAND_FAILED,),
+        ("migratable/restart/monitor-rc191/on-fail=block/node-down",),
+    ),
     # Pacemaker has no restart here, or has more instances, only because it runs the service twice.
     Difference(
         "A resource does not start while a deleted or changed resource may still run",

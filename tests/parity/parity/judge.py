@@ -111,7 +111,7 @@ def find_misreported(status: Element, service_ids: dict[str, str], active: list[
         for node in resource.iterfind("node"):
             instance = Instance(service_ids[name], node.attrib["name"], resource.get("role") in ("Promoted", "Master"))
             shown.add(instance)
-            if resource.get("failed") == "true" or resource.get("pending"):
+            if "true" in (resource.get("failed"), resource.get("failure_ignored")) or resource.get("pending"):
                 failed.add((instance.service, instance.node))
     wrong = shown ^ set(active)
     return sorted({service for service, node, _ in wrong if node not in unclean and (service, node) not in failed})

@@ -3,4 +3,6 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod admission;
+mod graphs;
 mod seeds;

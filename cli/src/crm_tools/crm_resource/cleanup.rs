@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, OperationFilter};
-use rota_cib::failures::instances_with_failures;
+use rota_cib::failures::{instances_with_failures, parse_name};
 use rota_cib::resource::Resource;
 use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
@@ -84,8 +84,10 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
 fn has_history(state: &NodeState, resource: &str, only_failed: bool) -> bool {
     let mut known =
         state.history.iter().filter(|known| strip_instance_suffix(&known.id) == resource);
+    let attributes = state.attributes.iter().flat_map(|set| &set.pairs);
+    let mut counted = attributes.filter_map(|pair| parse_name(pair.name.as_deref()?));
     known.any(|known| !only_failed || known.operations.iter().any(|op| op.has_failed()))
-        || !instances_with_failures(state, resource).is_empty()
+        || counted.any(|name| strip_instance_suffix(name.resource) == resource)
 }
 
 fn clear_history(

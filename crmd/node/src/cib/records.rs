@@ -53,6 +53,22 @@ pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Chan
     ]
 }
 
+/// Counts a failure that has no operation result, such as that of `multiple-active=stop_only`.
+pub(crate) fn count_detected_failure(
+    op: &ResourceOp,
+    operation: &str,
+    node: NodeId,
+    now: WallTime,
+) -> Vec<Change> {
+    let set = |name, value: i64| {
+        set_attribute(node_uuid(node), name, NewValue::Set(value.to_string().into()))
+    };
+    vec![
+        set(failures::last_failure_name(&op.resource, operation, 0), now.0),
+        set(failures::fail_count_name(&op.resource, operation, 0), 1),
+    ]
+}
+
 /// The changes for a task that only edits the CIB.
 pub fn changes_for_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
     let node = node.map(node_uuid);

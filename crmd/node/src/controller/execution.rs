@@ -337,6 +337,12 @@ impl Controller {
                 return self.abandon_action(action_ref, context);
             }
             self.throttle.record_attempt(&op.key, &member.name, context.now.moment);
+            let count = |name| cib::count_detected_failure(op, name, member.id, context.now.wall);
+            let changes = rota_policy::failure_to_count(op).map(count).unwrap_or_default();
+            for change in changes {
+                let entry = Box::new(Entry::Change(change));
+                context.wants.push(ControllerRequest::Propose(entry, ProposalPurpose::Plain));
+            }
         }
         // Requests in the Raft log arrive in order, so only directly sent ones can be superseded.
         let superseded = if state.instance_table().is_some() {

@@ -90,6 +90,13 @@ fn add_role_limit_reason(world: &Assignment<'_>, rid: ResourceIdx, reasons: &mut
             let failure = failure::on_any_node(world, rid);
             reasons.push(Reason::Failed { failure, consequence: "on-fail=stop".into() });
         }
+        Some(RoleLimitReason::MultiplyActive) if rsc.running_on.len() < 2 => {
+            let words = format!(
+                "it was active on several nodes (multiple-active=stop_only); run 'rota resource cleanup {}'",
+                rsc.conf_id
+            );
+            reasons.push(Reason::Other { words: words.into() });
+        }
         Some(RoleLimitReason::MultiplyActive) if settled => {
             let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
             reasons.push(Reason::MultiplyActive { nodes });

@@ -7,7 +7,7 @@ use rota_transition::ActionId;
 /// The cost of removing an edge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum EdgeWeight {
-    /// An optional or serializing order constraint.
+    /// An optional or serializing order constraint, or an advisory ordering.
     Optional,
     /// An implicit ordering without other effects.
     Implicit,

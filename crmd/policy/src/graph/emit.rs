@@ -11,7 +11,9 @@ use crate::graph::action_order::ordered_actions;
 use crate::graph::cycles::EdgeWeight;
 use crate::model::{NodeIdx, ResourceIdx};
 use crate::nvset_resolver::to_millis;
-use crate::schedule::actions::{ActionIdx, ActionKind, Actions, DraftAction, ParamChange, edge};
+use crate::schedule::actions::{
+    ActionIdx, ActionKind, Actions, DraftAction, Edge, MemberRule, ParamChange, edge,
+};
 
 const CHECK_LEVEL: &str = "OCF_CHECK_LEVEL";
 
@@ -81,10 +83,10 @@ fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
             continue;
         }
         inputs[then.index()].push(first);
-        let has_effects =
-            e.flags.without(edge::NO_REASON | edge::CONSTRAINT | edge::SERIALIZE) != edge::ORDER;
-        weights[then.index()].push(match e.flags.has(edge::CONSTRAINT | edge::SERIALIZE) {
-            _ if has_effects => EdgeWeight::Mandatory,
+        let optional = edge::CONSTRAINT | edge::SERIALIZE | edge::ADVISORY;
+        let has_effects = e.flags.without(edge::NO_REASON | optional) != edge::ORDER;
+        weights[then.index()].push(match e.flags.has(optional) {
+            _ if has_effects || activates_instance(acts, e) => EdgeWeight::Mandatory,
             true => EdgeWeight::Optional,
             false => EdgeWeight::Implicit,
         });
@@ -109,6 +111,15 @@ fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
             own
         })
         .collect()
+}
+
+/// Whether an ordering leads from a clone's start or promotion to that of an instance. Only this makes the instance wait
+/// for the probes, stops and demotions of the others.
+fn activates_instance(acts: &Actions, edge: &Edge) -> bool {
+    let first = &acts.acts[edge.first];
+    matches!(first.kind, ActionKind::Start | ActionKind::Promote)
+        && (matches!(first.member_rule, MemberRule::AtLeast(_)) || !first.member_of.is_empty())
+        && acts.acts[edge.then].member_of.contains(&edge.first)
 }
 
 fn build_task(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> Task {
@@ -307,6 +318,9 @@ fn meta_variables(
         if !world.rscs[rid].is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));
         }
+    }
+    if act.kind == ActionKind::Stop {
+        meta.extend(crate::history::multiple_active::stop_only_variable(world, rid));
     }
     add_clone_meta(world, rid, &mut meta);
     let target =

@@ -209,40 +209,6 @@ pub(super) fn cap_role(
     }
 }
 
-/// Applies `multiple-active`, which needs the histories of all nodes.
-pub(super) fn check_multiple_active(world: &mut WorkingSet<'_>) {
-    for rid in world.rscs.ids() {
-        if world.rscs[rid].running_on.len() > 1
-            && world.rscs[rid].is_primitive()
-            && world.rscs[rid].migration_target.is_none()
-        {
-            apply_multiple_active(world, rid);
-        }
-    }
-}
-
-pub(super) fn apply_multiple_active(world: &mut WorkingSet<'_>, rid: ResourceIdx) {
-    use crate::model::MultipleActive;
-    match world.rscs[rid].meta.multiple_active {
-        MultipleActive::StopOnly => {
-            cap_role(world, rid, Role::Stopped, RoleLimitReason::MultiplyActive);
-        }
-        MultipleActive::Block => {
-            world.rscs[rid].management.block();
-            // Block all members if the group itself has `multiple-active=block`.
-            if let Some(parent) = world.rscs[rid].parent
-                && world.rscs[parent].is_group()
-                && world.rscs[parent].meta.multiple_active == MultipleActive::Block
-            {
-                for sibling in world.rscs[parent].children.clone() {
-                    world.rscs[sibling].management.block();
-                }
-            }
-        }
-        MultipleActive::StopStart | MultipleActive::StopUnexpected => {}
-    }
-}
-
 impl WorkingSet<'_> {
     /// Records that a resource and its ancestors are active on a node.
     pub(crate) fn add_running(&mut self, rid: ResourceIdx, nid: NodeIdx) {

@@ -134,7 +134,7 @@ pub(super) fn record_failed_promotion(world: &mut WorkingSet<'_>, nid: NodeIdx, 
 }
 
 /// Schedules the clearing of a fail count and treats it as zero.
-fn clear_fail_count(
+pub(super) fn clear_fail_count(
     world: &mut WorkingSet<'_>,
     rid: ResourceIdx,
     nid: NodeIdx,

@@ -102,7 +102,8 @@ fn handle_failure(
     ban_for_error(world, summary, result);
     if !is_unresolved {
         clear_on_fail(world, rid, summary);
-        if summary.on_fail < before.0 {
+        // A probe that found no usable agent only bans the node, whatever `on-fail` says.
+        if summary.on_fail < before.0 || op.is_probe() && matches!(op.rc, 2 | 5) {
             (summary.on_fail, summary.max_role_after_failure) = before;
         }
         return;

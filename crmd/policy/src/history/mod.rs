@@ -6,6 +6,7 @@ mod instance_table;
 pub(crate) mod marks;
 mod match_resource;
 mod migration;
+pub(crate) mod multiple_active;
 mod on_fail;
 mod quorum;
 mod record;
@@ -21,7 +22,8 @@ pub(crate) use self::match_resource::index_probed_nodes;
 use self::match_resource::{InstanceSearchCache, bind_containers, resource_for_history};
 pub(crate) use self::shutdown_locks::update_locks as renew_locks;
 
-use self::apply::{apply_summary, check_multiple_active};
+use self::apply::apply_summary;
+use self::multiple_active::check_multiple_active;
 pub(crate) use self::quorum::fence_on_quorum_loss;
 pub(crate) use self::record::compare_by_call_order;
 use self::record::unpack_record;

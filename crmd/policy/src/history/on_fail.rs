@@ -122,6 +122,7 @@ pub(super) fn unpack_failure(
 ) {
     let kind = op.kind();
     summary.last_failure = Some((op.operation.clone(), op.interval_ms));
+    let earlier_response = (summary.on_fail, summary.max_role_after_failure);
     let severity = escalate_on_fail(world, op, summary);
     // If the agent is missing or its parameters are invalid, the probe counts as finding nothing.
     let probe_found_nothing = op.is_probe() && matches!(rc, 2 | 5);
@@ -150,9 +151,7 @@ pub(super) fn unpack_failure(
             2 => "Invalid parameter",
             _ => "Not installed",
         });
-        if summary.on_fail == OnFail::Recover {
-            summary.on_fail = OnFail::Ignore;
-        }
+        (summary.on_fail, summary.max_role_after_failure) = earlier_response;
         return;
     }
     if summary.role < Role::Started {

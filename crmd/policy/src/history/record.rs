@@ -76,7 +76,12 @@ pub(super) fn unpack_record(
     if expired {
         // An expired record no longer shows the state, so the resource may need another probe.
         if op.interval_ms > 0 {
-            world.expired_monitors.insert((rid, nid, op.id.clone()));
+            // Pacemaker trusts the monitor's earlier success. A live cluster restarts the monitor to get a current result.
+            if world.options.applies(LiveRule::CompleteRecovery)
+                || !has_earlier_success(op, history)
+            {
+                world.expired_monitors.insert((rid, nid, op.id.clone()));
+            }
         } else if leaves_role_unknown(op, history) && can_probe(world, nid) {
             summary.role = Role::Stopped;
             world.rscs[rid].known_on.retain(|node| *node != nid);
@@ -101,6 +106,14 @@ pub(super) fn unpack_record(
         // Replay the monitor's later success, whose record is gone.
         apply_success(world, op, summary, op.expected_rc(), history);
     }
+}
+
+fn has_earlier_success(failure: &OperationRecord, history: &ResourceHistory) -> bool {
+    history.operations.iter().any(|op| {
+        (&op.operation, op.interval_ms) == (&failure.operation, failure.interval_ms)
+            && op.call_id < failure.call_id
+            && !op.has_failed()
+    })
 }
 
 /// Whether `op` is a promote or demote and all other records are monitors. The monitor results may predate `op`, and

@@ -21,9 +21,8 @@ fn apply_loss_policy(world: &mut WorkingSet<'_>, rid: ResourceIdx, constraint: &
     match constraint.loss_policy {
         _ if rsc.running_on.is_empty() => {}
         LossPolicy::Stop | LossPolicy::Demote => {}
-        // `loss-policy=fence` does not affect an unpromoted instance if only the promoted role needs the ticket.
-        LossPolicy::Fence
-            if constraint.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
+        // An unpromoted instance is not affected if only the promoted role needs the ticket.
+        _ if constraint.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
         LossPolicy::Fence => {
             for nid in rsc.running_on.clone() {
                 // On a node that quorum depends on, the resource is only stopped.

@@ -86,7 +86,7 @@ pub(crate) enum RoleLimitReason {
     Failure,
     /// The resource is a connection that waits until its remote node is fenced.
     RemoteReset,
-    /// The resource is active on several nodes, and has `multiple-active=stop_only`.
+    /// The resource is or was active on several nodes, and has `multiple-active=stop_only`.
     MultiplyActive,
     /// The resource is the connection to a remote node that is shutting down.
     RemoteShutdown,

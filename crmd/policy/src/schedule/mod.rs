@@ -45,7 +45,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     probe_order::order_probes(&world, &mut acts);
     let handovers = handover::Handovers::new(&world, &acts);
     handovers.add_requirements(&world, &mut acts);
-    probe_order::order_moves_after_probes(&world, &mut acts);
+    probe_order::order_stops_after_probes(&world, &mut acts);
 
     acts.propagate_flags(&world);
     create::keep_partial_stops(&mut acts);

@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::assign::Assignment;
 use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx, ResourceKind};
 use crate::observed::ProbeNeed;
+use crate::options::Semantics;
 use crate::schedule::actions::{ActionDetails, ActionKind, Actions, new_action};
 use crate::schedule::anonymous_instances::instances_by_node;
 
@@ -198,7 +199,11 @@ pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx
     let mut ops =
         rsc.primitive_index.into_iter().flat_map(|prim| world.primitives[prim].ops.iter());
     let is_exempt = world.nodes[nid].is_witness && !ops.any(|op| op.role == Some(Role::Stopped));
-    if rsc.orphan || is_exempt {
+    // A surplus instance of a cloned group represents the clone on its node, where the admission check needs a probe.
+    let represents_clone = rsc.anonymous
+        && rsc.parent.is_some_and(|it| world.rscs[it].is_group())
+        && world.options.semantics == Semantics::Live;
+    if rsc.orphan && !represents_clone || is_exempt {
         return may_be_active(world, rid, nid);
     }
     // Do not probe the connection of an inactive, unassigned replica.
@@ -210,12 +215,19 @@ pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx
         return false;
     }
     let node = &world.nodes[nid];
-    // An active resource need not wait for a probe on a node that is still joining.
-    if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
+    // Only the start of a resource that must not run twice waits for a node that is still joining.
+    if node.pending && (!rsc.running_on.is_empty() || !is_single_instance(world, rid)) {
         return false;
     }
     is_discovery_enabled(world, rid, nid)
         || can_probe(world, rid, nid) && may_be_active(world, rid, nid)
+}
+
+fn is_single_instance(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
+    world.instance_owner(rid).is_none_or(|owner| {
+        !world.in_bundle(rid)
+            && world.rscs[owner].clone_conf().is_some_and(|it| it.unique || it.max == 1)
+    })
 }
 
 /// Whether an instance of a formerly unique clone, which keeps its number while it is active, was probed under it.

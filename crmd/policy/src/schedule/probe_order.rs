@@ -5,7 +5,8 @@ use rota_ids::OpKind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::assign::Assignment;
-use crate::model::{ResourceIdx, ResourceKind};
+use crate::model::{MultipleActive, ResourceIdx, ResourceKind};
+use crate::options::LiveRule;
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, MemberRule, edge};
 use crate::schedule::probe::may_be_active;
 
@@ -29,11 +30,16 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in rids {
         let mut thens = actions_awaiting_probe(world, acts, rid);
         let stops = dependent_stops(world, acts, &successors, rid);
-        thens.extend(stops.into_iter().map(|then| (then, edge::ORDER)));
+        thens.extend(stops.into_iter().map(|then| (then, edge::ADVISORY)));
         for &probe in &probes[&rid] {
             // A probe on a node that is being fenced blocks nothing. A joining node can be probed soon, so starts wait
             // for it.
             let joins = acts.acts[probe].node.is_some_and(|nid| world.nodes[nid].pending);
+            if joins && world.instance_owner(rid).is_some() {
+                let starts = acts.find_all(rid, ActionKind::Start).into_iter();
+                before
+                    .extend(starts.map(|then| (probe, then, edge::BLOCKS_THEN | edge::NO_REASON)));
+            }
             // Do not stop an active resource because of a probe over a connection that may never start.
             let is_connecting =
                 acts.acts[probe].node.is_some_and(|nid| world.connecting_nodes.contains(&nid));
@@ -61,14 +67,18 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// A healthy resource stops for a move only after its probe on the destination, which may find that it cannot run there.
-pub(crate) fn order_moves_after_probes(world: &Assignment<'_>, acts: &mut Actions) {
+/// Orders stops after the probes whose results may make them unnecessary.
+pub(crate) fn order_stops_after_probes(world: &Assignment<'_>, acts: &mut Actions) {
     // Simulations, in which no probe fails, keep Pacemaker's order.
     if world.options.observed.is_none() {
         return;
     }
-    let mut stops_by_probe = std::collections::BTreeMap::new();
+    let mut stops_by_probe = std::collections::BTreeMap::<ActionIdx, Vec<ActionIdx>>::new();
     for (rid, rsc) in world.rscs.enumerate() {
+        for probe in probes_for_second_instance(world, acts, rid) {
+            stops_by_probe.insert(probe, colocated_stops(world, acts, rid));
+        }
+        // The probe on the destination of a healthy resource may find that it cannot run there.
         if let ([source], Some(target)) = (&rsc.running_on[..], world.placement[rid].assigned)
             && *source != target
             && world.can_run(*source)
@@ -77,27 +87,73 @@ pub(crate) fn order_moves_after_probes(world: &Assignment<'_>, acts: &mut Action
             && let Some(probe) = acts.find(rid, ActionKind::Monitor, Some(target))
             && let Some(stop) = acts.find(rid, ActionKind::Stop, Some(*source))
         {
-            stops_by_probe.insert(probe, stop);
+            stops_by_probe.entry(probe).or_default().push(stop);
         }
     }
     // A probe that waits for other actions may be waiting for this stop.
     for edge in &acts.edges {
         stops_by_probe.remove(&edge.then);
     }
-    for (probe, stop) in stops_by_probe {
-        acts.order(probe, stop, edge::ORDER);
+    for (probe, stops) in stops_by_probe {
+        stops.into_iter().for_each(|stop| acts.order(probe, stop, edge::ORDER));
     }
 }
 
-/// An instance that may be active may also be promoted. The promotion of another one waits for its
-/// probe, even if no instance starts.
+/// The probes of an active resource on other nodes where it may be active too, as during a refresh. Their results decide
+/// whether `multiple-active` applies.
+fn probes_for_second_instance(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    rid: ResourceIdx,
+) -> Vec<ActionIdx> {
+    let rsc = &world.rscs[rid];
+    let restarts_anyway = rsc.must_stop() && rsc.meta.multiple_active == MultipleActive::StopStart;
+    if world.options.doubted.is_empty()
+        || rsc.running_on.is_empty()
+        || rsc.anonymous
+        || restarts_anyway
+    {
+        return Vec::new();
+    }
+    let mut probes = acts.find_all(rid, ActionKind::Monitor);
+    probes.retain(|&aid| {
+        let act = &acts.acts[aid];
+        act.interval_ms == 0 && act.node.is_some_and(|nid| may_be_active(world, rid, nid))
+    });
+    probes
+}
+
+/// The stops and demotions of a resource and of the resources that follow its placement.
+fn colocated_stops(world: &Assignment<'_>, acts: &Actions, rid: ResourceIdx) -> Vec<ActionIdx> {
+    let (mut open, mut seen, mut stops) = (vec![rid], FxHashSet::default(), Vec::new());
+    while let Some(rid) = open.pop() {
+        if seen.insert(rid) {
+            stops.extend(
+                [ActionKind::Demote, ActionKind::Stop]
+                    .map(|kind| acts.find_all(rid, kind))
+                    .concat(),
+            );
+            let colocations = crate::assign::colocs_as_primary(world, rid).into_iter();
+            open.extend(
+                colocations.flat_map(|i| world.leaves(world.constraints.colocations[i].dependent)),
+            );
+        }
+    }
+    stops
+}
+
+/// An unprobed instance may be promoted, so the admission check refuses another promotion until its probe has run.
 fn waiting_promotions(
     world: &Assignment<'_>,
     acts: &Actions,
     rid: ResourceIdx,
     probe: ActionIdx,
 ) -> impl Iterator<Item = ActionIdx> {
-    let is_uncertain = acts.acts[probe].node.is_some_and(|nid| may_be_active(world, rid, nid));
+    let is_uncertain = acts.acts[probe].node.is_some_and(|nid| {
+        let is_required = world.options.applies(LiveRule::CompleteRecovery)
+            && world.nodes[nid].connection.is_none();
+        is_required || may_be_active(world, rid, nid)
+    });
     let clone = world.instance_owner(rid).filter(|_| is_uncertain);
     clone.into_iter().flat_map(|clone| acts.find_all(clone, ActionKind::Promote))
 }

@@ -77,7 +77,7 @@ fn keep_group_pseudos(world: &Assignment<'_>, acts: &mut Actions) {
             {
                 let mirrors = pseudos.iter().flat_map(|&pseudo| &acts.acts[pseudo].mirrored_by);
                 let is_before = |act: &DraftAction| {
-                    act.kind == ActionKind::NotifyPseudo && act.name.contains("pre_notify")
+                    act.kind == ActionKind::NotifyPseudo && act.is_pre_notification()
                 };
                 shown.extend(mirrors.filter(|&&mirror| is_before(&acts.acts[mirror])));
                 shown.extend(pseudos);

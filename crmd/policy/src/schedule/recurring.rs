@@ -5,7 +5,8 @@ use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
 use crate::assign::Assignment;
-use crate::model::{NoQuorumPolicy, NodeIdx, OpConf, Requires, ResourceIdx};
+use crate::model::{BanReason, NoQuorumPolicy, NodeIdx, OpConf, Requires, ResourceIdx};
+use crate::options::LiveRule;
 use crate::schedule::actions::{ActionDetails, ActionIdx, ActionKind, Actions, edge, new_action};
 use crate::schedule::history_records::{differs_only_by_redaction, is_last_failure};
 
@@ -151,6 +152,9 @@ fn schedule_active_monitor(
         }
         return;
     }
+    if unmanaged && !known && has_unrecovered_hard_error(world, rid, nid) {
+        return;
+    }
     let mut act = new_action(Some(rid), ActionKind::Monitor, Some(nid));
     act.name = name.clone();
     act.interval_ms = interval;
@@ -176,6 +180,15 @@ fn schedule_active_monitor(
         acts.order(start, aid, edge::IMPLIES_THEN | edge::BLOCKS_THEN | edge::NO_REASON);
     }
     order_after_role_change(world, acts, rid, aid, promoted);
+}
+
+/// Whether an instance still needs a stop for a hard or fatal error. Only the last failure is recorded, so the failure
+/// of a new monitor would lift the error's ban.
+fn has_unrecovered_hard_error(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let ban = (world.ban_target(rid), nid, BanReason::HardError);
+    world.options.applies(LiveRule::CompleteRecovery)
+        && world.rscs[rid].must_stop_on.contains(&nid)
+        && world.constraints.bans.iter().any(|it| (it.rid, it.nid, it.reason) == ban)
 }
 
 /// Reschedules a monitor whose failure has expired, even if the resource is blocked or about to move. The move may be

@@ -1,15 +1,19 @@
 //! Runs a range of seeds and prints those that fail or differ, or minimises one document.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Parser;
+use rota_policy_fuzz::admission::check_admission;
 use rota_policy_fuzz::compare;
 use rota_policy_fuzz::generate::random_cib;
+use rota_policy_fuzz::graph::{ActionGraph, Agreement};
 use rota_policy_fuzz::invariants::{Outcome, check_invariants};
 use rota_policy_fuzz::recorded_suite;
 use rota_policy_fuzz::reduce::reduce;
+use rota_policy_fuzz::reference::ReferenceScheduler;
 use rota_policy_fuzz::xml::Element;
 
 /// Random CIBs: planned, checked, executed, compared.
@@ -24,6 +28,15 @@ struct Args {
     /// Compare with this program.
     #[arg(long, num_args = 0..=1, default_missing_value = "crm_simulate")]
     compare: Option<String>,
+    /// Compare whole graphs, with all orderings, instead of reports. With --suite, they are read from exp/.
+    #[arg(long, conflicts_with = "trial")]
+    graphs: bool,
+    /// Keep the graphs of the other program in this directory.
+    #[arg(long, requires = "graphs")]
+    cache: Option<PathBuf>,
+    /// Replay each transition through the admission check.
+    #[arg(long, conflicts_with_all = ["graphs", "compare", "trial"])]
+    admission: bool,
     /// One line a seed that differs, without the texts.
     #[arg(long)]
     brief: bool,
@@ -54,8 +67,88 @@ struct Args {
     output: PathBuf,
 }
 
+impl Args {
+    fn reference(&self) -> anyhow::Result<ReferenceScheduler> {
+        ReferenceScheduler::new(
+            self.compare.as_deref().unwrap_or("crm_simulate"),
+            self.cache.as_deref(),
+        )
+    }
+
+    /// Calls `visit` with the name and document of each selected recorded case or seed.
+    fn for_each_case(
+        &self,
+        mut visit: impl FnMut(&str, &str) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let Some(suite) = &self.suite else {
+            let mut seeds = self.from..self.from + self.seeds;
+            return seeds.try_for_each(|seed| visit(&seed.to_string(), &random_cib(seed).to_xml()));
+        };
+        recorded_suite::case_names(suite, &self.case)?.iter().try_for_each(|name| {
+            visit(name, &std::fs::read_to_string(suite.join(format!("xml/{name}.xml")))?)
+        })
+    }
+}
+
+/// Compares the graph of each case with the one that `reference` returns for its name and document.
+fn compare_graphs(
+    args: &Args,
+    reference: impl Fn(&str, &str) -> anyhow::Result<ActionGraph>,
+) -> anyhow::Result<bool> {
+    let (mut counts, mut errors) = (BTreeMap::<Agreement, usize>::new(), 0);
+    args.for_each_case(|name, text| {
+        match reference(name, text) {
+            Ok(theirs) => {
+                let result = ActionGraph::plan(text)?.compare(&theirs);
+                *counts.entry(result.agreement).or_default() += 1;
+                if result.agreement != Agreement::Identical {
+                    print!(
+                        "{name}: {}\n{}",
+                        result.kind,
+                        if args.brief { "" } else { &result.details }
+                    );
+                }
+            }
+            Err(error) => {
+                println!("{name}: {error:#}");
+                errors += 1;
+            }
+        }
+        Ok(())
+    })?;
+    println!("{counts:?}, {errors} without a reference graph");
+    Ok(errors == 0 && counts.keys().all(|it| *it == Agreement::Identical))
+}
+
+fn replay_cases(args: &Args) -> anyhow::Result<bool> {
+    let (mut transitions, mut operations, mut refused) = (0, 0, 0);
+    args.for_each_case(|name, text| {
+        let report = check_admission(text)?;
+        transitions += 1;
+        operations += report.operations;
+        if let Some(refusal) = report.refusal {
+            println!("{name}: {refusal}");
+            refused += 1;
+        }
+        Ok(())
+    })?;
+    println!(
+        "{transitions} transitions, {operations} operations, {refused} transitions with a refusal"
+    );
+    Ok(refused == 0)
+}
+
 /// The kind and details of a document's failure or difference, if any. A reduction preserves the kind.
 fn find_failure(args: &Args, text: &str) -> anyhow::Result<Option<(String, String)>> {
+    if args.admission {
+        return Ok(check_admission(text)?.refusal.map(|it| ("not admitted".into(), it + "\n")));
+    }
+    if args.graphs {
+        let result = ActionGraph::plan(text)?.compare(&args.reference()?.graph(text)?);
+        return Ok(
+            (result.agreement != Agreement::Identical).then_some((result.kind, result.details))
+        );
+    }
     let outcome = match check_invariants(text) {
         Ok(outcome) => outcome,
         Err(problem) => return Ok(Some((problem.kind(), format!("{problem:?}\n")))),
@@ -152,7 +245,13 @@ fn check_suite(suite: &std::path::Path, prefix: &str) -> anyhow::Result<bool> {
 
 fn run(args: &Args) -> anyhow::Result<bool> {
     if let Some(suite) = &args.suite {
-        return if args.trial {
+        return if args.admission {
+            replay_cases(args)
+        } else if args.graphs {
+            compare_graphs(args, |name, _| {
+                ActionGraph::parse(&std::fs::read_to_string(suite.join(format!("exp/{name}.exp")))?)
+            })
+        } else if args.trial {
             check_suite(suite, &args.case)
         } else {
             compare_suite(suite, &args.case)
@@ -176,7 +275,11 @@ fn run(args: &Args) -> anyhow::Result<bool> {
         }
         return Ok(found.is_none());
     }
-    run_seeds(args)
+    if args.graphs {
+        let reference = args.reference()?;
+        return compare_graphs(args, |_, text| reference.graph(text));
+    }
+    if args.admission { replay_cases(args) } else { run_seeds(args) }
 }
 
 fn main() -> ExitCode {

@@ -59,3 +59,5 @@ pub const INHERIT_REASON: OrderFlags = OrderFlags(1 << 10);
 pub const NOT_IN_GRAPH: OrderFlags = OrderFlags(1 << 11);
 /// The ordering comes from a configured constraint.
 pub const CONSTRAINT: OrderFlags = OrderFlags(1 << 12);
+/// Like `ORDER`, but among the first orderings to be dropped from a cycle.
+pub const ADVISORY: OrderFlags = OrderFlags(1 << 13);

@@ -208,6 +208,13 @@ pub(crate) struct DraftAction {
     pub never_runnable: bool,
 }
 
+impl DraftAction {
+    /// Whether this notification or pseudo-action precedes the clone action that it belongs to.
+    pub fn is_pre_notification(&self) -> bool {
+        self.name.contains("pre_notify")
+    }
+}
+
 /// All actions and orderings.
 #[derive(Default)]
 pub(crate) struct Actions {

@@ -1,5 +1,6 @@
 //! Pseudo-actions of groups and clones, which represent the actions of their members or instances.
 
+use rota_cib::constraint::Role;
 use rota_ids::OpKind;
 use rustc_hash::FxHashSet;
 
@@ -158,6 +159,26 @@ pub(super) fn create_clone_actions(
         acts.order(demoted, promote, edge::ORDER);
         acts.order(demoted, start, edge::ORDER);
         acts.order(demoted, stop, edge::ORDER);
+        block_surplus_promotions(world, acts, rid);
+    }
+}
+
+/// A healthy instance stays promoted beside a blocked one, even above `promoted-max`. If it restarts, it is not promoted
+/// again.
+fn block_surplus_promotions(world: &Assignment<'_>, acts: &mut Actions, clone: ResourceIdx) {
+    let rsc = &world.rscs[clone];
+    let promoted =
+        rsc.children.iter().filter(|&&it| world.placement[it].next_role == Some(Role::Promoted));
+    if rsc.clone_conf().is_none_or(|conf| promoted.count() <= conf.promoted_max) {
+        return;
+    }
+    let leaves = world.leaves(clone);
+    for &blocked in leaves.iter().filter(|&&it| world.rscs[it].is_blocked()) {
+        let promotions: Vec<ActionIdx> =
+            leaves.iter().flat_map(|&it| acts.find_all(it, ActionKind::Promote)).collect();
+        for demote in acts.find_all(blocked, ActionKind::Demote) {
+            promotions.iter().for_each(|&it| acts.order(demote, it, edge::BLOCKS_IF_REQUIRED));
+        }
     }
 }
 
@@ -214,7 +235,8 @@ pub(crate) fn order_clone_after_members(acts: &mut Actions) {
         for &member in
             unfinished.flat_map(|group| &group.members).filter(|&&it| acts.is_scheduled(it))
         {
-            pairs.extend(clone.mirrored_by.iter().map(|&done| (member, done)));
+            let ends = clone.mirrored_by.iter().filter(|&&it| !acts.acts[it].is_pre_notification());
+            pairs.extend(ends.map(|&done| (member, done)));
         }
     }
     pairs.into_iter().for_each(|(member, done)| acts.order(member, done, edge::ORDER));

@@ -103,6 +103,7 @@ pub(super) fn order_anti_colocations(world: &Assignment<'_>, acts: &mut Actions)
         for ((leaving, role), (arriving, other_role)) in
             [(primary, dependent), (dependent, primary)]
         {
+            order_collective_after_stop(world, acts, leaving, (arriving, other_role));
             let gone: &[ActionKind] = match role {
                 Some(Role::Unpromoted) => &[ActionKind::Stopped, ActionKind::Promoted],
                 Some(Role::Promoted) => &[ActionKind::Demoted],
@@ -138,6 +139,24 @@ pub(super) fn order_anti_colocations(world: &Assignment<'_>, acts: &mut Actions)
                     }
                 }
             }
+        }
+    }
+}
+
+/// Orders a group's or clone's entry into a role after the stop of an anti-colocated primitive.
+fn order_collective_after_stop(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    leaving: ResourceIdx,
+    (arriving, role): (ResourceIdx, Option<Role>),
+) {
+    if !world.rscs[leaving].is_primitive() || world.rscs[arriving].is_primitive() {
+        return;
+    }
+    let entry = if role == Some(Role::Promoted) { ActionKind::Promote } else { ActionKind::Start };
+    for stop in acts.find_all(leaving, ActionKind::Stop) {
+        for then in acts.find_all(arriving, entry) {
+            acts.order(stop, then, edge::ADVISORY);
         }
     }
 }
