@@ -67,12 +67,16 @@ impl Sources<'_> {
         let mut report = match self.controller {
             Some(controller) => {
                 let jobs = self.fencing.jobs().map(|job| {
-                    self.expiry
+                    let mut pending = self
+                        .expiry
                         .progress(&job, cx)
-                        .unwrap_or_else(|| fencing::progress(job.target.clone(), &job.phase))
+                        .unwrap_or_else(|| fencing::progress(job.target.clone(), &job.phase));
+                    if let Some(cause) = self.fencing.cause(job.target) {
+                        pending.phase = format!("{} (cause: {cause})", pending.phase).into();
+                    }
+                    pending
                 });
-                let fencing =
-                    jobs.chain(self.fencing.waiting_requests(controller, &cx.state)).collect();
+                let fencing = jobs.chain(self.fencing.waiting_requests()).collect();
                 PendingActions { fencing, ..controller.pending_actions(&cx.state) }
             }
             None => received.pending_actions().clone(),

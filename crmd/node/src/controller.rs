@@ -31,6 +31,8 @@ use std::collections::BTreeSet;
 
 use rota_cib::zone::Zone;
 use rota_executor::action_request::{ActionRequest, FencingToken};
+use rota_fencing::FenceCause;
+use rota_fencing::gate::Gate;
 use rota_ids::{Moment, NodeId, NodeName, Term, Text};
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, FenceAction, Task};
@@ -237,9 +239,24 @@ impl Controller {
         self.fencing.scheduled().contains(target)
     }
 
-    /// The nodes that may lose power at any moment.
-    pub(crate) fn fencing_targets(&self) -> impl Iterator<Item = &NodeName> {
-        self.fencing.iter()
+    /// The gate, with the fencing that is in progress.
+    pub(crate) fn fencing_gate(&self, state: &ClusterState) -> Gate {
+        self.fencing.gate(&self.health, state)
+    }
+
+    /// Why the current transition fences a node.
+    pub(crate) fn fencing_cause(&self, target: &NodeName, state: &ClusterState) -> FenceCause {
+        self.fencing.cause(target, state)
+    }
+
+    /// Records that the gate has admitted a power-off, which is in progress even if earlier attempts failed.
+    pub(crate) fn fencing_admitted(&mut self, target: &NodeName) {
+        self.health.fencing_failed.remove(target);
+    }
+
+    /// Holds back other fencing until a power-off by the previous DC would have taken effect.
+    pub(crate) fn inherit_fencing(&mut self, state: &ClusterState, now: Now) {
+        self.fencing.inherit(state, now.moment);
     }
 
     /// Whether the cluster is known to keep quorum without this member.

@@ -3,6 +3,7 @@
 //! Every node runs [`devices`] and keeps the queue of [`manual`] requests. The DC also runs [`jobs`] and
 //! [`unfencing`]. In a pair, [`two_node`] and [`restart`] decide when one node may continue alone.
 
+mod admission;
 pub mod configured;
 mod confirmation;
 mod device_requests;
@@ -13,6 +14,7 @@ mod node_names;
 mod power_on;
 mod progress;
 mod restart;
+mod results;
 mod targets;
 mod two_node;
 mod unfencing;
@@ -22,7 +24,7 @@ use std::collections::BTreeSet;
 
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::two_node::LogState;
-use rota_fencing::{AttemptId, Event, FenceGoal, Fencer, Proof, Reply, Verdict};
+use rota_fencing::{AttemptId, Event, FenceCause, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
 use rota_replica::{LogIndex, LogStore};
 use rota_status::PendingFencing;
@@ -49,6 +51,7 @@ pub(crate) use manual::request_entry;
 pub use power_on::SavedPowerOns;
 pub use progress::progress;
 pub(crate) use restart::{AwaitedPeer, WaitReason};
+pub(crate) use results::uncommitted_proof;
 
 /// An event for [`Fencing::step`].
 pub(crate) enum Input<'a> {
@@ -58,6 +61,8 @@ pub(crate) enum Input<'a> {
     AdvanceRace,
     /// Performs all due fencing work other than the restart check and the two-node race.
     Advance,
+    /// Retries failed jobs. This follows the controller's turn, so that retries cannot starve a recovery.
+    Retry,
     /// Raft has a new leader. `dc_term` is the term in which this node is the DC.
     LeaderChanged { leader: Option<NodeId>, dc_term: Option<Term> },
     /// The Raft log is applied up to this index.
@@ -148,6 +153,7 @@ impl Fencing {
             Input::AdvanceRestartCheck => self.restart.advance(cx, devices, two_node),
             Input::AdvanceRace => two_node.advance(cx, devices, deps.health, deps.shutdown),
             Input::Advance => self.advance(cx, deps),
+            Input::Retry => self.retry_failed(cx, deps),
             Input::LeaderChanged { leader, dc_term } => {
                 two_node.leader_changed(leader);
                 self.change_phase(dc_term, cx, deps);
@@ -170,9 +176,6 @@ impl Fencing {
             }
             Input::Scheduled { target, action, delay_s } => {
                 let Some(mut dc) = self.dc_parts(cx, deps) else { return };
-                if action != FenceAction::On {
-                    dc.manual.suspend_failing(&target, dc.jobs, &mut dc.context);
-                }
                 dc.jobs.start_scheduled(target, action, delay_s, &mut dc.context);
             }
             Input::ScheduledTargets(targets) => {
@@ -249,14 +252,21 @@ impl Fencing {
     }
 
     /// The manual requests that wait on this DC, for the status.
-    pub fn waiting_requests(
-        &self,
-        controller: &Controller,
-        state: &ClusterState,
-    ) -> Vec<PendingFencing> {
-        self.dc_jobs()
-            .map(|jobs| self.manual.waiting_requests(jobs, controller, state))
-            .unwrap_or_default()
+    pub fn waiting_requests(&self) -> Vec<PendingFencing> {
+        self.manual.waiting_requests()
+    }
+
+    /// The cause of a running job.
+    pub fn cause(&self, target: &NodeName) -> Option<&FenceCause> {
+        self.dc_jobs()?.cause(target)
+    }
+
+    /// Tells the peers about power-offs that have cost the quorum, so that they can answer their clients.
+    pub fn publish_power_offs(&mut self, cx: &Context<impl LogStore>, health: &mut ReplicaHealth) {
+        let power_offs = self.devices.uncommitted_power_offs(cx);
+        if health.own_status().power_offs != power_offs {
+            health.update_status(|own| own.power_offs = power_offs);
+        }
     }
 
     /// Whether a two-node fence race is under way. Resources stay up without quorum, since the peer must fence first.
@@ -329,6 +339,7 @@ impl Fencing {
         self.devices.drop_requests_to_peers();
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             dc.jobs.load_committed_state(&mut dc.context);
+            dc.context.controller.inherit_fencing(&dc.context.cx.state, dc.context.cx.now);
             dc.manual.take_over(&dc.context.cx.state);
             dc.manual.advance(dc.jobs, &mut dc.context);
         }
@@ -351,6 +362,12 @@ impl Fencing {
         self.unfencing.advance(controller, cx, &mut self.devices);
         if let Some(controller) = controller {
             self.devices.resend_requests(controller.fencing_token(&cx.state), cx);
+        }
+    }
+
+    fn retry_failed(&mut self, cx: &mut Context<impl LogStore>, deps: &mut Dependencies<'_>) {
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            admission::retry_failed(dc.jobs, dc.manual, &mut dc.context);
         }
     }
 
@@ -393,7 +410,9 @@ impl Fencing {
                         // Trust the target's fence devices again: the administrator may have corrected their wiring.
                         self.two_node.trust_devices_of(target);
                     }
-                    self.manual.enqueue(target, request.clone(), origin, &cx.state);
+                    let jobs =
+                        if let Phase::Dc(_, jobs) = &self.phase { Some(&**jobs) } else { None };
+                    self.manual.enqueue(target, request.clone(), origin, jobs, &cx.state);
                 }
                 self.manual.drop_completed(&cx.state);
                 if let Some(mut dc) = self.dc_parts(cx, deps) {

@@ -1,5 +1,8 @@
 //! The log entries and client requests of feature level 33.
 
+use rota_fencing::{
+    DeviceId, DeviceProof, FenceCause, FenceGoal, History, HistoryEntry, Outcome, Proof,
+};
 use rota_ids::{Moment, NodeId};
 use rota_node::entry::{Entry, ProposalId};
 use rota_node::extension::{ConfirmStopped, ExtendedProposal, Extension};
@@ -36,4 +39,31 @@ fn an_extension_is_refused_before_the_upgrade_is_finalized() {
     });
     assert!(refusal.unwrap().contains("rota upgrade finalize"));
     assert_eq!(cluster.last_log_index(), before);
+}
+
+#[test]
+fn the_fencing_history_keeps_its_encoding_until_it_has_a_cause() {
+    let mut entry = HistoryEntry::cancelled(
+        "n2".into(),
+        Some(incarnation(u64::MAX)),
+        FenceGoal::Off,
+        "root".into(),
+    );
+    let mut history = History::default();
+    history.push(NOW, entry.clone());
+    let device = DeviceProof {
+        device: DeviceId("bmc".into()),
+        agent: "fence_ipmilan".into(),
+        executor: NodeId(1),
+        how: "off".into(),
+    };
+    entry.outcome = Outcome::Proven(Proof::PoweredOff { devices: vec![device] });
+    history.push(NOW, entry.clone());
+    let released = rmp_serde::to_vec_named(&Vec::from_iter(history.iter())).unwrap();
+    assert_eq!(rmp_serde::to_vec_named(&history).unwrap(), released);
+    for cause in [FenceCause::NodeLost, FenceCause::Manual("root".into())] {
+        history.push_with_cause(NOW, entry.clone(), Some(cause));
+    }
+    let bytes = rmp_serde::to_vec_named(&history).unwrap();
+    assert_eq!(rmp_serde::from_slice::<History>(&bytes).unwrap(), history);
 }

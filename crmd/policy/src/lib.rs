@@ -39,7 +39,7 @@ pub use current_state::{
 };
 pub use graph::agent_params;
 pub use history::multiple_active::failure_to_count;
-pub use limits::{ConfiguredLimits, ResourceLimits};
+pub use limits::{ConfiguredLimits, FenceTrigger, ResourceLimits};
 pub use options::{Options, Semantics};
 pub use plan::{InstancePlacement, Plan, plan, plan_live, plan_since, plan_with_limits};
 pub use relevant_attributes::depends_on_attribute;

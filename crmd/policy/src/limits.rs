@@ -18,6 +18,19 @@ pub struct ConfiguredLimits {
     node_positions: BTreeMap<Text, usize>,
     /// The definitions in use that the configuration no longer has, by instance, node and digest.
     retired: BTreeMap<(Text, Text, Text), DefinitionStatus>,
+    fence_triggers: BTreeMap<Text, FenceTrigger>,
+}
+
+/// Why the scheduler fences a node even if it is online.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FenceTrigger {
+    /// An action of this resource has failed.
+    Failure(Text),
+    /// This ticket was lost.
+    Ticket(Text),
+    /// The node's `terminate` attribute is set.
+    Attribute,
 }
 
 /// The limits of a primitive, or of one instance of a globally unique clone.
@@ -53,7 +66,20 @@ impl ConfiguredLimits {
         let retired = world.retired_definitions.iter().map(|(it, status)| {
             ((it.instance.clone(), it.node.clone(), it.digest.clone()), *status)
         });
-        Self { by_resource, node_positions: names.zip(0..).collect(), retired: retired.collect() }
+        let triggers = nodes.iter().filter_map(|&nid| {
+            Some((world.nodes[nid].name.clone(), world.presence[nid].fence_trigger.clone()?))
+        });
+        Self {
+            by_resource,
+            node_positions: names.zip(0..).collect(),
+            retired: retired.collect(),
+            fence_triggers: triggers.collect(),
+        }
+    }
+
+    /// The nodes that this scheduler run fences for a reason other than their loss.
+    pub const fn fence_triggers(&self) -> &BTreeMap<Text, FenceTrigger> {
+        &self.fence_triggers
     }
 
     /// The names and nodes of the instances that may be running with a deleted or superseded definition.

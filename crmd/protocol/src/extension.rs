@@ -3,6 +3,8 @@
 //! [`Entry`] and [`Proposal`] are released and exhaustive, so new data is logged as an [`Extension`], in an additional
 //! field of the encoded proposal. A proposal without one is encoded as before.
 
+pub use rota_fencing::FenceCause;
+use rota_fencing::HistoryEntry;
 use rota_ids::{NodeName, Text, WallTime};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -21,6 +23,8 @@ pub enum Extension {
     ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.
     ConfirmStopped(ConfirmStopped),
+    /// An entry for the fencing history, with its cause.
+    FencingResult(Box<HistoryEntry>, FenceCause),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.
@@ -73,8 +77,13 @@ impl From<Entry> for ExtendedEntry {
 
 impl From<Extension> for ExtendedEntry {
     fn from(extension: Extension) -> Self {
-        let why = format!("this entry needs feature level {}", extension.level()).into();
-        Self { base: Entry::Rejected { why }, extension: Some(extension) }
+        let base = match &extension {
+            Extension::FencingResult(result, _) => Entry::FencingNote(HistoryEntry::clone(result)),
+            other => Entry::Rejected {
+                why: format!("this entry needs feature level {}", other.level()).into(),
+            },
+        };
+        Self { base, extension: Some(extension) }
     }
 }
 

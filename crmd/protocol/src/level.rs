@@ -129,7 +129,8 @@ pub const INSTANCE_TABLE: u32 = 31;
 /// From this feature level on, remote nodes, guest nodes and bundles that contain a resource can be configured.
 pub const REMOTES: u32 = 32;
 
-/// From this feature level on, a log entry can carry an [`Extension`].
+/// From this feature level on, a log entry can carry an [`Extension`], and the limit on fencing for failed stops ends
+/// with its resource.
 pub const EXTENSIBLE_ENTRIES: u32 = 33;
 
 /// From this feature level on, changed parameters are validated before a restart, a rejected probe is repeated once its
@@ -147,9 +148,10 @@ impl Extension {
     /// The lowest feature level that can apply this extension.
     pub const fn level(&self) -> u32 {
         match self {
-            Self::RequestedBy(_) | Self::ApiToken(..) | Self::ConfirmStopped(_) => {
-                EXTENSIBLE_ENTRIES
-            }
+            Self::RequestedBy(_)
+            | Self::ApiToken(..)
+            | Self::ConfirmStopped(_)
+            | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
         }
     }
 }

@@ -203,6 +203,9 @@ pub struct ReplicaStatus {
     /// The health of the sender's disk.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk: DiskReport,
+    /// The power-offs that devices have recently confirmed to the sender, while it has no majority to commit them.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub power_offs: Vec<(NodeName, Incarnation, rota_fencing::DeviceProof)>,
 }
 
 impl ReplicaStatus {
@@ -219,6 +222,7 @@ impl ReplicaStatus {
             disk_stalled: false,
             recovery_overdue: false,
             disk: DiskReport::default(),
+            power_offs: Vec::new(),
         }
     }
 }

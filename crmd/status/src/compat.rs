@@ -39,6 +39,7 @@ impl Conditions {
                 .cloned()
                 .collect(),
             failed_fencing_indices: failed.map(|(index, _)| index).collect(),
+            ..Self::default()
         }
     }
 }

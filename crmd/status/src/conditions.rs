@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::NodeName;
+use rota_ids::{NodeName, Text};
+use rota_protocol::extension::FenceCause;
 use serde::{Deserialize, Serialize};
 
 /// Structured data that [`crate::StatusReport`] holds only as text, because that type cannot gain fields.
@@ -20,9 +21,26 @@ pub struct Conditions {
     pub warned_nodes: BTreeSet<NodeName>,
     /// The entries of the fencing history in which all devices failed.
     pub failed_fencing_indices: BTreeSet<usize>,
+    /// The resources whose failed stops have caused fencing since their last cleanup.
+    pub fencing_limited: BTreeSet<Text>,
+    /// The cause of each entry of the fencing history. Too large for gRPC metadata; see [`Self::extend_report`].
+    #[serde(skip)]
+    pub fencing_causes: Vec<Option<FenceCause>>,
 }
 
 impl Conditions {
     /// The gRPC metadata key under which a status reply carries the conditions, as JSON.
     pub const METADATA_KEY: &str = "rota-conditions-bin";
+
+    /// The report with the additional fields of its JSON form.
+    pub fn extend_report<'a>(&'a self, report: &'a crate::StatusReport) -> impl Serialize {
+        ExtendedReport { report, fencing_causes: &self.fencing_causes }
+    }
+}
+
+#[derive(Serialize)]
+struct ExtendedReport<'a> {
+    #[serde(flatten)]
+    report: &'a crate::StatusReport,
+    fencing_causes: &'a [Option<FenceCause>],
 }

@@ -42,6 +42,8 @@ pub struct JobContext<'a> {
     pub(crate) wrong_targets: &'a mut WrongTargetTracker,
     /// The nodes whose power-off is in progress.
     pub(crate) fence_targets: BTreeSet<NodeId>,
+    /// Whether a job whose devices have all failed may start its next round.
+    pub(crate) may_retry: bool,
     /// The number of actions running on each device, to enforce `pcmk_action_limit`.
     pub busy: BTreeMap<DeviceId, u32>,
     /// The next attempt's number.

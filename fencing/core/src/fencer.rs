@@ -178,6 +178,7 @@ pub struct Fencer {
     /// for an earlier incarnation, which must not power the host on.
     held_off_nodes: BTreeSet<NodeName>,
     wrong_targets: WrongTargetTracker,
+    may_retry: bool,
 }
 
 impl Fencer {
@@ -197,7 +198,22 @@ impl Fencer {
             last_verdicts: BTreeMap::new(),
             held_off_nodes: BTreeSet::new(),
             wrong_targets: WrongTargetTracker::default(),
+            may_retry: true,
         }
+    }
+
+    /// Makes failed jobs wait for [`Self::retry`], so that the caller can pass each retry through the [`crate::gate`].
+    #[must_use]
+    pub fn with_gated_retries(self) -> Self {
+        Self { may_retry: false, ..self }
+    }
+
+    /// Starts the next round of a job whose devices have all failed, if it is due.
+    pub fn retry(&mut self, now: Moment, target: &NodeName, effects: &mut Vec<Effect>) {
+        let (before, may_retry) = (effects.len(), std::mem::replace(&mut self.may_retry, true));
+        self.step_job(target, now, JobEvent::Woken, effects);
+        self.may_retry = may_retry;
+        self.record_outcomes(&effects[before..]);
     }
 
     /// Handles one event and appends the resulting effects, in execution order.
@@ -397,6 +413,7 @@ impl Fencer {
             |node: &&Executor| self.jobs.get(&node.name).is_some_and(FencingJob::is_powering_off);
         let mut context = JobContext {
             fence_targets: self.executors.iter().filter(is_target).map(|node| node.id).collect(),
+            may_retry: self.may_retry,
             local: self.local_node,
             devices: &self.devices,
             topology: &self.topology,

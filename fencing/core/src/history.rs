@@ -6,6 +6,7 @@ use std::time::Duration;
 use rota_ids::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+use crate::cause::FenceCause;
 use crate::compat::{CANCELLED_REASON, is_manual_cancellation};
 use crate::limits::HISTORY_ENTRIES_MAX;
 use crate::proof::Proof;
@@ -92,14 +93,23 @@ pub struct TimestampedEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct History {
-    entries: VecDeque<TimestampedEntry>,
+    entries: VecDeque<StoredEntry>,
+}
+
+/// Without a cause, this is encoded like a [`TimestampedEntry`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct StoredEntry {
+    #[serde(flatten)]
+    recorded: TimestampedEntry,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cause: Option<FenceCause>,
 }
 
 impl History {
     /// Whether the entry repeats the target's last one: another fencing failure for the same incarnation, or another
     /// requested power-on.
     pub fn repeats_last(&self, entry: &HistoryEntry) -> bool {
-        let last = self.entries.iter().rev().find(|e| e.entry.target == entry.target);
+        let last = self.iter().rev().find(|e| e.entry.target == entry.target);
         let is_same = |last: &TimestampedEntry| match entry.outcome {
             Outcome::Exhausted { .. } => {
                 matches!(last.entry.outcome, Outcome::Exhausted { .. })
@@ -115,19 +125,32 @@ impl History {
 
     /// Adds an entry, or replaces the one that it repeats. Drops the oldest entry if the history is full.
     pub fn push(&mut self, at: WallTime, entry: HistoryEntry) {
-        if self.repeats_last(&entry)
-            && let Some(last) =
-                self.entries.iter_mut().rev().find(|e| e.entry.target == entry.target)
-        {
-            *last = TimestampedEntry { at, entry };
-            return;
+        self.push_with_cause(at, entry, None);
+    }
+
+    /// Like [`Self::push`], with the cause of the fencing.
+    pub fn push_with_cause(
+        &mut self,
+        at: WallTime,
+        entry: HistoryEntry,
+        cause: Option<FenceCause>,
+    ) {
+        let last = self.entries.iter().rposition(|it| it.recorded.entry.target == entry.target);
+        let repeated = last.filter(|_| self.repeats_last(&entry));
+        let stored = StoredEntry { recorded: TimestampedEntry { at, entry }, cause };
+        match repeated {
+            Some(index) => self.entries[index] = stored,
+            None => self.append_stored(stored),
         }
-        self.append(at, entry);
     }
 
     /// Adds an entry even if it repeats the previous one.
     pub fn append(&mut self, at: WallTime, entry: HistoryEntry) {
-        self.entries.push_back(TimestampedEntry { at, entry });
+        self.append_stored(StoredEntry { recorded: TimestampedEntry { at, entry }, cause: None });
+    }
+
+    fn append_stored(&mut self, stored: StoredEntry) {
+        self.entries.push_back(stored);
         while self.entries.len() > HISTORY_ENTRIES_MAX {
             self.entries.pop_front();
         }
@@ -135,13 +158,18 @@ impl History {
 
     /// The entries, oldest first.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &TimestampedEntry> {
-        self.entries.iter()
+        self.entries.iter().map(|it| &it.recorded)
+    }
+
+    /// The cause of each entry of [`Self::iter`], if one was recorded.
+    pub fn causes(&self) -> impl Iterator<Item = Option<&FenceCause>> {
+        self.entries.iter().map(|it| it.cause.as_ref())
     }
 
     /// Removes the entries of one node, or all.
     pub fn clear(&mut self, target: Option<&NodeName>) {
         match target {
-            Some(target) => self.entries.retain(|e| e.entry.target != *target),
+            Some(target) => self.entries.retain(|e| e.recorded.entry.target != *target),
             None => self.entries.clear(),
         }
     }

@@ -144,13 +144,16 @@ impl FencingJob {
             (Delaying { level, until }, Woken) if now >= *until => {
                 self.enter_trying(*level, now, context, effects);
             }
-            (Exhausted { retry_at }, Woken) if now >= *retry_at => {
+            (Exhausted { retry_at }, Woken) if now >= *retry_at && context.may_retry => {
                 self.start_round(now, context, effects);
             }
             (Trying { .. }, Woken | Changed) => self.drive_power_off(now, context, effects),
             (TurningOn { .. }, Woken | Changed) => self.drive_power_on(now, context, effects),
             // Retry at once: the changed devices or nodes may succeed where the previous ones failed.
-            (Exhausted { .. }, Changed) => self.start_round(now, context, effects),
+            (Exhausted { .. }, Changed) if context.may_retry => {
+                self.start_round(now, context, effects)
+            }
+            (Exhausted { .. }, Changed) => self.state = Exhausted { retry_at: now },
             // Ignore early wake-ups. A delayed job reads the devices when its delay ends.
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
 

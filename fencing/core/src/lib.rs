@@ -13,6 +13,7 @@
 
 pub mod agents;
 pub mod arp_check;
+mod cause;
 mod compat;
 pub mod config;
 pub mod coverage;
@@ -20,6 +21,7 @@ mod device;
 mod device_task;
 mod executors;
 mod fencer;
+pub mod gate;
 mod history;
 mod job;
 mod level_order;
@@ -36,6 +38,7 @@ pub mod two_node;
 mod wrong_target;
 
 pub use crate::compat::root_aliases::*;
+pub use cause::FenceCause;
 pub use compat::duration;
 pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
 pub use device_task::{AttemptId, JobContext};

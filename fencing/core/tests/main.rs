@@ -5,6 +5,7 @@
 
 mod common;
 mod coverage;
+mod gate_model;
 mod job_scenarios;
 mod multi_host;
 mod special_agents;

@@ -42,6 +42,7 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
         .filter(|_| !is_refresh);
     warnings.iter().for_each(|warning| eprintln!("{TOOL_NAME}: {warning}"));
     let lost = UnfencedNodes::from_cib(&cib, now());
+    let limited = fencing_limited(source);
     let mut count = 0;
     for state in cib.status.nodes.iter().filter(|s| node.as_ref().is_none_or(|id| s.id == *id)) {
         let is_protected =
@@ -59,7 +60,9 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
             eprintln!("{reason}");
         }
         // Without a resource name, a cleanup covers only failed resources.
-        let counts = |id: &&Text| has_history(state, id, !is_refresh && named.is_none());
+        let counts = |id: &&Text| {
+            limited.contains(*id) || has_history(state, id, !is_refresh && named.is_none())
+        };
         for resource in targets.iter().filter(counts) {
             count += 1;
             clear_history(source, state, resource, &filter)?;
@@ -79,6 +82,12 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
         eprintln!("{TOOL_NAME}: there is nothing to clean up");
     }
     Ok(())
+}
+
+/// The resources whose failed stop has caused fencing. The fencing has erased that failure from the CIB.
+fn fencing_limited(source: &mut CibSource) -> BTreeSet<Text> {
+    let status = source.client().and_then(|client| client.status_and_conditions().ok());
+    status.map(|(_, conditions)| conditions.fencing_limited).unwrap_or_default()
 }
 
 fn has_history(state: &NodeState, resource: &str, only_failed: bool) -> bool {

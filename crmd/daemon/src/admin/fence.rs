@@ -46,7 +46,7 @@ impl FenceWaiter {
         Ok(Self { target, goal, prior_history })
     }
 
-    /// Waits until the fencing result is committed. `local_node` is this node's name.
+    /// Waits until the fencing result is committed, or cannot be for lack of quorum. `local_node` is this node's name.
     pub async fn wait(
         &self,
         inputs: &InputSender,
@@ -56,6 +56,9 @@ impl FenceWaiter {
         let deadline = tokio::time::Instant::now() + timeout;
         let local_node = NodeName::from(local_node);
         loop {
+            if let Some(message) = self.uncommitted_success(inputs).await {
+                return Ok(FenceReply { done: true, message });
+            }
             let snapshot =
                 inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
             let is_pending = snapshot.state.fence_request(&self.target).is_some();
@@ -85,6 +88,14 @@ impl FenceWaiter {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+    }
+
+    async fn uncommitted_success(&self, inputs: &InputSender) -> Option<String> {
+        let target = self.target.clone();
+        let query = inputs.query(move |node| {
+            Some(node.state().describe_fencing_proof(&node.uncommitted_fencing(&target)?))
+        });
+        Some(format!("fenced: {}; the cluster has lost quorum", query.await??))
     }
 
     /// Whether a finished request succeeded. Off and reboot finish only by success or cancellation;

@@ -181,7 +181,9 @@ pub fn encode_reply(
     report: &StatusReport,
     conditions: &Conditions,
 ) -> serde_json::Result<Response<StatusReply>> {
-    let mut reply = Response::new(StatusReply { json: serde_json::to_string(report)? });
+    let mut reply = Response::new(StatusReply {
+        json: serde_json::to_string(&conditions.extend_report(report))?,
+    });
     let conditions = MetadataValue::from_bytes(&serde_json::to_vec(conditions)?);
     reply.metadata_mut().insert_bin(Conditions::METADATA_KEY, conditions);
     Ok(reply)

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use rota_executor::action_request::{ActionRequest, RequestedAction};
 use rota_executor::notifications::PostNotifications;
-use rota_ids::{NodeName, OpKind, Text};
+use rota_ids::{OpKind, Text};
 use rota_transition::executor::{Effect as Step, Input as StepInput};
 use rota_transition::{AbortReason, Action, ActionId, Executor, FenceAction, ResourceOp, Task};
 
@@ -60,6 +60,7 @@ impl Controller {
             return;
         };
         if let Some(limits) = result.lately.configured_limits.take() {
+            self.fencing.set_triggers(limits.fence_triggers());
             self.dispatcher.set_limits(limits);
         }
         self.requests.release_probes(self.transition_number());
@@ -251,7 +252,7 @@ impl Controller {
             Task::Fence { action: FenceAction::On, .. } => return,
             Task::Fence { target, action, delay_s, .. } => {
                 let (target, action) = (target.clone(), *action);
-                self.schedule_fencing(&target, context);
+                self.fencing.schedule(target.clone());
                 context.wants.push(ControllerRequest::Fence { target, action, delay_s: *delay_s });
                 return;
             }
@@ -280,21 +281,6 @@ impl Controller {
             }
         };
         self.request_action(message, action, action_ref, context);
-    }
-
-    /// Records a fencing target. Cancels retries of other nodes' failed fencing if fencing both them and `target` would
-    /// lose quorum.
-    fn schedule_fencing(&mut self, target: &NodeName, context: &mut ControllerContext<'_>) {
-        self.fencing.schedule(target.clone());
-        let guard = self.quorum_guard(context.state).without_member(target);
-        let must_cancel = |other: &NodeName| {
-            other != target
-                && self.health.fencing_failed.contains(other)
-                && guard.is_needed_for_quorum(other)
-        };
-        if self.fencing.cancel(must_cancel, &self.health, context.now.moment) {
-            context.wants.push(ControllerRequest::FenceOnly(self.fencing.scheduled().clone()));
-        }
     }
 
     fn delete_history(

@@ -1,10 +1,12 @@
-//! Tracks the nodes that are being fenced, and prevents the fencing of live members from breaking quorum.
+//! Tracks the nodes that are being fenced, and collects the facts on which the fencing gate decides.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rota_fencing::HistoryEntry;
+use rota_fencing::gate::{Candidate, Gate};
+use rota_fencing::{FenceCause, HistoryEntry};
 use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_policy::FenceTrigger;
 use rota_replica::Members;
 use rota_transition::{Action, Executor, Task};
 
@@ -26,6 +28,8 @@ pub(super) struct FencingTargets {
     /// A node that was fenced in the current transition. That cleared its failures without an abort, so the scheduler
     /// runs again when the transition completes.
     fenced_in_transition: Option<NodeId>,
+    /// Why the current transition fences nodes that are not lost.
+    triggers: BTreeMap<Text, FenceTrigger>,
 }
 
 impl FencingTargets {
@@ -34,8 +38,44 @@ impl FencingTargets {
     }
 
     /// The nodes that may lose power at any moment.
-    pub fn iter(&self) -> impl Iterator<Item = &NodeName> {
+    fn iter(&self) -> impl Iterator<Item = &NodeName> {
         self.scheduled.iter().chain(&self.manual).chain(self.cancelled_at.keys())
+    }
+
+    /// The gate, with the fencing that is in progress.
+    pub fn gate(&self, health: &MemberHealth, state: &ClusterState) -> Gate {
+        let mut gate = Gate::default();
+        for target in self.iter().filter(|it| !health.fencing_failed.contains(*it)) {
+            let is_online = state.is_online_target(target);
+            // A lost remote node neither votes nor executes fencing, so nothing waits for it.
+            if is_online || state.remote_named(target).is_none() {
+                gate.add_in_progress(target.clone(), is_online);
+            }
+        }
+        gate
+    }
+
+    pub fn set_triggers(&mut self, triggers: &BTreeMap<Text, FenceTrigger>) {
+        self.triggers.clone_from(triggers);
+    }
+
+    /// Why the current transition fences a node.
+    pub fn cause(&self, target: &NodeName, state: &ClusterState) -> FenceCause {
+        match self.triggers.get(&target.0) {
+            Some(FenceTrigger::Failure(resource)) => FenceCause::FailedAction(resource.clone()),
+            Some(FenceTrigger::Ticket(ticket)) => FenceCause::TicketLost(ticket.clone()),
+            Some(FenceTrigger::Attribute) => FenceCause::Attribute,
+            _ if state.node_named(target).is_some_and(|it| state.is_lost(it.id)) => {
+                FenceCause::NodeLost
+            }
+            _ => FenceCause::UnknownState,
+        }
+    }
+
+    /// Records the pending manual requests, for any of which the previous DC may have sent a power-off.
+    pub fn inherit(&mut self, state: &ClusterState, now: Moment) {
+        let pending = state.fence_requests().filter(|(_, it)| it.wish.needs_off());
+        self.cancelled_at.extend(pending.map(|(target, _)| (target.clone(), now)));
     }
 
     pub fn schedule(&mut self, target: NodeName) {
@@ -122,18 +162,22 @@ impl FencingTargets {
         let is_in_progress =
             |target: &&NodeName| online.contains_key(*target) && !failed.contains(*target);
         // The previous DC may already have fenced a lost node that has a failed stop.
-        let unconfirmed = state.lost_with_failed_stop().filter(|lost| !failed.contains(*lost));
+        let mut unconfirmed = state.lost_with_failed_stop().filter(|lost| !failed.contains(*lost));
         let is_leaving = |id: &&NodeId| cib::has_shutdown_request(&state.cib, **id);
         let waiting = executor.into_iter().flat_map(Executor::fencing_waiting);
         let manual_ids = manual.iter().filter(is_in_progress).filter_map(|name| online.get(name));
         let fencing = self.scheduled.iter().chain(manual).filter(is_in_progress);
         QuorumGuard {
-            active_targets: fencing.chain(unconfirmed).cloned().collect(),
-            cancelled_targets: self.cancelled_at.keys().filter(is_in_progress).cloned().collect(),
+            active_targets: fencing.cloned().collect(),
+            gate: self.gate(health, state),
+            predecessor: self
+                .fenced_in_transition
+                .and_then(|id| state.name_of(id))
+                .or_else(|| unconfirmed.next())
+                .cloned(),
             waiting_targets: waiting.filter_map(target).collect(),
             raft_members: Arc::clone(&health.raft_members),
             dc: state.name_of(dc).cloned(),
-            has_fenced_in_transition: self.fenced_in_transition.is_some(),
             excluded_from_quorum: health.lagging.iter().chain(manual_ids).copied().collect(),
             leaving_nodes: live_nodes.values().filter(is_leaving).copied().collect(),
             live_nodes,
@@ -141,12 +185,11 @@ impl FencingTargets {
     }
 }
 
-/// Decides whether live members may be fenced, and in which order.
+/// Determines which members quorum depends on, and passes a transition's fencing through the gate.
 pub(super) struct QuorumGuard {
     /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
     active_targets: BTreeSet<NodeName>,
-    /// Members whose fencing was cancelled, but which may still be powered off.
-    cancelled_targets: BTreeSet<NodeName>,
+    gate: Gate,
     /// Live members whose scheduled fencing has not begun.
     waiting_targets: BTreeSet<NodeName>,
     live_nodes: BTreeMap<NodeName, NodeId>,
@@ -157,18 +200,12 @@ pub(super) struct QuorumGuard {
     /// The Raft configuration. Members beyond the seventh are learners.
     raft_members: Arc<Members>,
     dc: Option<NodeName>,
-    /// Whether the current transition has fenced a node. Further live members then wait for a new transition, so that
-    /// one failed stop does not get two nodes fenced.
-    has_fenced_in_transition: bool,
+    /// A node that the current transition has fenced, or a lost node with a failed stop. Live members then wait for a
+    /// new transition, so that one failed stop does not get two nodes fenced.
+    predecessor: Option<NodeName>,
 }
 
 impl QuorumGuard {
-    /// Returns the quorum guard as it would be after `member` is fenced.
-    pub fn without_member(mut self, member: &NodeName) -> Self {
-        self.live_nodes.remove(member);
-        self
-    }
-
     /// The names of the members that quorum depends on, and of the unreachable members.
     pub fn into_needed_members(mut self, state: &ClusterState) -> BTreeSet<Text> {
         // A node that is being fenced does not count towards quorum.
@@ -204,25 +241,15 @@ impl QuorumGuard {
         !voters.is_empty() && !is_pair && !self.raft_members.is_quorum(remains)
     }
 
-    /// Whether the fencing of a live member must wait: it is needed for quorum, another live member is being fenced or
-    /// was fenced in this transition, or it is the DC and other targets remain. Fencing a lost node never waits.
+    /// Whether the gate delays a fence action. The DC is the last of a transition's targets.
     pub fn must_delay_fencing(&mut self, target: &NodeName) -> bool {
-        if !self.live_nodes.contains_key(target) {
-            return false;
-        }
-        let is_last = self.waiting_targets.iter().all(|other| other == target);
-        let must_delay = self.has_fenced_in_transition
-            || self
-                .active_targets
-                .iter()
-                .chain(&self.cancelled_targets)
-                .any(|other| other != target)
-            || self.is_needed_for_quorum(target)
-            || (self.dc.as_ref() == Some(target) && !is_last);
-        if !must_delay {
-            self.active_targets.insert(target.clone());
-        }
-        must_delay
+        let is_live = self.live_nodes.contains_key(target);
+        let mut request =
+            Candidate::new(target.clone(), is_live, self.is_needed_for_quorum(target));
+        let other = self.waiting_targets.iter().find(|other| *other != target);
+        let before_dc = other.filter(|_| self.dc.as_ref() == Some(target));
+        request.after = self.predecessor.as_ref().or(before_dc).cloned();
+        self.gate.admit(&mut request).is_err()
     }
 }
 
@@ -243,14 +270,14 @@ mod tests {
         };
         QuorumGuard {
             active_targets: BTreeSet::new(),
-            cancelled_targets: BTreeSet::new(),
+            gate: Gate::default(),
             waiting_targets: BTreeSet::new(),
             live_nodes: alive.into_iter().map(|id| (node_name(id), NodeId(id))).collect(),
             raft_members: Arc::new(members),
             dc: Some(node_name(1)),
             excluded_from_quorum: BTreeSet::new(),
             leaving_nodes: BTreeSet::new(),
-            has_fenced_in_transition: false,
+            predecessor: None,
         }
     }
 
@@ -279,7 +306,7 @@ mod tests {
         let guard = || nine_node_guard([1, 2, 3, 4, 5, 6]);
         assert!(!guard().must_delay_fencing(&node_name(6)));
         assert!(
-            QuorumGuard { has_fenced_in_transition: true, ..guard() }
+            QuorumGuard { predecessor: Some(node_name(7)), ..guard() }
                 .must_delay_fencing(&node_name(6))
         );
     }

@@ -1,14 +1,17 @@
 //! Runs fence devices, on this node or through a peer, and completes the reboots that this node began.
 
+use std::time::Duration;
+
 use rota_executor::action_request::FencingToken;
 use rota_fencing::lifecycle::PowerState;
-use rota_fencing::{Action, AttemptId, Device, DeviceId, FenceGoal, Reply};
-use rota_ids::{NodeId, NodeName, Text};
+use rota_fencing::{Action, AttemptId, Device, DeviceId, DeviceProof, FenceGoal, Reply};
+use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::{LogIndex, LogStore};
 
 use super::configured;
 use super::device_requests::{LocalDeviceRuns, OutgoingRequests};
 use super::power_on::{PendingPowerOns, SavedPowerOns, TargetState};
+use super::results::lacks_majority;
 use super::targets::is_up;
 use crate::cib;
 use crate::context::Context;
@@ -17,11 +20,19 @@ use crate::log_event::LogEvent;
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use crate::state::ClusterState;
 
+/// A target, its incarnation, and a device's confirmation that it is off.
+pub(super) type PowerOff = (NodeName, Incarnation, DeviceProof);
+
+/// How much longer than the failure detection time a confirmed power-off is reported to peers.
+const POWER_OFF_VALIDITY: Duration = Duration::from_secs(15);
+
 /// The device operations that this node has requested or executes.
 pub(super) struct DeviceRunner {
     requests_to_peers: OutgoingRequests,
     local_runs: LocalDeviceRuns,
     power_ons: PendingPowerOns,
+    /// The confirmed power-offs of members, and when they were confirmed.
+    power_offs: Vec<(Moment, PowerOff)>,
 }
 
 /// The fence devices of the current configuration.
@@ -41,6 +52,7 @@ impl DeviceRunner {
             requests_to_peers: OutgoingRequests::default(),
             local_runs: LocalDeviceRuns::default(),
             power_ons,
+            power_offs: Vec::new(),
         }
     }
 
@@ -147,7 +159,15 @@ impl DeviceRunner {
             return false;
         };
         match reply {
-            Reply::ProvenOff { .. } => self.power_ons.record_power_off(request, now),
+            Reply::ProvenOff { how } => {
+                if let Some(incarnation) = cx.state.member_incarnation(&request.target) {
+                    let (device, agent) = (DeviceId(request.device.clone()), request.agent.clone());
+                    let proof =
+                        DeviceProof { device, agent, executor: cx.config.me, how: how.clone() };
+                    self.power_offs.push((now, (request.target.clone(), incarnation, proof)));
+                }
+                self.power_ons.record_power_off(request, now);
+            }
             Reply::On => self.power_ons.record_power_on(&request),
             // A slow BMC may still execute the command after another node has powered the host on.
             Reply::TimedOut { .. } => self.power_ons.record_aborted_power_off(request, now),
@@ -159,6 +179,17 @@ impl DeviceRunner {
             cx.send(requester, Message::DeviceReplied { attempt, reply: reply.clone() });
         }
         requester == cx.config.me
+    }
+
+    /// The recent power-offs for manual requests, if they cannot be committed.
+    pub fn uncommitted_power_offs(&mut self, cx: &Context<impl LogStore>) -> Vec<PowerOff> {
+        let validity = POWER_OFF_VALIDITY + cx.state.lost_after.unwrap_or_default();
+        self.power_offs.retain(|(at, _)| cx.now.moment.since(*at) < validity);
+        let recent = self.power_offs.iter().map(|(_, it)| it);
+        recent
+            .filter(|(target, ..)| cx.state.fence_request(target).is_some() && lacks_majority(cx))
+            .cloned()
+            .collect()
     }
 
     pub fn peer_replied(&mut self, attempt: AttemptId) {

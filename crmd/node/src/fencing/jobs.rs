@@ -1,19 +1,20 @@
 //! The DC's fencing jobs: feeds the [`Fencer`] and executes its effects.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{
-    Action, AttemptId, Effect, Event, FenceGoal, Fencer, HistoryEntry, Outcome, Phase, Proof,
-    RandomFraction, Request, RequestDelay, Verdict,
+    Action, AttemptId, Effect, Event, FenceCause, FenceGoal, Fencer, HistoryEntry, Outcome, Phase,
+    Proof, RandomFraction, Request, RequestDelay, Verdict,
 };
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
 use rota_replica::LogStore;
 use rota_transition::FenceAction;
 
 use super::devices::{DeviceRunner, configured_devices};
+use super::results::propose_result;
 use super::targets::{alive_in_logged_boot, is_up, later_boot, logged_incarnation};
 use super::two_node::TwoNode;
 use super::{configured, wrong_target};
@@ -43,12 +44,14 @@ pub(super) struct Jobs {
     is_outdated: bool,
     /// Power-offs that wait for quorum.
     deferred_power_offs: Vec<Effect>,
+    /// The cause of the request that began each job.
+    causes: BTreeMap<NodeName, FenceCause>,
 }
 
 impl Jobs {
     pub fn new(own_id: NodeId, term: Term) -> Self {
-        let fencer = Fencer::new(own_id, AttemptId(term.0 << 32));
-        Self { fencer, is_outdated: true, deferred_power_offs: Vec::new() }
+        let fencer = Fencer::new(own_id, AttemptId(term.0 << 32)).with_gated_retries();
+        Self { fencer, is_outdated: true, deferred_power_offs: Vec::new(), causes: BTreeMap::new() }
     }
 
     pub const fn fencer(&self) -> &Fencer {
@@ -63,6 +66,25 @@ impl Jobs {
         let mut effects = Vec::new();
         self.fencer.step(dc.cx.now.moment, event, &mut effects);
         effects.into_iter().for_each(|effect| self.execute(effect, dc));
+    }
+
+    /// Starts the next round of a failed job, which the gate has admitted.
+    pub fn retry(&mut self, target: &NodeName, dc: &mut JobContext<'_, impl LogStore>) {
+        let mut effects = Vec::new();
+        dc.controller.fencing_admitted(target);
+        self.fencer.retry(dc.cx.now.moment, target, &mut effects);
+        effects.into_iter().for_each(|effect| self.execute(effect, dc));
+    }
+
+    pub fn cause(&self, target: &NodeName) -> Option<&FenceCause> {
+        self.causes.get(target)
+    }
+
+    /// Whether all devices have failed for a target, and its job waits for a retry.
+    pub fn is_exhausted(&self, target: &NodeName) -> bool {
+        self.fencer
+            .jobs()
+            .any(|job| job.target == target && matches!(job.phase, Phase::Exhausted { .. }))
     }
 
     /// Loads what earlier DCs recorded: hosts that are to stay off, and devices that control the wrong host.
@@ -83,19 +105,25 @@ impl Jobs {
         delay_s: u32,
         dc: &mut JobContext<'_, impl LogStore>,
     ) {
+        let cause = dc.controller.fencing_cause(&target, &dc.cx.state);
         let request = Request {
             incarnation: logged_incarnation(&target, &dc.cx.state),
             wish: configured::convert_fence_action(action),
             delay: RequestDelay::Add(Duration::from_secs(u64::from(delay_s))),
             anew: false,
             requested_by: dc.cx.config.name.0.clone(),
-            why: dc.cx.state.fencing_reason(&target).into(),
+            why: cause.to_string().into(),
             target,
         };
-        self.start(request, dc);
+        self.start(request, cause, dc);
     }
 
-    pub fn start(&mut self, request: Request, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn start(
+        &mut self,
+        request: Request,
+        cause: FenceCause,
+        dc: &mut JobContext<'_, impl LogStore>,
+    ) {
         if request.wish.needs_off() {
             // A target that has rebooted needs no fencing.
             if let Some(seen) = later_boot(&request, dc.cx) {
@@ -110,6 +138,10 @@ impl Jobs {
         }
         self.refresh(dc);
         self.update_alive_nodes(dc);
+        if !self.is_powering_off(&request.target) {
+            self.causes.insert(request.target.clone(), cause);
+        }
+        dc.controller.fencing_admitted(&request.target);
         let chance = pseudo_random(dc.cx.now, &request.target);
         self.step(Event::Asked { request, chance }, dc);
     }
@@ -140,9 +172,9 @@ impl Jobs {
                 delay: RequestDelay::Skip,
                 anew: false,
                 requested_by: dc.cx.config.name.0.clone(),
-                why: "it was powered off for a reboot, and has not been powered on again".into(),
+                why: FenceCause::IncompleteReboot.to_string().into(),
             };
-            self.start(request, dc);
+            self.start(request, FenceCause::IncompleteReboot, dc);
         }
     }
 
@@ -318,7 +350,10 @@ impl Jobs {
             | Effect::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
                 if has_only_watchdog(&target, cx) => {}
             Effect::Exhausted { target, why, .. } => cx.log(LogEvent::Stuck { target, why }),
-            Effect::Note(entry) => cx.propose(Entry::FencingNote(entry)),
+            Effect::Note(entry) => {
+                let cause = self.cause(&entry.target).cloned();
+                propose_result(entry, cause, cx);
+            }
             Effect::WakeAt(_) => {}
         }
     }

@@ -1,19 +1,17 @@
-//! Manual fencing requests, which are executed against one online member at a time.
-//!
-//! Members that fence each other concurrently both end up off, and neither can power the other on.
-//! Every node keeps the queue, so that a new DC continues in the same order. Lost nodes and remote
-//! nodes neither vote nor execute fencing, so requests against them never wait.
+//! The queue of manual fencing requests. Every node keeps it, so that a new DC continues in the same order.
 
-use rota_fencing::{Device, FenceGoal, Phase, Request, RequestDelay, Targets};
+use rota_fencing::gate::{Denial, Precedence};
+use rota_fencing::{Device, FenceCause, FenceGoal, Request, RequestDelay, Targets};
 use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
+use super::admission;
 use super::devices::configured_devices;
 use super::jobs::{JobContext, Jobs};
 use super::targets::logged_incarnation;
 use crate::context::Context;
-use crate::controller::{Controller, ControllerContext, Input};
+use crate::controller::{ControllerContext, Input};
 use crate::protocol::entry::{Entry, ProposalId};
 use crate::request_error::RequestError;
 use crate::state::{ClusterState, ManualFenceRequest};
@@ -55,8 +53,9 @@ struct QueuedRequest {
     request: ManualFenceRequest,
     /// The proposal that identifies the requesting node; `None` if the request was restored from a snapshot.
     origin: Option<ProposalId>,
-    /// Whether the request has overlapped with the fencing of another member.
-    is_contended: bool,
+    precedence: Precedence,
+    /// The last answer of the gate, for the status.
+    denial: Option<Denial>,
     stage: Stage,
 }
 
@@ -64,20 +63,12 @@ struct QueuedRequest {
 enum Stage {
     /// No DC has started the request yet.
     New,
-    /// An earlier DC or an earlier fencing job may have started the request.
+    /// An earlier DC may have started the request.
     Resumed,
     /// This DC's fencer is executing the request.
     Started,
     /// The request's cancellation has been proposed to the Raft log.
     Cancelled,
-}
-
-/// Why a manual fencing request has to wait.
-enum WaitReason {
-    /// The named member must be fenced first.
-    Fencing(NodeName),
-    /// Fencing the target now would make the cluster lose quorum.
-    Quorum,
 }
 
 impl ManualQueue {
@@ -91,15 +82,27 @@ impl ManualQueue {
         target: &NodeName,
         request: ManualFenceRequest,
         origin: ProposalId,
+        jobs: Option<&Jobs>,
         state: &ClusterState,
     ) {
         let at = self.0.iter().position(|it| it.target == *target).unwrap_or(self.0.len());
-        let is_contended = self.0[..at].iter().any(|earlier| earlier.powers_off_member(state))
+        let is_contended = self.predecessor(at, jobs, state).is_some()
             || state.is_fenced(origin.node, origin.life.boot);
+        let precedence = if is_contended { Precedence::Contended } else { Precedence::Immediate };
         self.0.retain(|it| it.target != *target);
+        // This request may overtake a failing one from its own target, which any later DC must then cancel.
+        for crossed in self
+            .0
+            .iter_mut()
+            .filter(|it| request.wish.needs_off() && it.requester(state) == Some(target))
+        {
+            crossed.precedence = Precedence::Contended;
+        }
         let (target, origin) = (target.clone(), Some(origin));
-        self.0
-            .insert(at, QueuedRequest { target, request, origin, is_contended, stage: Stage::New });
+        self.0.insert(
+            at,
+            QueuedRequest { target, request, origin, precedence, denial: None, stage: Stage::New },
+        );
     }
 
     pub fn drop_completed(&mut self, state: &ClusterState) {
@@ -111,7 +114,12 @@ impl ManualQueue {
     pub fn take_over(&mut self, state: &ClusterState) {
         self.drop_completed(state);
         let stage = Stage::Resumed;
-        self.0.iter_mut().for_each(|queued| queued.stage = stage);
+        for queued in &mut self.0 {
+            queued.stage = stage;
+            if queued.precedence == Precedence::Immediate {
+                queued.precedence = Precedence::Normal;
+            }
+        }
         for (target, request) in state.fence_requests() {
             if self.0.iter().all(|queued| queued.target != *target) {
                 let (target, request) = (target.clone(), request.clone());
@@ -119,114 +127,90 @@ impl ManualQueue {
                     target,
                     request,
                     origin: None,
-                    is_contended: false,
+                    precedence: Precedence::Normal,
+                    denial: None,
                     stage,
                 });
             }
         }
     }
 
-    /// Starts the manual requests that need not wait, and cancels those whose requesting node was fenced first.
+    /// Starts the requests that the gate admits.
     pub fn advance(&mut self, jobs: &mut Jobs, dc: &mut JobContext<'_, impl LogStore>) {
         self.report_targets(dc);
         for at in 0..self.0.len() {
-            let (queued, state) = (&self.0[at], &dc.cx.state);
-            if !queued.is_waiting() {
+            if !self.0[at].is_waiting() || !self.pass_gate(at, jobs, dc) {
                 continue;
             }
-            if let Some(cancellation) = queued.cancellation(state) {
-                self.0[at].stage = Stage::Cancelled;
-                dc.cx.propose(cancellation);
-                continue;
+            let request = self.0[at].to_job_request();
+            self.0[at].stage = Stage::Started;
+            self.report_targets(dc);
+            if request.wish == FenceGoal::Off {
+                dc.devices.keep_off(&request.target);
             }
-            match self.wait_reason(queued, jobs, dc.controller, state) {
-                Some(WaitReason::Fencing(other)) => {
-                    self.0[at].is_contended |= is_online_member(&other, state)
-                }
-                Some(WaitReason::Quorum) => {}
-                None => {
-                    let request = queued.to_job_request();
-                    self.0[at].stage = Stage::Started;
-                    self.report_targets(dc);
-                    if request.wish == FenceGoal::Off {
-                        dc.devices.keep_off(&request.target);
-                    }
-                    jobs.start(request, dc);
-                }
-            }
+            jobs.start(request, self.0[at].cause(), dc);
         }
     }
 
-    /// Suspends manual requests whose devices keep failing, so that recovery need not wait for them. They return to the
-    /// queue, because a retry could succeed while the scheduler fences `target`.
-    pub fn suspend_failing(
+    /// Whether a started request against `target` exists, and the gate admits its retry.
+    pub fn may_retry(
         &mut self,
         target: &NodeName,
-        jobs: &mut Jobs,
+        jobs: &Jobs,
         dc: &mut JobContext<'_, impl LogStore>,
-    ) {
-        if !is_online_member(target, &dc.cx.state) {
-            return;
-        }
-        for queued in &mut self.0 {
-            let is_failing = jobs.fencer().jobs().any(|job| {
-                *job.target == queued.target && matches!(job.phase, Phase::Exhausted { .. })
-            });
-            if is_failing
-                && !dc.controller.is_fencing_scheduled(&queued.target)
-                && queued.powers_off_member(&dc.cx.state)
-            {
-                queued.stage = Stage::Resumed;
-                jobs.cancel(&queued.target, dc);
-            }
-        }
+    ) -> bool {
+        let at = self.0.iter().position(|it| it.target == *target && it.stage == Stage::Started);
+        at.is_some_and(|at| self.pass_gate(at, jobs, dc))
     }
 
-    pub fn waiting_requests(
-        &self,
-        jobs: &Jobs,
-        controller: &Controller,
-        state: &ClusterState,
-    ) -> Vec<PendingFencing> {
+    pub fn waiting_requests(&self) -> Vec<PendingFencing> {
         let progress = |queued: &QueuedRequest| {
-            let phase = match self.wait_reason(queued, jobs, controller, state)? {
-                WaitReason::Fencing(other) => format!("waiting for the fencing of {other}").into(),
-                WaitReason::Quorum => {
-                    "waiting until the cluster has quorum without this node".into()
-                }
-            };
+            let phase = format!("{} (cause: {})", queued.denial.as_ref()?, queued.cause()).into();
             Some(PendingFencing { target: queued.target.clone(), phase, stuck: false })
         };
         self.0.iter().filter(|it| it.is_waiting()).filter_map(progress).collect()
     }
 
-    fn wait_reason(
-        &self,
-        queued: &QueuedRequest,
+    /// Whether the gate admits a request. Proposes its cancellation if the gate demands that.
+    fn pass_gate(
+        &mut self,
+        at: usize,
         jobs: &Jobs,
-        controller: &Controller,
+        dc: &mut JobContext<'_, impl LogStore>,
+    ) -> bool {
+        let (queued, state) = (&self.0[at], &dc.cx.state);
+        let joins_job = jobs.is_powering_off(&queued.target) && !jobs.is_exhausted(&queued.target);
+        if joins_job || !queued.request.wish.needs_off() {
+            return true;
+        }
+        let cancellation = queued.cancellation(state);
+        let mut candidate = admission::candidate(&queued.target, dc);
+        candidate.after = self.predecessor(at, Some(jobs), state).cloned();
+        candidate.requester = queued.requester(state).cloned();
+        candidate.is_requester_fenced = cancellation.is_some();
+        candidate.precedence = queued.precedence;
+        let queued = &mut self.0[at];
+        queued.denial = admission::gate(jobs, dc).admit(&mut candidate).err();
+        queued.precedence = candidate.precedence;
+        if let (Some(Denial::RequesterFenced), Some(entry)) = (&queued.denial, cancellation) {
+            queued.stage = Stage::Cancelled;
+            dc.cx.propose(entry);
+        }
+        queued.denial.is_none()
+    }
+
+    /// The first online target before position `at` whose devices have not all failed.
+    fn predecessor(
+        &self,
+        at: usize,
+        jobs: Option<&Jobs>,
         state: &ClusterState,
-    ) -> Option<WaitReason> {
-        if jobs.is_powering_off(&queued.target) || !queued.powers_off_member(state) {
-            return None;
-        }
-        let earlier = self.0.iter().take_while(|it| it.target != queued.target);
-        let earlier = earlier.filter(|it| it.request.wish.needs_off()).map(|it| &it.target);
-        let running =
-            jobs.fencer().jobs().map(|job| job.target).chain(controller.fencing_targets());
-        // Keep waiting for a target that went offline: its confirmation and power-on may still be pending.
-        let blocks = |other: &&NodeName| {
-            is_online_member(other, state)
-                || queued.is_contended && state.remote_named(other).is_none()
-        };
-        if let Some(other) = running.chain(earlier).filter(|it| **it != queued.target).find(blocks)
-        {
-            return Some(WaitReason::Fencing(other.clone()));
-        }
-        // An administrator may sacrifice quorum, but not with a delayed request made under another membership.
-        let is_delayed = queued.is_contended || queued.stage == Stage::Resumed;
-        (is_delayed && !controller.keeps_quorum_without(&queued.target, state))
-            .then_some(WaitReason::Quorum)
+    ) -> Option<&NodeName> {
+        self.0[..at].iter().map(|it| &it.target).find(|target| {
+            state.fence_request(target).is_some_and(|it| it.wish.needs_off())
+                && state.is_online_target(target)
+                && !jobs.is_some_and(|jobs| jobs.is_exhausted(target))
+        })
     }
 
     fn report_targets(&self, dc: &mut JobContext<'_, impl LogStore>) {
@@ -245,13 +229,15 @@ impl QueuedRequest {
         matches!(self.stage, Stage::New | Stage::Resumed)
     }
 
-    /// Whether the request is pending, and would power off an online member.
-    fn powers_off_member(&self, state: &ClusterState) -> bool {
-        state.fence_request(&self.target).is_some_and(|it| it.wish.needs_off())
-            && is_online_member(&self.target, state)
+    fn requester<'s>(&self, state: &'s ClusterState) -> Option<&'s NodeName> {
+        state.name_of(self.origin?.node)
     }
 
-    /// The entry that cancels this request if its requester was fenced first, so that mutual fencing leaves a survivor.
+    fn cause(&self) -> FenceCause {
+        FenceCause::Manual(self.request.by.clone())
+    }
+
+    /// The entry that cancels this request, if its requester was fenced and it can still be cancelled.
     fn cancellation(&self, state: &ClusterState) -> Option<Entry> {
         let origin = self.origin.filter(|it| state.is_fenced(it.node, it.life.boot))?;
         let by = state.name_of(origin.node)?.0.clone();
@@ -259,8 +245,7 @@ impl QueuedRequest {
         let is_supported =
             !state.is_unversioned() && state.members_below_level(entry.level()).is_empty();
         let is_too_late = state.watchdog_of(&self.target).is_some_and(|it| it.is_doomed);
-        (self.is_contended && self.powers_off_member(state) && is_supported && !is_too_late)
-            .then_some(entry)
+        (is_supported && !is_too_late).then_some(entry)
     }
 
     fn to_job_request(&self) -> Request {
@@ -271,13 +256,7 @@ impl QueuedRequest {
             delay: RequestDelay::Skip,
             anew: self.stage == Stage::New || !self.request.wish.needs_off(),
             requested_by: self.request.by.clone(),
-            why: "manual request".into(),
+            why: self.cause().to_string().into(),
         }
     }
-}
-
-fn is_online_member(name: &NodeName, state: &ClusterState) -> bool {
-    state
-        .node_named(name)
-        .is_some_and(|node| state.view.members.contains_key(&node.id) && !state.is_lost(node.id))
 }

@@ -11,13 +11,15 @@ use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::two_node::may_take_over;
 use rota_fencing::{
-    AttemptId, Device, Effect, Event, FenceGoal, Outcome, Proof, Reply, Verdict, WrongTargetDevice,
+    AttemptId, Device, Effect, Event, FenceCause, FenceGoal, HistoryEntry, Outcome, Proof, Reply,
+    Verdict, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
 use super::devices::{DeviceRunner, configured_devices};
+use super::results::propose_result;
 use super::targets::alive_in_logged_boot;
 use super::{configured, wrong_target};
 use crate::cib;
@@ -37,6 +39,8 @@ use race::{FenceRace, SplitTimes};
 /// This node's state in two-node fence races.
 #[derive(Default)]
 pub(super) struct TwoNode {
+    /// The cause of the latest race.
+    cause: Option<FenceCause>,
     lost_peer: Option<LostPeer>,
     /// The current fence race, which runs only while the peer is lost.
     race: Option<FenceRace>,
@@ -212,15 +216,15 @@ impl TwoNode {
         let Some(name) = cx.state.name_of(node).cloned() else { return };
         let has_device = method == ConfirmationMethod::Device;
         if self.race.is_none() && now >= lost.retry_at {
+            let cause = if health.blocks_recovery(node, cx) {
+                FenceCause::DiskStalled
+            } else {
+                FenceCause::NodeLost
+            };
+            self.cause = Some(cause.clone());
             self.race = Some(self.begin_race((node, &name, incarnation), has_device, cx, devices));
             if has_device && is_first_race {
-                let why = match health.blocks_recovery(node, cx) {
-                    true => {
-                        "it cannot write its Raft log, which blocks a recovery in a two-node cluster"
-                    }
-                    false => "it was lost in a two-node cluster",
-                };
-                cx.log(LogEvent::Fencing { target: name.clone(), why: why.into() });
+                cx.log(LogEvent::Fencing { target: name.clone(), why: cause.to_string().into() });
             }
         }
         let split = SplitTimes { began: self.split_since.unwrap_or(peer_lost), peer_lost };
@@ -437,7 +441,8 @@ impl TwoNode {
                 }
                 // Record only successes in the history: failures repeat, and would pile up without a quorum.
                 Effect::Note(entry) if matches!(entry.outcome, Outcome::Proven(_)) => {
-                    cx.propose(Entry::FencingNote(entry))
+                    let why = self.cause.as_ref().map_or(entry.why, |it| it.to_string().into());
+                    propose_result(HistoryEntry { why, ..entry }, self.cause.clone(), cx)
                 }
                 Effect::Exhausted { target, why, .. } => {
                     failure = Some(why.clone());

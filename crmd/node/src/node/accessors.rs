@@ -108,6 +108,12 @@ impl<S: LogStore> Node<S> {
         self.watchdog.is_overdue(now, &self.cx, &self.execution)
     }
 
+    /// The proof that a pending manual request has powered off its target, if that has cost the quorum. It only informs
+    /// the client: recovery still waits for a committed result.
+    pub fn uncommitted_fencing(&self, target: &NodeName) -> Option<rota_fencing::Proof> {
+        crate::fencing::uncommitted_proof(target, &self.cx, &self.health)
+    }
+
     /// The target and phase of each fencing job; empty when this node is not the DC.
     pub fn fencing_jobs(&self) -> Vec<(NodeName, rota_fencing::Phase)> {
         self.fencing.jobs().map(|job| (job.target.clone(), job.phase)).collect()

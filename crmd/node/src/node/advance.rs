@@ -27,6 +27,7 @@ impl<S: LogStore> Node<S> {
         self.step_fencing(fencing::Input::Advance);
         self.dampening.advance(&mut self.cx);
         self.advance_controller(quorate);
+        self.step_fencing(fencing::Input::Retry);
         self.report_activity();
         self.advance_quorum_loss(quorate);
         self.execution.advance(quorate, self.shutdown.is_departing(), &mut self.cx);
@@ -80,6 +81,7 @@ impl<S: LogStore> Node<S> {
         if self.health.compare_replicas(&mut self.cx) && role == Role::Leader {
             self.role_changed(Some(self.cx.config.me), self.cx.replica.term(), role);
         }
+        self.fencing.publish_power_offs(&self.cx, &mut self.health);
         self.health.publish_status(&mut self.cx);
     }
 

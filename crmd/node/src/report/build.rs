@@ -70,6 +70,8 @@ impl StatusDraft {
             restraint: context,
         };
         let mut conditions = Conditions::default();
+        conditions.fencing_causes = state.fencing.causes().map(|it| it.cloned()).collect();
+        conditions.fencing_limited = state.fencing_costs.configured_resources(cib);
         conditions.failed_fencing_indices = state
             .fencing
             .iter()
@@ -319,8 +321,9 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
     state
         .fencing
         .iter()
-        .map(|recorded| {
-            let outcome: Text = match &recorded.entry.outcome {
+        .zip(state.fencing.causes())
+        .map(|(recorded, cause)| {
+            let mut outcome: Text = match &recorded.entry.outcome {
                 Outcome::Proven(proof) => {
                     format!("fenced: {}", state.describe_fencing_proof(proof)).into()
                 }
@@ -330,6 +333,11 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
                 Outcome::Withdrawn => "cancelled".into(),
             };
+            if let (Some(cause), Outcome::Proven(_) | Outcome::Exhausted { .. }) =
+                (cause, &recorded.entry.outcome)
+            {
+                outcome = format!("{outcome} (cause: {cause})").into();
+            }
             FencingReport {
                 target: recorded.entry.target.clone(),
                 action: match recorded.entry.wish {
@@ -347,17 +355,6 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
 }
 
 impl ClusterState {
-    /// The reason shown for a scheduled fencing.
-    pub(crate) fn fencing_reason(&self, target: &NodeName) -> &'static str {
-        match self.node_named(target).map(|member| member.id) {
-            Some(id) if self.is_lost(id) => "it was lost unexpectedly",
-            Some(id) if self.incarnation_of(id).is_some() => {
-                "a resource has failed there, and may still be running"
-            }
-            Some(_) | None => "the state of its resources is unknown",
-        }
-    }
-
     /// Describes a fencing confirmation, with node names instead of IDs.
     pub fn describe_fencing_proof(&self, proof: &Proof) -> String {
         let Proof::PoweredOff { devices } = proof else { return proof.to_string() };

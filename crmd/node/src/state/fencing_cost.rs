@@ -56,6 +56,16 @@ impl FencingCosts {
         self.by_resource.is_empty()
     }
 
+    /// The configured resources whose failed stops have caused fencing.
+    pub fn configured_resources(&self, cib: &Cib) -> BTreeSet<Text> {
+        let limited = self.by_resource.iter().filter(|(_, cost)| !cost.is_empty()).map(|it| it.0);
+        limited.filter(|id| cib.config.top_level_resource(id).is_some()).cloned().collect()
+    }
+
+    pub fn remove(&mut self, resource: &Text) {
+        self.by_resource.remove(resource);
+    }
+
     /// The (resource, node) pairs for which a failed stop causes no fencing. A node is still fenced if that lets a
     /// replica take over, even a replica that came back after the failure.
     pub fn exemptions(

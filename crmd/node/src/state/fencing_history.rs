@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_fencing::lifecycle::ManualFenceRequest;
-use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, Proof, Verdict};
+use rota_fencing::{FenceCause, FenceGoal, History, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{NodeName, Text, WallTime};
 
 use super::ClusterState;
@@ -19,11 +19,11 @@ impl<'a> FencingHistory<'a> {
     }
 
     /// Records the result of a job, unless it only repeats a cancellation.
-    pub fn record_job(&mut self, job: &HistoryEntry, at: WallTime) {
+    pub fn record_job(&mut self, job: &HistoryEntry, cause: Option<&FenceCause>, at: WallTime) {
         let is_cancelled =
             latest_entry(self.history, &job.target).is_some_and(HistoryEntry::is_cancelled);
         if !(is_cancelled && job.outcome == Outcome::Withdrawn) {
-            self.history.push(at, job.clone());
+            self.history.push_with_cause(at, job.clone(), cause.cloned());
         }
     }
 

@@ -9,6 +9,7 @@ use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, NodeName, WallTime};
 
 use super::attributes::AttributeReader;
+use super::roster::Directory;
 use super::{ApplyError, ClusterState, LinkError, RemoteError, RemoteNode};
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::level::REMOTES;
@@ -30,10 +31,19 @@ impl ClusterState {
                     })
             }
             Entry::Change(change) => {
-                !self.affects_instances(change) && change::is_noop(&self.cib, change)
+                !self.affects_instances(change)
+                    && !self.resets_fencing_limit(change)
+                    && change::is_noop(&self.cib, change)
             }
             _ => false,
         })
+    }
+
+    /// Fencing erases the failed stop, so a later cleanup may change nothing but the limit.
+    fn resets_fencing_limit(&self, change: &change::Change) -> bool {
+        let mut costs = self.fencing_costs.clone();
+        costs.on_cleanup(change, Directory::new(&self.roster, &self.remotes), self.feature_level());
+        costs != self.fencing_costs
     }
 
     /// Refuses an entry that needs a feature level not yet reached while a node is offline and may not support it.

@@ -201,6 +201,14 @@ impl ClusterState {
 
 /// Queries on fencing.
 impl ClusterState {
+    /// Whether a fencing target is a member or a connected remote node.
+    pub(crate) fn is_online_target(&self, name: &NodeName) -> bool {
+        self.node_named(name).is_some_and(|node| match self.remote(node.id) {
+            Some(_) => self.is_online(node.id),
+            None => self.view.members.contains_key(&node.id) && !self.is_lost(node.id),
+        })
+    }
+
     /// A node's power state as a result of fencing.
     pub fn power_state(&self, name: &NodeName) -> PowerState {
         LifecycleReader::new(self).power(name)

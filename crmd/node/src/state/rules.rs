@@ -58,7 +58,7 @@ pub(crate) fn apply(
         Entry::Migrating { .. } => {}
         Entry::View(view) => membership::apply(state, view, at, state_changes)?,
         Entry::Verdict(verdict) => fencing::apply_verdict(state, verdict, at, state_changes)?,
-        Entry::FencingNote(job) => fencing::record_job(state, job, at),
+        Entry::FencingNote(job) => fencing::record_job(state, job, None, at),
         Entry::FenceAsked { target, wish, by, life } => {
             let request = ManualFenceRequest { wish: *wish, by: by.clone(), life: *life };
             fencing::add_request(state, target, request, at, state_changes)?;
@@ -107,6 +107,10 @@ pub(crate) fn apply_extension(
     match extension {
         Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
         Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
+        Extension::FencingResult(job, cause) => {
+            fencing::record_job(state, job, Some(cause), at);
+            Ok(())
+        }
         _ => Err(ApplyError::UnsupportedEntry),
     }
 }

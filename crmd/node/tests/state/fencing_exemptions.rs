@@ -240,3 +240,53 @@ fn fencing_exemptions_of_older_releases_are_converted() {
     log.state = ClusterState::decode(&bytes).expect("it can be read");
     assert_eq!(exempt_nodes(&log), ["web on n3"]);
 }
+
+fn configure_web(log: &mut TestCluster, exists: bool) {
+    let web = if exists { "<primitive id='web' class='ocf' provider='t' type='Web'/>" } else { "" };
+    let document =
+        format!("<cib><configuration><resources>{web}</resources></configuration></cib>");
+    let config = Box::new(rota_cib::xml::read(document.as_bytes()).unwrap().config);
+    log.propose(Entry::Change(Change::ReplaceConfig(ReplaceConfig {
+        config,
+        ..ReplaceConfig::default()
+    })));
+}
+
+/// A cluster in which a failed stop of `web` has caused the fencing of n2.
+fn with_limit_reached(level: u32) -> TestCluster {
+    let mut log = TestCluster::new();
+    log.announce_level(rota_node::level::AUTOMATIC_MAX);
+    configure_web(&mut log, true);
+    fail_stop_and_fence(&mut log, "n2");
+    log.propose(Entry::Finalize { level });
+    log
+}
+
+#[test]
+fn a_cleanup_resets_the_limit_after_fencing_has_erased_the_failure() {
+    let mut log = with_limit_reached(rota_node::level::LATEST);
+    let (resource, filter) = ("web".into(), OperationFilter::Failed);
+    let cleanup = Entry::Change(Change::ForgetOperations { resource, node: None, filter });
+    assert!(!log.state.is_noop(&cleanup));
+    log.propose(cleanup.clone());
+    assert!(log.state.is_noop(&cleanup));
+}
+
+#[test]
+fn a_recreated_resource_does_not_inherit_the_limit_from_level_33_on() {
+    for (level, exempt) in [(32, 1), (33, 0)] {
+        let mut log = with_limit_reached(level);
+        configure_web(&mut log, false);
+        configure_web(&mut log, true);
+        fail_stop(&mut log, "n3");
+        assert_eq!(exempt_nodes(&log).len(), exempt, "level {level}");
+    }
+}
+
+#[test]
+fn an_active_orphan_keeps_its_limit() {
+    let mut log = with_limit_reached(rota_node::level::LATEST);
+    fail_stop(&mut log, "n3");
+    configure_web(&mut log, false);
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+}

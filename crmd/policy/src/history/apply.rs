@@ -146,6 +146,8 @@ fn apply_on_fail(
         OnFail::Demote => cap_role(world, rid, Role::Unpromoted, RoleLimitReason::Failure),
         OnFail::Fence => {
             let reason = format!("{} failed there", world.rscs[rid].id);
+            let trigger = crate::FenceTrigger::Failure(world.rscs[rid].conf_id.clone());
+            world.nodes[nid].status.fence_trigger.get_or_insert(trigger);
             world.mark_for_fencing(nid, &reason);
         }
         OnFail::Standby => {

@@ -27,6 +27,8 @@ fn apply_loss_policy(world: &mut WorkingSet<'_>, rid: ResourceIdx, constraint: &
             for nid in rsc.running_on.clone() {
                 // On a node that quorum depends on, the resource is only stopped.
                 if !world.options.needed.contains(&world.nodes[nid].name) {
+                    let trigger = crate::FenceTrigger::Ticket(constraint.ticket.clone());
+                    world.nodes[nid].status.fence_trigger.get_or_insert(trigger);
                     world.mark_for_fencing(nid, "deadman ticket was lost");
                 }
             }

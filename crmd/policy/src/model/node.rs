@@ -31,6 +31,8 @@ pub(crate) struct NodeAvailability {
     pub unclean: bool,
     /// Why the node must be fenced. Only the first reason is kept.
     pub fence_reason: Option<String>,
+    /// The first reason for fencing that does not depend on the membership.
+    pub fence_trigger: Option<crate::FenceTrigger>,
     /// Whether the node is shutting down.
     pub shutdown: bool,
     /// Whether a remote or guest node is being reset through its container or connection.

@@ -1,5 +1,7 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
+use rota_node::extension::FenceCause;
+
 use super::*;
 use crate::common::log_tail;
 
@@ -82,6 +84,84 @@ fn a_failing_request_neither_blocks_nor_overlaps_a_recovery() {
         s.assert_soon(|s| !s.is_on(N2));
         s.hosts[N3].card = BmcBehaviour::Good;
         assert_one_at_a_time(s);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_failing_request_neither_blocks_nor_overlaps_a_later_request() {
+    check_scenario(&setup_with(db_primitive()), |s| {
+        let boot = s.hosts[N3].boot;
+        s.hosts[N3].card = BmcBehaviour::Refusing;
+        s.request_reboot(N1, N3);
+        s.run_for(10 * SECOND);
+        s.request_reboot(N1, N2);
+        s.assert_soon(|s| !s.is_on(N2));
+        s.hosts[N3].card = BmcBehaviour::Good;
+        assert_one_at_a_time(s);
+        assert_ne!(s.hosts[N3].boot, boot);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_failing_request_is_cancelled_when_its_target_fences_the_requester() {
+    for (first, second) in [(N1, N2), (N2, N1)] {
+        check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+            let boot = s.hosts[second].boot;
+            s.hosts[second].card = BmcBehaviour::Refusing;
+            s.request_reboot(first, second);
+            s.run_for(10 * SECOND);
+            s.request_reboot(second, first);
+            s.assert_soon(|s| !s.is_on(first));
+            s.hosts[second].card = BmcBehaviour::Good;
+            assert_one_at_a_time(s);
+            assert_eq!(s.hosts[second].boot, boot, "{}", log_tail(s));
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn every_survivor_learns_of_a_fencing_that_costs_quorum() {
+    for (target, survivors) in [(N1, [N2, N3]), (N3, [N1, N2])] {
+        let setup = ClusterSetup { hosts: 4, ..setup_with(db_primitive()) };
+        check_scenario_at(rota_node::level::LATEST, &setup, |s| {
+            let knows = |s: &Scenario, host: usize| {
+                s.hosts[host]
+                    .daemon
+                    .iter()
+                    .any(|it| it.node.uncommitted_fencing(&s.name(target)).is_some())
+            };
+            s.shut_down(3)?;
+            s.until_idle()?;
+            s.request_reboot(N2, target);
+            s.assert_soon(|s| survivors.iter().any(|host| knows(s, *host)));
+            assert!(!s.is_on(target));
+            s.assert_soon(|s| survivors.iter().all(|host| knows(s, *host)));
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn the_history_keeps_the_cause_of_each_fencing() {
+    fn assert_cause(s: &mut Scenario, is_expected: impl Fn(&FenceCause) -> bool) {
+        s.assert_soon(|s| {
+            s.dc_state_matches(|state| state.fencing.causes().flatten().any(&is_expected))
+        });
+    }
+    check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+        s.move_resource("db", N2)?;
+        s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
+        s.prefer("db", N1);
+        assert_cause(s, |it| *it == FenceCause::FailedAction("db".into()));
+        assert_one_at_a_time(s);
+        s.request_reboot(N1, N3);
+        assert_cause(s, |it| matches!(it, FenceCause::Manual(_)));
+        assert_one_at_a_time(s);
+        s.isolate(N2);
+        assert_cause(s, |it| *it == FenceCause::NodeLost);
         Ok(())
     });
 }

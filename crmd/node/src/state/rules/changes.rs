@@ -93,7 +93,9 @@ fn apply_client_change(
     let changed = if matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
         let nodes = state.cib.config.nodes.clone();
         let devices = HostLists::new(state).device_definitions();
+        let limited = state.fencing_costs.configured_resources(&state.cib);
         let changed = change_cib(state, change, at)?;
+        fencing::reset_cost_on_deletion(state, &limited);
         HostLists::new(state).discard_outdated(devices);
         state_changes.extend(CibStore::new(state).reconcile_nodes(&nodes));
         changed

@@ -1,13 +1,16 @@
 //! Applies fencing requests, job results and fencing confirmations.
 
+use std::collections::BTreeSet;
+
 use rota_cib::change::Change;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent};
-use rota_fencing::{HistoryEntry, Proof, Verdict};
-use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_fencing::{FenceCause, HistoryEntry, Proof, Verdict};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime, strip_instance_suffix};
 
 use super::changes::change_cib_all;
 use super::membership;
 use crate::cib;
+use crate::protocol::level::EXTENSIBLE_ENTRIES;
 use crate::protocol::watchdog::WatchdogReport;
 use crate::state::fencing_history::FencingHistory;
 use crate::state::instances::{HostEvent, Instances};
@@ -16,9 +19,14 @@ use crate::state::notifications::Notifications;
 use crate::state::roster::Directory;
 use crate::state::{ApplyError, ClusterState, StateChange};
 
-pub(super) fn record_job(state: &mut ClusterState, job: &HistoryEntry, at: WallTime) {
+pub(super) fn record_job(
+    state: &mut ClusterState,
+    job: &HistoryEntry,
+    cause: Option<&FenceCause>,
+    at: WallTime,
+) {
     apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
-    FencingHistory::new(state).record_job(job, at);
+    FencingHistory::new(state).record_job(job, cause, at);
 }
 
 pub(super) fn add_request(
@@ -173,4 +181,22 @@ pub(crate) fn attribute_fencing_to_failed_stops(
 pub(crate) fn reset_cost_on_cleanup(state: &mut ClusterState, change: &Change) {
     let level = state.feature_level();
     state.fencing_costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes), level);
+}
+
+/// Resets the fencing limit of resources that were just deleted or created. An orphan keeps its limit while it may be
+/// active, because its stop can still fail on every node.
+pub(super) fn reset_cost_on_deletion(state: &mut ClusterState, configured_before: &BTreeSet<Text>) {
+    if state.reached < EXTENSIBLE_ENTRIES {
+        return;
+    }
+    let configured = state.fencing_costs.configured_resources(&state.cib);
+    for resource in configured.symmetric_difference(configured_before) {
+        let is_active = state
+            .all_nodes()
+            .flat_map(|node| state.services_on(node.id))
+            .any(|instance| strip_instance_suffix(instance) == resource);
+        if !is_active {
+            state.fencing_costs.remove(resource);
+        }
+    }
 }

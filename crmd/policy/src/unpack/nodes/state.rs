@@ -121,7 +121,15 @@ pub(super) fn unpack_member_state(
     }
     if let Some(reason) = reason {
         node.status.mark_unclean(reason);
+        node.status.fence_trigger =
+            has_terminate_attribute(node).then_some(crate::FenceTrigger::Attribute);
     }
+}
+
+fn has_terminate_attribute(node: &Node) -> bool {
+    node.attributes.get("terminate").is_some_and(|value| {
+        boolean(value).unwrap_or_else(|| lenient_integer(value).unwrap_or(0) > 0)
+    })
 }
 
 /// Why a member must be fenced, if it must. `member_since` and `peer_since` are the times since which the node and its daemon are
@@ -132,9 +140,6 @@ fn fence_reason(
     member_since: Option<i64>,
     peer_since: i64,
 ) -> Option<&'static str> {
-    let terminate = node.attributes.get("terminate").is_some_and(|value| {
-        boolean(value).unwrap_or_else(|| lenient_integer(value).unwrap_or(0) > 0)
-    });
     let in_cluster = member_since.unwrap_or(0) > 0;
     if node.status.shutdown {
         None
@@ -142,7 +147,7 @@ fn fence_reason(
         Some("peer has not been seen by the cluster")
     } else if matches!(state.join.as_deref(), Some("nack" | "banned")) {
         Some("peer failed Pacemaker membership criteria")
-    } else if terminate
+    } else if has_terminate_attribute(node)
         && (in_cluster || peer_since > 0 || state.join.as_deref().is_some_and(|j| j != "down"))
     {
         Some("fencing was requested")
