@@ -185,7 +185,9 @@ impl ManualQueue {
         }
         let cancellation = queued.cancellation(state);
         let mut candidate = admission::candidate(&queued.target, dc);
-        candidate.after = self.predecessor(at, Some(jobs), state).cloned();
+        // A crossed request waits even for a failing one, because a device that timed out may still act.
+        let crossed = self.0[..at].iter().find(|it| it.crosses(queued, state)).map(|it| &it.target);
+        candidate.after = self.predecessor(at, Some(jobs), state).or(crossed).cloned();
         candidate.requester = queued.requester(state).cloned();
         candidate.is_requester_fenced = cancellation.is_some();
         candidate.precedence = queued.precedence;
@@ -231,6 +233,13 @@ impl QueuedRequest {
 
     fn requester<'s>(&self, state: &'s ClusterState) -> Option<&'s NodeName> {
         state.name_of(self.origin?.node)
+    }
+
+    /// Whether this request powers off the requester of `other`, and was made on the target of `other`.
+    fn crosses(&self, other: &Self, state: &ClusterState) -> bool {
+        self.request.wish.needs_off()
+            && self.requester(state) == Some(&other.target)
+            && other.requester(state) == Some(&self.target)
     }
 
     fn cause(&self) -> FenceCause {

@@ -286,6 +286,7 @@ fn a_recreated_resource_does_not_inherit_the_limit_from_level_33_on() {
 #[test]
 fn an_active_orphan_keeps_its_limit() {
     let mut log = with_limit_reached(rota_node::level::LATEST);
+    record_result(&mut log, "n3", "start", 0, 1);
     fail_stop(&mut log, "n3");
     configure_web(&mut log, false);
     assert_eq!(exempt_nodes(&log), ["web on n3"]);

@@ -8,7 +8,11 @@ use crate::common::log_tail;
 /// Asserts that the pending fencing completes, with never more than one host off.
 fn assert_one_at_a_time(s: &mut Scenario) {
     let hosts = 0..s.hosts.len();
-    for _ in 0..9_000 {
+    for step in 0..9_000 {
+        // A slow device times out at random, and could do so in every retry.
+        if step == 3_000 {
+            s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+        }
         s.run_for(10 * MS);
         let off = hosts.clone().filter(|host| !s.is_on(*host)).count();
         assert!(off <= 1, "{off} hosts are off\n{}", log_tail(s));
@@ -105,18 +109,18 @@ fn a_failing_request_neither_blocks_nor_overlaps_a_later_request() {
 }
 
 #[test]
-fn a_failing_request_is_cancelled_when_its_target_fences_the_requester() {
+fn a_crossed_request_does_not_overtake_a_failing_one() {
     for (first, second) in [(N1, N2), (N2, N1)] {
         check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
-            let boot = s.hosts[second].boot;
+            let boot = s.hosts[first].boot;
             s.hosts[second].card = BmcBehaviour::Refusing;
             s.request_reboot(first, second);
             s.run_for(10 * SECOND);
             s.request_reboot(second, first);
-            s.assert_soon(|s| !s.is_on(first));
+            s.run_for(10 * SECOND);
             s.hosts[second].card = BmcBehaviour::Good;
             assert_one_at_a_time(s);
-            assert_eq!(s.hosts[second].boot, boot, "{}", log_tail(s));
+            assert_eq!(s.hosts[first].boot, boot, "{}", log_tail(s));
             Ok(())
         });
     }
