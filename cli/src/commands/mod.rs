@@ -6,6 +6,7 @@ pub mod cib;
 pub mod cluster;
 mod confirm_stopped;
 pub(crate) mod health;
+mod desired_state;
 pub mod history;
 pub mod pcs_output;
 pub mod resource_debug;
@@ -40,6 +41,7 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     backup::COMMANDS,
     cib::COMMANDS,
     confirm_stopped::COMMANDS,
+desired_state::COMMANDS,
     resource_debug::COMMANDS,
     stonith::COMMANDS,
     stonith::watchdog::COMMANDS,

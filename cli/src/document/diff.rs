@@ -15,6 +15,25 @@ pub fn render_config_diff(a: &Config, b: &Config) -> String {
     render_edits(&diff(a, b), &diff(b, a))
 }
 
+/// Like [`render_config_diff`], with a heading for each top-level element.
+pub(crate) fn render_by_item(a: &Config, b: &Config) -> String {
+    let inverse = diff(b, a);
+    let render = |edit: &Edit| {
+        let heading = match edit {
+            Edit::Put { item, .. } => {
+                let (list, id) = item.key();
+                let name = if let Item::Node(node) = &**item { node.uname.clone() } else { id.clone() };
+                let is_new = inverse.contains(&Edit::Remove { list, id });
+                format!("{}: {name}\n", if is_new { "new" } else { "changed" })
+            }
+            Edit::Remove { id, .. } => format!("removed: {id}\n"),
+            Edit::SetProperties { .. } | Edit::ReplaceAll(_) => String::new(),
+        };
+        heading + &render_edits(std::slice::from_ref(edit), &inverse)
+    };
+    diff(a, b).iter().map(render).collect()
+}
+
 /// Renders `edits` as a line diff. `inverse` holds the edits that undo them, which supply the old values.
 pub fn render_edits(edits: &[Edit], inverse: &[Edit]) -> String {
     let mut text = String::new();

@@ -46,7 +46,8 @@ pub(super) fn export_resources<'c>(
                     CloneChild::Primitive(primitive) => &primitive.id,
                     CloneChild::Group(group) => &group.id,
                 };
-                let args = ["resource", "clone", child, &clone.id].map(str::to_owned).to_vec();
+                let verb = if clone.written_as_master { "promotable" } else { "clone" };
+let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
                 lines.push(command_line(
                     [args, with_keyword("meta", name_value_args(&clone.meta))].concat(),
                 ));
@@ -71,12 +72,16 @@ fn shell_join(args: &[String]) -> String {
 
 /// Renders a password as `password="${ID_password:?}"`, so the command fails if that shell variable is unset.
 fn secret_placeholder(id: &str, name: &str) -> String {
+    format!(" {}=\"${{{}:?}}\"", quote(name), secret_variable(id, name))
+}
+
+/// The name of the variable that holds the secret parameter `name` of the element `id`.
+pub(crate) fn secret_variable(id: &str, name: &str) -> String {
     let is_invalid = |c: char| !c.is_ascii_alphanumeric();
     // A shell variable name cannot begin with a digit.
     let prefix = if id.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
     format!(
-        " {}=\"${{{prefix}{}_{}:?}}\"",
-        quote(name),
+        "{prefix}{}_{}",
         id.replace(is_invalid, "_"),
         name.replace(is_invalid, "_")
     )
@@ -201,7 +206,11 @@ fn export_primitive(
     let blank = if rest.is_empty() { "" } else { " " };
     let prefix = command_line([prefix.map(str::to_owned).to_vec(), public].concat());
     let mut lines = vec![format!("{prefix}{secret}{blank}{}", shell_join(&rest))];
-    lines.extend(description_comment(&primitive.id, &primitive.description));
+    // Even with --no-default-ops, a new resource gets a monitor.
+if primitive.operations.ops.iter().all(|op| op.name != "monitor") {
+ lines.push(command_line(["resource", "op", "delete", &primitive.id, "monitor"].map(str::to_owned).to_vec()));
+}
+lines.extend(description_comment(&primitive.id, &primitive.description));
     let utilization = name_value_args(&primitive.utilization);
     if !utilization.is_empty() {
         let prefix = ["resource", "utilization", &primitive.id].map(str::to_owned).to_vec();

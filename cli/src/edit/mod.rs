@@ -12,6 +12,7 @@ pub mod cleanup_guard;
 mod command;
 mod complete;
 mod constraint;
+pub(crate) mod desired;
 mod effective_meta;
 mod export;
 pub mod failure_filter;
@@ -46,6 +47,7 @@ pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use command::{CibCommand, CibScope};
 pub use complete::completion_candidates;
 pub use import::adapt_pacemaker_config;
+pub(crate) use preview::describe_change;
 pub use preview::preview_transition;
 
 pub use crate::compat::edit_aliases::*;

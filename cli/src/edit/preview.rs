@@ -87,6 +87,13 @@ pub fn preview_transition(cib: &Cib, config: &Config, now: WallTime) -> String {
     render_summary(&plan, &cib.config, config) + &withheld_fencing_warning(cib)
 }
 
+/// Describes how `config` differs from the current configuration, and the transition that it would cause.
+pub(crate) fn describe_change(context: &Context<'_>, config: &Config) -> String {
+    let current = &context.cib.config;
+    let plan = schedule(context, &Cib { config: config.clone(), ..context.cib.clone() });
+    crate::document::diff::render_by_item(current, config) + &render_summary(&plan, current, config) + &withheld_fencing_warning(context.cib)
+}
+
 /// Warns that a preview omits lost remote nodes whose fencing is withheld. The DC decides on their fencing from its
 /// network checks, outside the transition.
 fn withheld_fencing_warning(cib: &Cib) -> String {

@@ -45,7 +45,8 @@ impl Secret {
         })
     }
 
-    fn from_file(path: &str) -> Result<Self, Error> {
+    /// Reads the first line of a file.
+pub(crate) fn from_file(path: &str) -> Result<Self, Error> {
         let secret = input::read_small_file(path)
             .and_then(|bytes| Self::parse(&bytes))
             .map_err(|error| Error::File(format!("{path}: {error}")))?;
@@ -108,7 +109,8 @@ pub fn read_new_passphrase(file: Option<&str>) -> Result<String, Error> {
     Ok(text)
 }
 
-fn substitute_passwords(
+/// Like [`resolve_passwords`], with `prompt` as the source for `password=-`.
+pub(crate) fn substitute_passwords(
     args: &mut [String],
     mut prompt: impl FnMut(&str) -> std::io::Result<String>,
 ) -> Result<(), Error> {

@@ -16,6 +16,7 @@ pub use file::CibFile;
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
 use rota_status::SchedulerContext;
+pub(crate) use wait::stop_before_delete;
 
 use crate::agents::HostAgents;
 use crate::args::CommandArgs;
@@ -81,7 +82,7 @@ pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Ci
         };
         outcome.messages.retain(|message| !earlier_messages.contains(message));
         outcome.messages.splice(..0, earlier_messages.iter().cloned());
-        if wait::stop_before_delete(client, &request.command_line(), &outcome, &cib)? {
+        if stop_before_delete(client, &request.command_line(), &outcome, &cib)? {
             earlier_messages = outcome.messages;
             continue;
         }

@@ -4,17 +4,18 @@ mod scope;
 
 use std::io::Write;
 
-use rota_cib::change::{Author, Change, ReplaceConfig};
+use rota_cib::change::{Author, Change, ReplaceConfig, Rules, apply_with};
 use rota_cib::node::{Node, NodeKind};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Config, xml};
 
+use crate::agents::HostAgents;
 use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
 use crate::document::{limits, schema};
-use crate::edit::{REDACTED, disable_fencing_refusal, lint};
+use crate::edit::{Context, REDACTED, describe_change, disable_fencing_refusal, lint};
 use crate::error::Error;
 use crate::host::files::write_private;
 use crate::host::input;
@@ -33,7 +34,7 @@ pub const COMMANDS: &[Command] = &[
     ),
     Command::new(
         "cluster cib-push",
-        "FILE [diff-against=FILE | scope=SCOPE | --config] [--force] [--wait[=TIME]]",
+        "FILE [diff-against=FILE | scope=SCOPE | --config] [--force] [--wait[=TIME]] [--dry-run]",
         "Replace the configuration with that of a file\n\nWith diff-against=, only the \
          differences between the two files are applied.",
         replace,
@@ -41,7 +42,7 @@ pub const COMMANDS: &[Command] = &[
     Command::new("cib query", "[FILE]", "Print the CIB, or write it to a file", query),
     Command::new(
         "cib replace|push",
-        "FILE [diff-against=FILE] [--force] [--wait[=TIME]]",
+        "FILE [diff-against=FILE] [--force] [--wait[=TIME]] [--dry-run]",
         "Replace the configuration with that of a file ('-' for standard input)",
         replace,
     ),
@@ -139,7 +140,8 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         Some(_) => return Err(usage()),
     }
-    crate::transaction::wait_if_requested(&mut client, args)
+    if args.has_option("--dry-run") { return Ok(()); }
+crate::transaction::wait_if_requested(&mut client, args)
 }
 
 /// An XML file's content as UTF-8. `-` is standard input.
@@ -182,13 +184,8 @@ pub fn push_config(
     for attempt in 1..=MAX_ATTEMPTS {
         let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
         let (config, base) = build_config(&current)?;
-        check_resources_remain(&config, &current.config, args.has_option("--force"))?;
-        check_fencing_preserved(&current, &config, args.has_option("--force"))?;
-        limits::check_size_limits(&current.config, &config)?;
-        if !args.has_option("--force") {
-            schema::check_schema(&current.config, &config)?;
-        }
-        let skipped_nodes = unknown_node_names(&config, &current.config);
+        check_replacement(&current, &config, args.has_option("--force"))?;
+let skipped_nodes = unknown_node_names(&config, &current.config);
         let warnings = lint::new_warnings(&config, &current.config);
         let request = ReplaceConfig {
             base: Some(base.header.version),
@@ -197,7 +194,11 @@ pub fn push_config(
             author: Author { client: "rota".into(), ..Author::default() },
             ..ReplaceConfig::default()
         };
-        match client.commit_change(&Change::ReplaceConfig(request)) {
+        if args.has_option("--dry-run") {
+ warnings.iter().for_each(|warning| eprintln!("{warning}"));
+ return preview_push(client, request);
+}
+match client.commit_change(&Change::ReplaceConfig(request)) {
             Err(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
             result => {
                 result?;
@@ -215,6 +216,26 @@ pub fn push_config(
         }
     }
     Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
+}
+
+/// The checks for a configuration that comes from a file.
+pub(super) fn check_replacement(current: &Cib, config: &Config, force: bool) -> Result<(), Error> {
+    check_resources_remain(config, &current.config, force)?;
+    check_fencing_preserved(current, config, force)?;
+    limits::check_size_limits(&current.config, config)?;
+    if force { Ok(()) } else { schema::check_schema(&current.config, config) }
+}
+
+/// Prints the difference and the actions that a push would cause.
+fn preview_push(client: &mut Client, request: ReplaceConfig) -> Result<(), Error> {
+    let (cib, (report, _)) = client.cib_and_status()?;
+    let (mut after, now) = (cib.clone(), crate::host::clock::now());
+    let change = Change::ReplaceConfig(ReplaceConfig { base: None, ..request });
+    apply_with(&mut after, &change, now, Rules::Live).map_err(|error| Error::Refused(error.to_string()))?;
+    let agents = HostAgents::default();
+    let context = Context { cib: &cib, agents: &agents, local_node: None, now, restraint: Some(&report.restraint) };
+    crate::output::print_block(&describe_change(&context, &after.config));
+    Ok(())
 }
 
 /// The nodes that have attributes or utilization in `wanted` but are not in this cluster.

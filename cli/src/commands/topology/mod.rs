@@ -1,7 +1,7 @@
 //! `rota topology`: the configuration of an OpenStack control plane from one spec. `rota-topology`
 //! computes it; this module prints, writes, applies and checks it.
 
-mod agent_cache;
+pub(super) mod agent_cache;
 mod apply;
 mod check;
 mod files;

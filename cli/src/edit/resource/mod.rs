@@ -32,6 +32,7 @@ pub(super) use defaults::{
 pub(super) use enable_and_manage::{disable, enable};
 pub(super) use failures::{CleanupScope, FAILCOUNT_USAGE, cleanup, failcount, is_reset};
 pub(super) use operations::default_operations;
+pub(super) use stop_before_delete::config_with_stopped;
 pub(super) use update::{agent_spec, check_meta, update_resource};
 
 /// The `rota resource` commands.
@@ -263,7 +264,7 @@ pub(super) fn delete_resources(
     session.outcome.stopped_first = if session.is_forced() {
         None
     } else {
-        stop_before_delete::config_with_stopped(&session.config, &removed)
+        config_with_stopped(&session.config, &removed)
     };
     for message in references::remove_with_references(&mut session.config, &removed) {
         session.add_message(message);

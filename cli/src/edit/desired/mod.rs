@@ -1,0 +1,79 @@
+//! Computes the change from the current configuration to the one that a file declares.
+
+mod matching;
+mod reconcile;
+mod replay;
+mod script;
+
+use std::collections::BTreeSet;
+
+use rota_cib::resource::Resource;
+use rota_cib::{Config, Text, remote, zone};
+
+use super::resource::config_with_stopped;
+use super::session::{Context, EditSession, Outcome};
+use super::{preview, references};
+use crate::args::CommandArgs;
+use crate::error::UserError;
+
+pub(crate) use super::export::secret_variable;
+pub(crate) use replay::{replay, replay_export};
+pub(crate) use script::{ScriptCommand, ScriptError, split_commands};
+
+/// The node attribute in which `rota cluster rolling` records its progress.
+pub(crate) const ROLLING_ATTRIBUTE: &str = "rota-rolling";
+
+/// The change that makes the configuration match `desired`, with its description as the text. `baseline` is the
+/// current configuration as the file's format expresses it.
+pub(crate) fn plan_change(
+    context: &Context<'_>,
+    args: &CommandArgs<'_>,
+    baseline: &Config,
+    mut desired: Config,
+) -> Result<Outcome, UserError> {
+    let current = &context.cib.config;
+    let mut session = EditSession::new(context, args);
+    skip_unknown_nodes(&mut session, &mut desired);
+    let (merged, undeclared) = reconcile::reconcile([current, baseline, &desired], session.has_option("--prune"))?;
+    session.config = merged;
+    for element in undeclared {
+        session.add_message(format!("not in the file, and kept without --prune: {element}"));
+    }
+    let deleted = deleted_resources(current, &session.config);
+    if !deleted.is_empty() {
+        session.outcome.stopped_first = config_with_stopped(current, &deleted);
+        session.outcome.deleted = deleted.into_iter().collect();
+    }
+    let mut outcome = session.finish()?;
+    if let Some(config) = &outcome.config {
+        outcome.text = preview::describe_change(context, config);
+    }
+    Ok(outcome)
+}
+
+/// Members come from joins, never from a file.
+fn skip_unknown_nodes(session: &mut EditSession<'_>, desired: &mut Config) {
+    let remotes = remote::definitions(desired, session.context.now, &zone::UTC);
+    desired.nodes.retain(|node| {
+        let is_known = session.config.nodes.iter().any(|known| known.uname == node.uname);
+        if !is_known && !(node.attributes.is_empty() && node.utilization.is_empty()) {
+            let is_remote = remotes.iter().any(|remote| remote.name.as_str() == node.uname);
+            let when = if is_remote { "is configured" } else { "has joined" };
+            session.add_message(format!(
+                "warning: the attributes of the unknown node {} are skipped; apply the file again when it {when}",
+                node.uname
+            ));
+        }
+        is_known
+    });
+}
+
+/// The resources that must stop. A dissolved group or clone is not among them if a member remains.
+fn deleted_resources(current: &Config, merged: &Config) -> BTreeSet<Text> {
+    let remaining: BTreeSet<&str> = merged.resources.iter().flat_map(Resource::ids).collect();
+    let primitives = current.resources.iter().flat_map(Resource::primitives).map(|it| &it.id);
+    let is_gone = |resource: &&Resource| resource.ids().iter().all(|id| !remaining.contains(id));
+    let whole = current.resources.iter().filter(is_gone).map(Resource::id);
+    let gone: Vec<Text> = primitives.filter(|id| !remaining.contains(id.as_str())).chain(whole).cloned().collect();
+    references::expand_deletion(current, &gone)
+}
