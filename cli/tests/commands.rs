@@ -8,6 +8,7 @@ mod common_pcs_commands;
 mod completion;
 mod deletion;
 mod edit_equivalence;
+mod element_kinds;
 mod empty_selectors;
 mod fence_devices;
 mod grammar;

@@ -1,6 +1,7 @@
 //! Managing several hosts from one: setup, stop, start, removal and rejoin. A script stands in for ssh.
 
 mod links;
+mod maintenance;
 mod reload;
 mod status_reporting;
 mod timing;

@@ -107,7 +107,7 @@ fn slow_input_beyond_a_limit_is_refused_with_that_limit() {
     );
     let xpath = "rota compat cibadmin -Q -A \"$(cat input)\"";
     for (script, input, limit) in [
-        ("rota -f /dev/zero config", String::new(), "240 MiB"),
+        ("rota -f /dev/zero config", String::new(), "64 MiB"),
         ("rota topology generate collapsed --spec /dev/zero", String::new(), "4 MiB"),
         ("rota resource update x password_file=/dev/zero", String::new(), "4 MiB"),
         ("rota resource update x password=- </dev/zero", String::new(), "1 MiB"),
@@ -138,4 +138,56 @@ fn slow_input_beyond_a_limit_is_refused_with_that_limit() {
 fn output_that_could_not_be_written_is_an_error() {
     let (is_good, output) = run_script("rota compat cibadmin -Q >/dev/full", b"");
     assert!(!is_good && output.contains("No space left"), "{output}");
+}
+
+#[test]
+fn under_the_name_pcs_a_missing_file_is_created_and_usage_errors_exit_with_1() {
+    let script = "ln -s \"$0\" pcs; ./pcs -f new.xml property set batch-limit=4; ./pcs -f new.xml property; \
+                  ./pcs resource status x; ./pcs tag create || echo pcs=$?; rota tag create || echo rota=$?";
+    let output = run_ok(script, b"");
+    for part in ["batch-limit: 4", "* x", "pcs=1", "rota=64"] {
+        assert!(output.contains(part), "{part}: {output}");
+    }
+}
+
+#[test]
+fn ineffective_and_placeholder_input_is_reported() {
+    let generate = "rota topology generate collapsed --spec spec";
+    for (script, message) in [
+        ("rota --debug config", "--debug has no effect"),
+        ("rota compat cibadmin -Q --local -V", "--local has no effect"),
+        ("rota compat crm_mon --help", "--disable-ncurses  (no effect"),
+        (
+            "rota resource defaults set create meta priority=1 rule date lt 2001-01-01; rota resource defaults",
+            "(expired)",
+        ),
+        (&format!("{generate} --output files"), "example password"),
+        (
+            &format!("sed -i 's/ctl.1-3/ctl[1-65/; s/11-13/11-75/g' spec; ! {generate}"),
+            "at most 64 members",
+        ),
+    ] {
+        let output = run_ok(&format!("rota topology example collapsed >spec; {script}"), b"");
+        assert!(output.contains(message), "{script}: {output}");
+    }
+    assert!(!run_ok("rota compat cibadmin -Q --local", b"").contains("no effect"));
+}
+
+#[test]
+fn rotad_check_reads_utf16_and_reports_unusable_settings() {
+    let Some(cluster) = crate::fixture::Cluster::configured() else { return };
+    let text =
+        "\u{feff}ocf_root = '/nonexistent'\rweb = '127.0.0.1:9611'\rmetrics = '127.0.0.1:9611'\r";
+    std::fs::create_dir_all(cluster.path("etc/rotad.toml.d")).unwrap();
+    std::fs::write(
+        cluster.path("etc/rotad.toml.d/site.toml"),
+        Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
+    )
+    .unwrap();
+    let checked = cluster.daemon_command(&cluster.rotad).arg("check").output().unwrap();
+    let log = String::from_utf8([checked.stdout, checked.stderr].concat()).unwrap();
+    assert!(
+        checked.status.success() && log.contains("not a directory") && log.contains("port 9611"),
+        "{log}"
+    );
 }

@@ -7,6 +7,7 @@ mod commands;
 mod compat;
 mod compat_live;
 mod daemon_startup;
+mod desired_state;
 mod fixture;
 mod fuzz;
 mod hosts;

@@ -231,3 +231,29 @@ fn assert_placement_matches_pacemaker(cib: &str) {
 fn final_placement(simulation: &str) -> &str {
     simulation.split_once("Revised Cluster Status:").expect("an end").1
 }
+
+#[test]
+fn the_export_of_each_topology_is_a_desired_state() {
+    let directory = tempfile::tempdir().unwrap();
+    for name in TOPOLOGIES {
+        let path = write_spec(directory.path(), name);
+        let plan = run_rota(&["topology", "generate", name, "--spec", &path]);
+        for heading in plan.lines().filter_map(|line| line.strip_prefix("# The cluster ")) {
+            let members = heading.split_once(": ").unwrap().1;
+            let cib = write_empty_cib(directory.path(), members);
+            apply(name, &path, &cib);
+            let site = crate::desired_state::Site::new(&fs::read_to_string(&cib).unwrap());
+            let (commands, device) =
+                (site.export(), format!("bmc-{}", members.split(' ').next().unwrap()));
+            for file in [&commands, &site.cib()] {
+                site.assert_no_change(file, "--prune", 0, "No change");
+                site.run(&format!("stonith update {device} ip=192.0.2.77"), 0);
+                site.run("resource disable topology", 0);
+                site.assert_no_change(&format!("{file}<broken"), "--prune", 1, "want: ");
+                let drift = site.converge(file, "--prune");
+                assert!(drift.contains("192.0.2.77") && drift.contains("Start"), "{drift}");
+                assert_eq!(site.export(), commands);
+            }
+        }
+    }
+}

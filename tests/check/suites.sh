@@ -31,6 +31,7 @@ recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
 fleet             full           lab: 100 remote nodes lose their gateway
 bundles           full           lab: HAProxy and Galera in podman containers
+rolling           full           lab: a rolling reboot with Galera under a writer; one host does not return
 nine              full           lab: nine nodes
 siege             full           lab: floods of connections and requests
 ignored           full           tests marked #[ignore], such as the installation of Pacemaker for comparison
@@ -43,6 +44,7 @@ services-smoke    full           the collapsed topology with all its services un
 vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
 openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
+verbs             full           every editing verb, kind of element and malformed argument, compared with pcs
 parity            full           lab: operator actions and agent faults do no more harm than on Pacemaker
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
@@ -241,6 +243,11 @@ suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && 
 suite_nine() { lab_module nine_nodes; }
 suite_siege() { lab_module unauthorised_clients; }
 
+suite_rolling() {
+    require_packages mariadb-server galera-4 rsync openssh-server openssh-client
+    lab_module rolling_reboot
+}
+
 suite_packages() {
     require_packages lintian:lintian rpm:rpmbuild rpm2cpio:rpm2cpio cpio:cpio
     build_release
@@ -333,6 +340,12 @@ suite_differential() {
     require_packages pacemaker pacemaker-cli-utils pacemaker-resource-agents resource-agents pcs
     build
     tests/clients/differential
+}
+
+suite_verbs() {
+    require_packages pacemaker pacemaker-cli-utils pacemaker-resource-agents fence-agents:fence_dummy pcs
+    build
+    ROTA_PCS_CACHE=${ROTA_PCS_CACHE:-$tools/pcs-answers} tests/clients/verbs
 }
 
 suite_clients() {

@@ -3,15 +3,16 @@
 pub mod completion;
 pub mod help;
 
+use std::path::Path;
 use std::process::ExitCode;
 
-use crate::args::{self, Arguments, Command, Syntax};
+use crate::args::{self, Arguments, Command, ParseStyle, Syntax};
 use crate::commands::{self, pcs_output};
 use crate::crm_tools::{self, Tool};
 use crate::edit::{self, EditRequest};
 use crate::emulated_versions::PCS_PROGRAM;
-use crate::error::{Error, UserError};
-use crate::{host, output, report, sandbox, transaction, tui};
+use crate::error::{Error, UserError, codes};
+use crate::{host, output, sandbox, transaction, tui};
 
 /// The commands in which `password=-` and `password_file=PATH` read a password.
 const PASSWORD_COMMANDS: [&str; 4] =
@@ -29,7 +30,6 @@ pub enum Invocation {
 
 fn all_commands() -> impl Iterator<Item = &'static Command> {
     let others = [
-        report::COMMANDS,
         tui::COMMANDS,
         sandbox::COMMANDS,
         crm_tools::COMMANDS,
@@ -72,7 +72,14 @@ pub fn main() -> ExitCode {
     run().and_then(check_output).unwrap_or_else(|error| {
         let code = error.code();
         eprintln!("rota: [{}] {error}", code.name);
-        ExitCode::from(code.exit)
+        let is_pcs =
+            std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(PCS_PROGRAM));
+        // pcs has no separate exit code for usage errors.
+        if is_pcs && code.exit == codes::USAGE.exit {
+            ExitCode::FAILURE
+        } else {
+            ExitCode::from(code.exit)
+        }
     })
 }
 
@@ -97,9 +104,29 @@ fn run() -> Result<ExitCode, Error> {
         Some(word) if Tool::by_name(word).is_some() => {
             return Err(Error::Usage(format!("write: rota compat {}", args.join(" "))));
         }
-        _ => return dispatch(parse(args)?, name == PCS_PROGRAM),
+        _ => {
+            let invocation = parse(args)?;
+            warn_of_ineffective_flags(&invocation, args);
+            return dispatch(invocation, name == PCS_PROGRAM);
+        }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn warn_of_ineffective_flags(invocation: &Invocation, args: &[String]) {
+    let ignored = match invocation {
+        Invocation::Command(command, _) if command.syntax.style != ParseStyle::Raw => {
+            command.syntax.implied
+        }
+        // The implied flags of an edit ask for what it does anyway.
+        Invocation::Edit(_) => &[],
+        Invocation::Command(..) | Invocation::Help(_) => return,
+    };
+    for flag in args.iter().map(String::as_str).take_while(|arg| *arg != "--") {
+        if flag == "--debug" || ignored.contains(&flag) {
+            eprintln!("warning: {flag} has no effect in Rota");
+        }
+    }
 }
 
 fn dispatch(invocation: Invocation, is_pcs: bool) -> Result<ExitCode, Error> {
@@ -121,6 +148,9 @@ fn dispatch(invocation: Invocation, is_pcs: bool) -> Result<ExitCode, Error> {
             prepare(&mut request.arguments);
             if PASSWORD_COMMANDS.contains(&request.verb.syntax.name) {
                 host::secrets::resolve_passwords(&mut request.arguments.tail)?;
+            }
+            if let Some(path) = request.arguments.file.as_deref().filter(|_| is_pcs) {
+                transaction::CibFile::create_if_missing(path)?;
             }
             pcs_output::run_resource_status(&request).unwrap_or_else(|| transaction::run(&request))
         }

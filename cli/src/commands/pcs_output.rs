@@ -72,9 +72,9 @@ pub fn run_resource_status(request: &EditRequest) -> Option<Result<ExitCode, Err
         "stonith [status]" => true,
         _ => return None,
     };
-    let filter = parse_filter(words.positionals())
-        .filter(|_| words.is_pcs() && words.cib_file().is_none())?;
-    print_resources(wants_devices, !words.has_option("--hide-inactive"), filter).transpose()
+    let filter = parse_filter(words.positionals()).filter(|_| words.is_pcs())?;
+    print_resources(words.cib_file(), wants_devices, !words.has_option("--hide-inactive"), filter)
+        .transpose()
 }
 
 /// Parses `[ID | TAG] [node=NODE]`.
@@ -91,13 +91,20 @@ fn parse_filter<'a>(args: &[&'a str]) -> Option<StatusFilter<'a>> {
 }
 
 fn print_resources(
+    file: Option<String>,
     wants_devices: bool,
     include_inactive: bool,
     filter: StatusFilter<'_>,
 ) -> Result<Option<ExitCode>, Error> {
-    Client::connect()?;
-    let shown =
-        filter_resource_lines(&render_resource_list(include_inactive, filter)?, wants_devices);
+    // Fail with rota's error codes, not with those of crm_mon.
+    match &file {
+        Some(path) => drop(crate::transaction::CibFile::open(path)?),
+        None => drop(Client::connect()?),
+    }
+    let shown = filter_resource_lines(
+        &render_resource_list(file, include_inactive, filter)?,
+        wants_devices,
+    );
     match (shown.is_empty(), wants_devices) {
         (true, _) if filter != StatusFilter::default() => return Ok(None),
         (true, true) => out!("NO stonith devices configured"),

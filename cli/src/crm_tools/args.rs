@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::failure::{EXIT_USAGE, Failure};
+use super::ineffective_options;
 
 /// Whether a command-line option takes a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,6 +107,17 @@ impl Args {
         self.specs.iter().chain(COMMON_OPTIONS).any(|spec| spec.0 == key)
     }
 
+    /// Reports each given option that has no effect.
+    pub(super) fn warn_of_ineffective_options(&self, tool: &str) {
+        for (key, letters, names, _) in self.specs.iter().filter(|spec| self.has(spec.0)) {
+            if let Some(reason) = ineffective_options::reason(tool, key) {
+                let option =
+                    names.first().map_or_else(|| format!("-{letters}"), |name| format!("--{name}"));
+                ineffective_options::warn(self, &option, reason);
+            }
+        }
+    }
+
     /// Whether an option was given.
     pub fn has(&self, key: &str) -> bool {
         debug_assert!(self.is_declared(key), "no option has the key '{key}'");
@@ -180,7 +192,9 @@ pub fn render_help(tool: &str, specs: &[FlagSpec]) -> String {
         let all: Vec<String> = letters.chain(names).collect();
         let note = match takes {
             OptionValue::Unsupported(reason) => format!("  (not supported: {reason})"),
-            _ => String::new(),
+            _ => ineffective_options::reason(tool, key)
+                .map(|reason| format!("  (no effect: {reason})"))
+                .unwrap_or_default(),
         };
         text.push_str(&format!("  {}{note}\n", all.join(", ")));
     }

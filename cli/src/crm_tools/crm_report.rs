@@ -24,7 +24,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse(TOOL_NAME, argv, OPTION_SPECS)?;
     let usage = |problem: &str| Err(Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: {problem}")));
     if args.has("nodes") {
-        return usage("a report covers one host; omit --nodes, and run it on each");
+        return usage("a report covers one host; omit --nodes, or use 'rota cluster report'");
     }
     let archive = match (args.value("dest"), args.positionals.as_slice()) {
         (Some(target), []) => report::archive_name(target),
@@ -36,10 +36,6 @@ pub fn run(argv: &[String]) -> ToolResult {
         let argv = format!("{TOOL_NAME}: {archive} already exists; name another destination");
         return Err(Failure::new(EXIT_UNWRITABLE, argv));
     }
-    Ok(report::write_archive(
-        &archive,
-        &host::config_directory(None),
-        args.value("from"),
-        args.value("to"),
-    )?)
+    let period = report::Period::parse(args.value("from"), args.value("to"))?;
+    Ok(report::Report::collect(&host::config_directory(None), period)?.write_archive(&archive)?)
 }

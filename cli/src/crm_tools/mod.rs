@@ -24,6 +24,7 @@ mod crm_verify;
 mod crmadmin;
 mod daemon_metadata;
 mod failure;
+mod ineffective_options;
 mod install;
 mod iso8601;
 mod pacemakerd;
@@ -116,6 +117,9 @@ impl Tool {
             out_part!("{}", args::render_help(name, specs));
             return ExitCode::SUCCESS;
         }
+        if let Some(parsed) = &parsed {
+            parsed.warn_of_ineffective_options(name);
+        }
         // `crm_mon` manages its own output, because it rewrites it repeatedly.
         let framed = parsed.filter(|_| name != "crm_mon");
         if let Some(Err(failure)) = framed.map(|parsed| xml_output::prepare_output(name, &parsed)) {
@@ -149,10 +153,14 @@ pub fn install_symlinks(directory: &std::path::Path) -> Result<(), Error> {
 /// # Errors
 /// When the daemon cannot answer.
 pub fn render_resource_list(
+    file: Option<String>,
     include_inactive: bool,
     filter: StatusFilter<'_>,
 ) -> Result<String, Error> {
-    let view = cib_source::CibSource::connect().and_then(|mut source| source.status_view());
+    let source = file.map_or_else(cib_source::CibSource::connect, |path| {
+        Ok(cib_source::CibSource::File { path: path.into() })
+    });
+    let view = source.and_then(|mut source| source.status_view());
     let display = crm_mon::MonitorOptions {
         show_inactive: include_inactive,
         ..crm_mon::MonitorOptions::resources_only()

@@ -22,7 +22,8 @@ pub(crate) fn render_by_item(a: &Config, b: &Config) -> String {
         let heading = match edit {
             Edit::Put { item, .. } => {
                 let (list, id) = item.key();
-                let name = if let Item::Node(node) = &**item { node.uname.clone() } else { id.clone() };
+                let name =
+                    if let Item::Node(node) = &**item { node.uname.clone() } else { id.clone() };
                 let is_new = inverse.contains(&Edit::Remove { list, id });
                 format!("{}: {name}\n", if is_new { "new" } else { "changed" })
             }
@@ -151,7 +152,12 @@ fn redact_line(line: &str) -> String {
         {
             format!("{}{REDACTED}{}", &line[..value.0], &line[value.1..])
         }
-        _ => line.to_owned(),
+        // Other attributes can assign a secret too, such as the container options of a bundle.
+        _ => {
+            let redact =
+                |(at, part)| if at % 2 == 1 && contains_secret("", part) { REDACTED } else { part };
+            line.split('"').enumerate().map(redact).collect::<Vec<_>>().join("\"")
+        }
     }
 }
 

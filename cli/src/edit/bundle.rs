@@ -136,6 +136,11 @@ fn apply_sections(
                 set_attributes(&mut bundle.container, &parse_options(given, &CONTAINER_OPTIONS)?)
             }
             "network" => {
+                if given.iter().any(|word| {
+                    word.strip_prefix("control-port=").is_some_and(|port| !port.is_empty())
+                }) {
+                    session.add_message("warning: 'control-port' has no effect here: containers connect through a Unix socket");
+                }
                 set_attributes(&mut network.attributes, &parse_options(given, &NETWORK_OPTIONS)?)
             }
             "meta" => {

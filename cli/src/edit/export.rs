@@ -47,7 +47,7 @@ pub(super) fn export_resources<'c>(
                     CloneChild::Group(group) => &group.id,
                 };
                 let verb = if clone.written_as_master { "promotable" } else { "clone" };
-let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
+                let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
                 lines.push(command_line(
                     [args, with_keyword("meta", name_value_args(&clone.meta))].concat(),
                 ));
@@ -80,11 +80,7 @@ pub(crate) fn secret_variable(id: &str, name: &str) -> String {
     let is_invalid = |c: char| !c.is_ascii_alphanumeric();
     // A shell variable name cannot begin with a digit.
     let prefix = if id.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
-    format!(
-        "{prefix}{}_{}",
-        id.replace(is_invalid, "_"),
-        name.replace(is_invalid, "_")
-    )
+    format!("{prefix}{}_{}", id.replace(is_invalid, "_"), name.replace(is_invalid, "_"))
 }
 
 /// The comment for an element that cannot be exported.
@@ -207,10 +203,12 @@ fn export_primitive(
     let prefix = command_line([prefix.map(str::to_owned).to_vec(), public].concat());
     let mut lines = vec![format!("{prefix}{secret}{blank}{}", shell_join(&rest))];
     // Even with --no-default-ops, a new resource gets a monitor.
-if primitive.operations.ops.iter().all(|op| op.name != "monitor") {
- lines.push(command_line(["resource", "op", "delete", &primitive.id, "monitor"].map(str::to_owned).to_vec()));
-}
-lines.extend(description_comment(&primitive.id, &primitive.description));
+    if primitive.operations.ops.iter().all(|op| op.name != "monitor") {
+        lines.push(command_line(
+            ["resource", "op", "delete", &primitive.id, "monitor"].map(str::to_owned).to_vec(),
+        ));
+    }
+    lines.extend(description_comment(&primitive.id, &primitive.description));
     let utilization = name_value_args(&primitive.utilization);
     if !utilization.is_empty() {
         let prefix = ["resource", "utilization", &primitive.id].map(str::to_owned).to_vec();

@@ -1,6 +1,6 @@
 //! Pacemaker options that Rota ignores. They are accepted with a warning, because scripts set them.
 
-use rota_cib::value::parse_bool;
+use rota_cib::value::{parse_bool, parse_duration};
 
 use super::session::EditSession;
 
@@ -46,6 +46,20 @@ pub(super) fn ignored_reason(name: &str, value: &str) -> Option<&'static str> {
             "a node that has joined and is absent without a clean shutdown is always fenced",
         );
     }
+    match (name, value.to_ascii_lowercase().as_str()) {
+        ("no-quorum-policy", "ignore") => {
+            return Some("'ignore' acts as 'freeze', because nothing starts without quorum");
+        }
+        ("no-quorum-policy", "fence" | "suicide") => {
+            return Some("this value acts as 'stop', because fencing needs quorum");
+        }
+        ("node-pending-timeout", _)
+            if parse_duration(value).is_some_and(|time| !time.is_zero()) =>
+        {
+            return Some("a node joins through the Raft log, without a separate join phase");
+        }
+        _ => {}
+    }
     // A value that matches Rota's behaviour needs no warning.
     let matches_behaviour =
         value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true));
@@ -53,4 +67,18 @@ pub(super) fn ignored_reason(name: &str, value: &str) -> Option<&'static str> {
         .iter()
         .find(|(ignored, _)| *ignored == name && !matches_behaviour)
         .map(|(_, reason)| *reason)
+}
+
+/// Whether a built-in fence agent accepts this parameter only so that other agents' configurations migrate.
+pub(super) fn is_ignored_by_agent(agent: &str, name: &str) -> bool {
+    const COMMON: &str =
+        "timeout shell_timeout retry_on disable_timeout stonith_status_sleep quiet verbose";
+    let own = match agent {
+        "fence_rota_ipmi" => {
+            "plug port nodename auth ipmitool_path sudo use_sudo sudo_path power_wait power_timeout"
+        }
+        "fence_rota_redfish" => "ssl ssl_secure plug_separator gnutlscli_path verbose_level",
+        _ => return false,
+    };
+    name.starts_with("debug") || COMMON.split(' ').chain(own.split(' ')).any(|known| known == name)
 }

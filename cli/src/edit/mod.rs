@@ -19,6 +19,7 @@ pub mod failure_filter;
 mod fencing_guard;
 mod find;
 mod full_config;
+mod guards;
 pub mod ignored_options;
 mod import;
 mod json;

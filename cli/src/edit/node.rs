@@ -1,7 +1,7 @@
 //! `rota node …`: standby, maintenance, attributes, utilization.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
-use rota_cib::node::Node;
+use rota_cib::node::{Node, NodeKind};
 
 use super::command::{CibCommand, CibScope};
 use super::nvsets::{first_value, remove_value, set_values};
@@ -102,7 +102,9 @@ fn node_entry_mut<'w>(
             let node_state =
                 session.context.cib.status.nodes.iter().find(|state| state.uname == name);
             let id = node_state.map_or_else(|| name.into(), |state| state.id.clone());
-            session.config.nodes.push(Node { id, uname: name.into(), ..Node::default() });
+            // Without a status, only a resource can have defined the node.
+            let kind = node_state.is_none().then_some(NodeKind::Remote);
+            session.config.nodes.push(Node { id, kind, uname: name.into(), ..Node::default() });
             session.config.nodes.len() - 1
         }
     };

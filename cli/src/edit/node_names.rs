@@ -20,6 +20,10 @@ pub(super) fn canonicalize_node_args(
     let nodes = node_names(session);
     let resolve = |name| NodeName::resolve(name, nodes.iter().map(String::as_str));
     for (at, word) in args.iter().enumerate() {
+        // Matching the usage is slow, and only a word that may name a node needs it.
+        if word.split('=').all(|part| resolve(part).is_none()) {
+            continue;
+        }
         let expected = syntax.next_tokens(&args[..at]);
         let may_be = |placeholder: &str| {
             expected.iter().any(|one| one.trim_start_matches('[') == placeholder)

@@ -91,7 +91,9 @@ pub fn preview_transition(cib: &Cib, config: &Config, now: WallTime) -> String {
 pub(crate) fn describe_change(context: &Context<'_>, config: &Config) -> String {
     let current = &context.cib.config;
     let plan = schedule(context, &Cib { config: config.clone(), ..context.cib.clone() });
-    crate::document::diff::render_by_item(current, config) + &render_summary(&plan, current, config) + &withheld_fencing_warning(context.cib)
+    crate::document::diff::render_by_item(current, config)
+        + &render_summary(&plan, current, config)
+        + &withheld_fencing_warning(context.cib)
 }
 
 /// Warns that a preview omits lost remote nodes whose fencing is withheld. The DC decides on their fencing from its
@@ -113,7 +115,7 @@ fn scheduling_time(context: &Context<'_>) -> WallTime {
 }
 
 /// A copy of the CIB with the command's changes applied.
-fn cib_after_command(
+pub(super) fn cib_after_command(
     context: &Context<'_>,
     outcome: &Outcome,
     now: WallTime,

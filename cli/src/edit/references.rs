@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use rota_cib::constraint::{Constraint, ResourceSet, Role};
 use rota_cib::fencing::Level;
 use rota_cib::resource::{Clone_, CloneChild, Group, Resource};
+use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Config, Text};
+
+use super::nvsets::first_value;
 
 /// The given resources, their children, and the parents that would become empty.
 pub(super) fn expand_deletion(config: &Config, ids: &[Text]) -> BTreeSet<Text> {
@@ -33,6 +36,13 @@ pub(super) fn expand_deletion(config: &Config, ids: &[Text]) -> BTreeSet<Text> {
 
 /// Removes resources and all references to them. Returns messages about removed constraints and fencing levels.
 pub(super) fn remove_with_references(config: &mut Config, removed: &BTreeSet<Text>) -> Vec<String> {
+    let deleted = config.all_primitives().filter(|primitive| removed.contains(&primitive.id));
+    let nodes: Vec<Text> = deleted
+        .filter_map(
+            |it| if is_remote(it) { Some(&it.id) } else { first_value(&it.meta, "remote-node") },
+        )
+        .cloned()
+        .collect();
     remove_resources(config, removed);
     // An emptied tag is deleted, along with references to it.
     let mut named = removed.clone();
@@ -46,6 +56,7 @@ pub(super) fn remove_with_references(config: &mut Config, removed: &BTreeSet<Tex
         keep
     });
     let mut messages = remove_constraints(config, &named);
+    messages.extend(remove_locations_on(config, &nodes));
     config.fencing_topology.retain_mut(|level: &mut Level| {
         let before = level.devices.len();
         level.devices.retain(|device| !removed.contains(device));
@@ -60,6 +71,16 @@ pub(super) fn remove_with_references(config: &mut Config, removed: &BTreeSet<Tex
         });
     }
     messages
+}
+
+/// Removes the location constraints that name deleted remote or guest nodes, and returns a message for each.
+fn remove_locations_on(config: &mut Config, nodes: &[Text]) -> Vec<String> {
+    let names_node = |constraint: &mut Constraint| matches!(constraint, Constraint::Location(c) if c.node.as_ref().is_some_and(|node| nodes.contains(node)));
+    config
+        .constraints
+        .extract_if(.., names_node)
+        .map(|it| format!("removed the constraint '{}'", it.id()))
+        .collect()
 }
 
 fn remove_resources(config: &mut Config, removed: &BTreeSet<Text>) {

@@ -108,6 +108,7 @@ fn add_remote(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserEr
     let [name, rest @ ..] = args else { return Err(UserError::Form) };
     let (server, rest) = match rest {
         [address, rest @ ..] if !address.contains('=') && !["op", "meta"].contains(address) => {
+            name_value::require_values("ADDRESS", &[address])?;
             (Some(format!("server={address}")), rest)
         }
         _ => (None, rest),
@@ -168,6 +169,7 @@ fn add_guest(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserErr
     let unknown: Vec<_> =
         pairs.iter().copied().filter(|(name, _)| !GUEST_OPTIONS.contains(name)).collect();
     name_value::reject_unknown_options(&unknown, &GUEST_OPTIONS)?;
+    resource::check_meta(session, &pairs)?;
     check_new_node(session, name)?;
     let mut ids = session.id_allocator();
     resource::check_new_id(name, &ids)?;

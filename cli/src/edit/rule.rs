@@ -99,6 +99,22 @@ fn tokenize<'a>(args: &[&'a str]) -> Vec<&'a str> {
     tokens
 }
 
+/// The word in lower case if it is a keyword, and otherwise unchanged.
+fn keyword(word: &str) -> &str {
+    const KEYWORDS: &str = "and or defined not_defined date date-spec resource op lt gt lte gte eq ne in_range to \
+                            duration string integer number version";
+    KEYWORDS.split(' ').find(|known| known.eq_ignore_ascii_case(word)).unwrap_or(word)
+}
+
+fn has_type(value: &str, type_name: &str) -> bool {
+    match type_name {
+        "integer" => value.parse::<i64>().is_ok(),
+        "number" => value.parse::<f64>().is_ok_and(f64::is_finite),
+        "version" => value.split('.').all(|part| part.parse::<u64>().is_ok()),
+        _ => true,
+    }
+}
+
 fn syntax_error(arg: &str, advice: &str) -> UserError {
     UserError::refused(format!("syntax error in the rule at '{arg}'"), advice)
 }
@@ -128,14 +144,14 @@ impl<'a> RuleParser<'_, 'a> {
     }
 
     fn accept(&mut self, arg: &str) -> bool {
-        let is_next = self.peek() == Some(arg);
+        let is_next = self.peek().map(keyword) == Some(arg);
         self.position += usize::from(is_next);
         is_next
     }
 
     fn parse_expression(&mut self) -> Result<RuleExpr, UserError> {
         let mut expr = self.parse_primary()?;
-        while let Some(operator @ ("and" | "or")) = self.peek() {
+        while let Some(operator @ ("and" | "or")) = self.peek().map(keyword) {
             let mut parts = vec![expr];
             while self.accept(operator) {
                 parts.push(self.parse_primary()?);
@@ -150,7 +166,11 @@ impl<'a> RuleParser<'_, 'a> {
 
     fn parse_primary(&mut self) -> Result<RuleExpr, UserError> {
         let word = self.expect_token("an expression")?;
-        match word {
+        // An attribute may be named like a keyword in another case, such as `Date`.
+        let is_attribute = keyword(word) != word
+            && matches!(self.peek(), Some("lt" | "gt" | "lte" | "gte" | "eq" | "ne"));
+        match keyword(word) {
+            _ if is_attribute => self.parse_comparison(word),
             "(" => {
                 self.depth += 1;
                 if self.depth > DEPTH_MAX {
@@ -168,7 +188,7 @@ impl<'a> RuleParser<'_, 'a> {
             }
             "defined" | "not_defined" => {
                 let attribute = self.expect_token("the name of a node attribute")?;
-                let operation = Comparison::parse(word).unwrap_or(Comparison::Defined);
+                let operation = Comparison::parse(keyword(word)).unwrap_or(Comparison::Defined);
                 Ok(RuleExpr::Attribute(attribute_test(attribute, operation, None, None)))
             }
             "date" => self.parse_date_expression(),
@@ -180,29 +200,37 @@ impl<'a> RuleParser<'_, 'a> {
             "op" if self.allowed.operation => {
                 let name = self.expect_token("the name of an operation")?;
                 let interval = self.peek().and_then(|word| word.strip_prefix("interval="));
+                if let Some(invalid) =
+                    interval.filter(|it| rota_cib::value::parse_duration(it).is_none())
+                {
+                    return Err(syntax_error(invalid, "give an interval such as 10s"));
+                }
                 self.position += usize::from(interval.is_some());
                 Ok(RuleExpr::Operation(name.into(), interval.map(Text::from)))
             }
-            attribute => self.parse_comparison(attribute),
+            _ => self.parse_comparison(word),
         }
     }
 
     fn parse_comparison(&mut self, attribute: &str) -> Result<RuleExpr, UserError> {
         let word = self.expect_token("lt, gt, lte, gte, eq or ne")?;
-        let operation = Comparison::parse(word)
+        let operation = Comparison::parse(keyword(word))
             .filter(|op| !matches!(op, Comparison::Defined | Comparison::NotDefined))
             .ok_or_else(|| syntax_error(word, "write lt, gt, lte, gte, eq or ne"))?;
         let first = self.expect_token("a value")?;
-        let kind = ValueKind::parse(first).filter(|_| {
+        let kind = ValueKind::parse(keyword(first)).filter(|_| {
             // A type name such as `string` is the compared value itself if no value follows it.
-            !matches!(self.peek(), None | Some("and" | "or" | ")"))
+            !matches!(self.peek().map(keyword), None | Some("and" | "or" | ")"))
         });
         let value = if kind.is_some() { self.expect_token("a value")? } else { first };
+        if kind.is_some() && !has_type(value, keyword(first)) {
+            return Err(syntax_error(value, &format!("give a value of the type {first}")));
+        }
         Ok(RuleExpr::Attribute(attribute_test(attribute, operation, Some(value), kind)))
     }
 
     fn parse_date_expression(&mut self) -> Result<RuleExpr, UserError> {
-        match self.expect_token("gt, lt or in_range")? {
+        match keyword(self.expect_token("gt, lt or in_range")?) {
             "gt" => {
                 Ok(RuleExpr::Date(DateTest { start: Some(self.parse_date()?), ..date_test("gt") }))
             }
@@ -210,8 +238,12 @@ impl<'a> RuleParser<'_, 'a> {
                 Ok(RuleExpr::Date(DateTest { end: Some(self.parse_date()?), ..date_test("lt") }))
             }
             "in_range" => {
-                let start = if self.peek() == Some("to") { None } else { Some(self.parse_date()?) };
-                match self.expect_token("'to'")? {
+                let start = if self.peek().map(keyword) == Some("to") {
+                    None
+                } else {
+                    Some(self.parse_date()?)
+                };
+                match keyword(self.expect_token("'to'")?) {
                     "to" => {}
                     other => return Err(syntax_error(other, "write: date in_range START to END")),
                 }
@@ -242,6 +274,11 @@ impl<'a> RuleParser<'_, 'a> {
         while let Some((name, value)) = self.peek().and_then(|word| word.split_once('=')) {
             if !known.contains(&name) {
                 return Err(syntax_error(name, &format!("valid names are {}", known.join(", "))));
+            }
+            if !value.contains(|c: char| c.is_ascii_digit())
+                || value.contains(|c: char| !c.is_ascii_digit() && c != '-')
+            {
+                return Err(syntax_error(value, &format!("give a number or a range for '{name}'")));
             }
             if options.iter().any(|(given, _)| given == name) {
                 return Err(syntax_error(name, "give it once"));
@@ -361,4 +398,16 @@ fn build_condition(expr: RuleExpr, rule_id: &str, ids: &mut IdGenerator) -> Cond
             Condition::Operation { id, name, interval }
         }
     }
+}
+
+/// Whether the rule can never hold again, because an end date has passed.
+pub(super) fn is_expired(rule: &Rule, now: rota_ids::WallTime) -> bool {
+    let zone = rota_settings::system_zone();
+    let one_is_enough = rule.boolean_op == Some(BooleanOp::Or) && rule.conditions.len() > 1;
+    let mut ends = rule.conditions.iter().filter_map(|condition| match condition {
+        // A `gt` date expression has no end date, so it never expires.
+        Condition::Date(test) if test.duration.is_none() => date::parse(test.end.as_ref()?, &zone),
+        _ => None,
+    });
+    !one_is_enough && ends.any(|end| end <= now.0)
 }

@@ -259,6 +259,7 @@ impl<'a> EditSession<'a> {
             return Ok(self.outcome);
         }
         limits::check_size_limits(&self.context.cib.config, &self.config)?;
+        super::guards::check(&mut self)?;
         let mut found = errors(&self.config);
         if !found.is_empty() && !self.is_forced() {
             let before = errors(&self.context.cib.config);

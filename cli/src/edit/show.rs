@@ -90,9 +90,19 @@ pub(super) fn show_defaults(
     if sets.is_empty() {
         session.write_line("No defaults set");
     }
-    let mut lines = IndentedWriter::default();
-    lines.write_sets("Meta Attrs", sets);
-    session.outcome.text.push_str(&lines.text);
+    for set in sets {
+        let mut lines = IndentedWriter::default();
+        let is_marked = !session.has_option("--no-expire-check")
+            && set
+                .rule
+                .as_ref()
+                .is_some_and(|rule| super::rule::is_expired(rule, session.context.now));
+        lines.write_sets(
+            if is_marked { "Meta Attrs (expired)" } else { "Meta Attrs" },
+            std::slice::from_ref(set),
+        );
+        session.outcome.text.push_str(&lines.text);
+    }
     Ok(())
 }
 

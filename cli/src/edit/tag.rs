@@ -105,6 +105,7 @@ fn update_tag(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserEr
         }
         references.retain(|known| known != id);
     }
+    require_unique(&[add, remove].concat())?;
     let new = require_unique(add)?;
     references.retain(|known| !new.contains(known));
     let index_of = |other: &str| {
@@ -113,7 +114,13 @@ fn update_tag(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserEr
         })
     };
     let insert_at = match (session.args.value("--before"), session.args.value("--after")) {
-        (Some(other), _) => index_of(other)?,
+        (Some(_), Some(_)) => {
+            return Err(UserError::refused(
+                "--before and --after are mutually exclusive",
+                "give one",
+            ));
+        }
+        (Some(other), None) => index_of(other)?,
         (None, Some(other)) => index_of(other)? + 1,
         (None, None) => references.len(),
     };

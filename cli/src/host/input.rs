@@ -6,15 +6,27 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use nix::sys::resource::{Resource, getrlimit};
 
 /// The size limit for a CIB or a backup. A CIB with 340,000 operation records takes 169 MB.
 const DOCUMENT_MIB_MAX: u64 = 240;
+/// An upper estimate of the memory that a command needs for each byte of a CIB.
+const MEMORY_PER_BYTE: u64 = 16;
 /// The size limit for input files other than CIBs and backups.
 const TEXT_MIB_MAX: u64 = 4;
 
 /// The content of a file. `-` is standard input.
 pub fn read_bytes(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    read_file_or_stdin(path.as_ref(), DOCUMENT_MIB_MAX)
+    let affordable_mib = memory_limit().map_or(u64::MAX, |bytes| (bytes >> 20) / MEMORY_PER_BYTE);
+    read_file_or_stdin(path.as_ref(), affordable_mib.clamp(TEXT_MIB_MAX, DOCUMENT_MIB_MAX))
+}
+
+/// The limit on this process's address space or on its container's memory, in bytes.
+fn memory_limit() -> Option<u64> {
+    let container = std::fs::read_to_string("/sys/fs/cgroup/memory.max")
+        .ok()
+        .and_then(|text| text.trim().parse().ok());
+    getrlimit(Resource::RLIMIT_AS).ok().map(|(soft, _)| soft).into_iter().chain(container).min()
 }
 
 /// A small text file, without its byte order mark and with `\n` as its line end.

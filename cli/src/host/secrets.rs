@@ -46,7 +46,7 @@ impl Secret {
     }
 
     /// Reads the first line of a file.
-pub(crate) fn from_file(path: &str) -> Result<Self, Error> {
+    pub(crate) fn from_file(path: &str) -> Result<Self, Error> {
         let secret = input::read_small_file(path)
             .and_then(|bytes| Self::parse(&bytes))
             .map_err(|error| Error::File(format!("{path}: {error}")))?;

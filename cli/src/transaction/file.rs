@@ -28,6 +28,17 @@ impl<'p> CibFile<'p> {
         Ok(Self { path, original_xml, cib })
     }
 
+    /// Writes an empty CIB if the file does not exist, as pcs does.
+    pub(crate) fn create_if_missing(path: &str) -> Result<(), Error> {
+        if path == "-" || Path::new(path).try_exists().unwrap_or(true) {
+            return Ok(());
+        }
+        let mut empty = Cib::default();
+        empty.header.validate_with = "pacemaker-3.9".into();
+        files::write_private(path, xml::write(&empty).as_bytes())
+            .map_err(|error| Error::File(format!("{path}: {error}")))
+    }
+
     /// Applies all changes or none. Without changes the file is not written.
     pub fn commit(mut self, changes: &[Change]) -> Result<(), Error> {
         if changes.is_empty() {

@@ -106,7 +106,13 @@ fn unexportable_elements_become_comments() {
         assert!(commands.contains(part), "no '{part}' in {commands}");
     }
     let result: Vec<&str> = commands.lines().filter(|line| !line.starts_with('#')).collect();
-    assert_eq!(result, ["rota resource create --no-default-ops --force -- db ocf:heartbeat:Dummy", "rota resource op delete db monitor"]);
+    assert_eq!(
+        result,
+        [
+            "rota resource create --no-default-ops --force -- db ocf:heartbeat:Dummy",
+            "rota resource op delete db monitor"
+        ]
+    );
 }
 
 #[test]

@@ -57,7 +57,10 @@ fn cluster_commands_refuse_a_cib_file() {
         exempt.extend(syntax.path().next().filter(|_| command.target != CommandTarget::Cluster));
     }
     exempt.dedup();
-    assert_eq!(exempt, ["compat", "completion", "man", "sandbox", "simulate", "topology"]);
+    assert_eq!(
+        exempt,
+        ["compat", "completion", "config", "man", "sandbox", "simulate", "topology"]
+    );
     let Ok(Invocation::Command(command, arguments)) = app::parse(&split_args("status -f c.xml"))
     else {
         panic!("not a command")

@@ -175,6 +175,14 @@ impl<'a> Placement<'a> {
              control hosts do its work";
             return Err(self.error_at_role(last, problem, remedy));
         }
+        if let Some(surplus) = cluster.members.get(MEMBERS_MAX) {
+            let problem = format!("the cluster '{}' would have {count} members", cluster.name);
+            return Err(self.error_at_role(
+                surplus.role,
+                problem,
+                "a cluster has at most 64 members: remove hosts",
+            ));
+        }
         for tier in cluster.jobs.iter().filter(|tier| self.needs_quorum(**tier)) {
             let count = self.hosts(*tier).len();
             if count < MEMBERS_MIN {
@@ -261,6 +269,9 @@ impl<'a> Placement<'a> {
 
 /// The minimum number of hosts that keeps a majority after one host fails.
 const MEMBERS_MIN: usize = 3;
+
+/// The daemon refuses further joins.
+const MEMBERS_MAX: usize = 64;
 
 /// Whether the site has any service in `tier`.
 fn is_tier_used(tier: ServiceTier, site: &Site) -> bool {

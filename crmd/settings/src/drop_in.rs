@@ -34,7 +34,7 @@ pub(crate) struct DropIn {
 impl DropIn {
     pub(crate) fn read(path: &Path) -> Result<Self, Error> {
         let invalid = |why: String| Error::Damaged { path: path.to_owned(), why };
-        let text = fs::read_to_string(path).map_err(|source| read_error(path, source))?;
+        let text = crate::text_file::read(path).map_err(|source| read_error(path, source))?;
         let table: toml::Table = toml::from_str(&text).map_err(|why| invalid(why.to_string()))?;
         if let Some(key) = GENERATED_KEYS.iter().find(|key| table.contains_key(**key)) {
             return Err(invalid(format!("'{key}' can only be set in rotad.toml")));

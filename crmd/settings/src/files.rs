@@ -347,7 +347,11 @@ impl ConfigDir {
 
     fn read(&self, name: &str) -> Result<String, Error> {
         let path = self.0.join(name);
-        fs::read_to_string(&path).map_err(|source| Error::File { doing: "reading", path, source })
+        crate::text_file::read(&path).map_err(|source| Error::File {
+            doing: "reading",
+            path,
+            source,
+        })
     }
 
     fn read_toml<T: serde::de::DeserializeOwned>(&self, name: &str) -> Result<T, Error> {

@@ -25,6 +25,7 @@ pub mod reload;
 pub mod remote;
 mod settings;
 pub mod supervisor;
+mod text_file;
 mod time_zone;
 
 pub use crate::compat::root_aliases::*;

@@ -15,7 +15,7 @@ const FAKE_SSH_SCRIPT: &str =
     "#!/bin/bash\nexec nsenter --all --target \"${*: -2:1}\" sh -c \"${*: -1}\"\n";
 
 /// Runs the playbook, and returns its recap.
-fn run_playbook(lab: &Lab, package: &str) -> String {
+fn run_playbook(lab: &Lab, package: &str, options: &[&str]) -> String {
     let top = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let guide = std::fs::read_to_string(top.join("docs/ansible.md")).unwrap();
     let inventory = guide.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
@@ -40,6 +40,7 @@ fn run_playbook(lab: &Lab, package: &str) -> String {
         .arg(top.join("packaging/ansible/site.yml"))
         .args([Path::new("-i"), &documented, Path::new("-i"), &local])
         .args(["-e", &variables.to_string()])
+        .args(options)
         .envs([
             ("ANSIBLE_PIPELINING", "1"),
             ("ANSIBLE_SSH_TRANSFER_METHOD", "piped"),
@@ -51,7 +52,22 @@ fn run_playbook(lab: &Lab, package: &str) -> String {
         .unwrap();
     let log = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{log}\n{}", String::from_utf8_lossy(&output.stderr));
+    assert!(!log.contains(&format!("password={BMC_PASSWORD}")), "{log}");
     log.split("PLAY RECAP").nth(1).unwrap().to_owned()
+}
+
+fn assert_drift_is_reported_and_pruned(lab: &Lab) {
+    let host = &lab.hosts()[0];
+    let config = || host.sh("rota config --output-format cmd").unwrap();
+    let original = config();
+    host.sh("rota stonith update fence-node2 username=other && rota tag create extra vip").unwrap();
+    let edited = config();
+    assert!(run_playbook(lab, "", &["--check", "--limit", "node1"]).contains("changed=1"));
+    assert_eq!(config(), edited);
+    assert!(
+        run_playbook(lab, "", &["-e", "rota_prune=true", "--limit", "node1"]).contains("changed=1")
+    );
+    assert_eq!(config(), original);
 }
 
 #[test]
@@ -65,8 +81,14 @@ fn the_role_builds_a_fenced_virtual_ip_and_a_second_run_changes_nothing() {
     for host in lab.hosts() {
         host.sh("systemctl is-system-running --wait || true").unwrap();
     }
-    assert!(!run_playbook(&lab, &package).contains("changed=0"));
-    let recap = run_playbook(&lab, &package);
+    assert!(!run_playbook(&lab, &package, &["--check"]).contains("changed=0"));
+    lab.hosts()[0].sh("test ! -e /etc/rota/rotad.toml").expect("check mode changes nothing");
+    assert!(!run_playbook(&lab, &package, &[]).contains("changed=0"));
+    assert_drift_is_reported_and_pruned(&lab);
+    lab.hosts()[0]
+        .sh("rota resource update vip op monitor interval=7s")
+        .expect("a setting that the role keeps");
+    let recap = run_playbook(&lab, &package, &[]);
     assert_eq!(recap.matches("changed=0").count(), 3, "{recap}");
     for host in lab.hosts() {
         let listening = host.sh("ss -Hltn 'sport = :9611'").unwrap();

@@ -22,6 +22,7 @@ mod nine_nodes;
 mod partition;
 mod recover;
 mod remotes;
+mod rolling_reboot;
 mod timing;
 mod tutorial;
 mod two_nodes;

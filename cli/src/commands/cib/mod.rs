@@ -140,8 +140,10 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         Some(_) => return Err(usage()),
     }
-    if args.has_option("--dry-run") { return Ok(()); }
-crate::transaction::wait_if_requested(&mut client, args)
+    if args.has_option("--dry-run") {
+        return Ok(());
+    }
+    crate::transaction::wait_if_requested(&mut client, args)
 }
 
 /// An XML file's content as UTF-8. `-` is standard input.
@@ -185,7 +187,7 @@ pub fn push_config(
         let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
         let (config, base) = build_config(&current)?;
         check_replacement(&current, &config, args.has_option("--force"))?;
-let skipped_nodes = unknown_node_names(&config, &current.config);
+        let skipped_nodes = unknown_node_names(&config, &current.config);
         let warnings = lint::new_warnings(&config, &current.config);
         let request = ReplaceConfig {
             base: Some(base.header.version),
@@ -195,10 +197,10 @@ let skipped_nodes = unknown_node_names(&config, &current.config);
             ..ReplaceConfig::default()
         };
         if args.has_option("--dry-run") {
- warnings.iter().for_each(|warning| eprintln!("{warning}"));
- return preview_push(client, request);
-}
-match client.commit_change(&Change::ReplaceConfig(request)) {
+            warnings.iter().for_each(|warning| eprintln!("{warning}"));
+            return preview_push(client, request);
+        }
+        match client.commit_change(&Change::ReplaceConfig(request)) {
             Err(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
             result => {
                 result?;
@@ -231,9 +233,23 @@ fn preview_push(client: &mut Client, request: ReplaceConfig) -> Result<(), Error
     let (cib, (report, _)) = client.cib_and_status()?;
     let (mut after, now) = (cib.clone(), crate::host::clock::now());
     let change = Change::ReplaceConfig(ReplaceConfig { base: None, ..request });
-    apply_with(&mut after, &change, now, Rules::Live).map_err(|error| Error::Refused(error.to_string()))?;
+    apply_with(&mut after, &change, now, Rules::Live)
+        .map_err(|error| Error::Refused(error.to_string()))?;
+    // The cluster keeps its own list of nodes.
+    let pushed = std::mem::replace(&mut after.config.nodes, cib.config.nodes.clone());
+    for node in after.config.nodes.iter_mut().filter(|node| !node.is_witness()) {
+        if let Some(new) = pushed.iter().find(|new| new.uname == node.uname) {
+            *node = Node { id: node.id.clone(), ..new.clone() };
+        }
+    }
     let agents = HostAgents::default();
-    let context = Context { cib: &cib, agents: &agents, local_node: None, now, restraint: Some(&report.restraint) };
+    let context = Context {
+        cib: &cib,
+        agents: &agents,
+        local_node: None,
+        now,
+        restraint: Some(&report.restraint),
+    };
     crate::output::print_block(&describe_change(&context, &after.config));
     Ok(())
 }

@@ -19,6 +19,8 @@ pub mod members;
 mod orphans;
 pub mod raft_store;
 pub mod rename;
+pub(super) mod report;
+pub(super) mod rolling;
 pub mod ssh;
 pub mod timing;
 mod unmanaged;

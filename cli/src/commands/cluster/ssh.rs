@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr};
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -119,6 +119,23 @@ fn run_with_address_fallback(
     }
 }
 
+/// The ssh command up to the host name.
+fn ssh_command(address: Option<IpAddr>, timeout: Duration, host: &str) -> Command {
+    // Batch mode never prompts for a password.
+    let ssh = || {
+        format!(
+            "ssh -o BatchMode=yes -o ServerAliveInterval=15 -o ConnectTimeout={}",
+            timeout.as_secs().max(1)
+        )
+    };
+    let shell = std::env::var(RSH_ENV_VAR).unwrap_or_else(|_| ssh());
+    let mut shell = shell.split_whitespace();
+    let address = address.map(|address| format!("HostName={address}"));
+    let mut command = Command::new(shell.next().unwrap_or("ssh"));
+    command.args(shell).args(address.iter().flat_map(|address| ["-o", address.as_str()])).arg(host);
+    command
+}
+
 fn run_ssh(
     address: Option<IpAddr>,
     timeout: Duration,
@@ -126,15 +143,8 @@ fn run_ssh(
     args: &[&str],
     input: &str,
 ) -> Result<String, SshError> {
-    // Batch mode never prompts for a password.
-    let ssh = || format!("ssh -o BatchMode=yes -o ConnectTimeout={}", timeout.as_secs().max(1));
-    let shell = std::env::var(RSH_ENV_VAR).unwrap_or_else(|_| ssh());
-    let mut shell = shell.split_whitespace();
-    let address = address.map(|address| format!("HostName={address}"));
-    let mut child = Command::new(shell.next().unwrap_or("ssh"))
-        .args(shell)
-        .args(address.iter().flat_map(|address| ["-o", address.as_str()]))
-        .args([host, "rota"])
+    let mut child = ssh_command(address, timeout, host)
+        .arg("rota")
         .args(args)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -181,4 +191,39 @@ pub fn print_results(results: &[HostResult], args: &[&str]) -> Result<(), Error>
         "the command failed on some hosts:{failed}\nRota reaches other hosts over ssh. Without ssh, run this on \
          each: rota {args}"
     )))
+}
+
+/// Runs shell commands on one host, and passes their output through.
+pub(super) enum HostShell {
+    Local,
+    Remote { name: String, address: Option<IpAddr> },
+}
+
+impl HostShell {
+    /// Checks that another member is reachable, and finds out whether its name resolves.
+    pub(super) fn connect(name: &str) -> Result<Self, Error> {
+        let probe = |address| {
+            run_ssh(address, connect_timeout(), name, &["--version"], "").map(|_| address)
+        };
+        let reached = match probe(None) {
+            Err(SshError::Failed { stderr }) if stderr.contains(RESOLVE_ERROR) => {
+                probe(SshHost::from_roster(name).address)
+            }
+            reached => reached,
+        };
+        let address = reached
+            .map_err(|error| Error::Refused(format!("could not reach {name} over ssh: {error}")))?;
+        Ok(Self::Remote { name: name.to_owned(), address })
+    }
+
+    pub(super) fn run(&self, script: &str) -> Result<ExitStatus, Error> {
+        let status = match self {
+            Self::Local => Command::new("sh").args(["-c", script]).stdin(Stdio::null()).status(),
+            Self::Remote { name, address } => ssh_command(*address, connect_timeout(), name)
+                .arg(script)
+                .stdin(Stdio::null())
+                .status(),
+        };
+        status.map_err(|error| Error::File(format!("could not start a shell: {error}")))
+    }
 }

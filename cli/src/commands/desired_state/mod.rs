@@ -101,7 +101,7 @@ impl<'a> DesiredState<'a> {
 
     fn finish(&self, client: &mut Client, outcome: &Outcome, before: &Cib) -> Result<(), Error> {
         if outcome.config.is_some() {
-            out!("Applied. 'rota history undo' reverts the change.");
+            out!("The file was applied.");
         }
         let Some(timeout) = self.args.wait_timeout()? else { return Ok(()) };
         client.wait_idle(timeout)?;
@@ -111,18 +111,24 @@ impl<'a> DesiredState<'a> {
     fn plan_live(&self, client: &mut Client) -> Result<(Outcome, Cib), Error> {
         let (cib, (report, _)) = client.cib_and_status()?;
         if !report.quorum {
-            return Err(Error::Alone("this node has no quorum, so its configuration may be out of date".to_owned()));
+            return Err(Error::Alone(
+                "this node has no quorum, so its configuration may be out of date".to_owned(),
+            ));
         }
         Ok((self.plan(&cib, Some(&report.restraint))?, cib))
     }
 
     fn plan(&self, cib: &Cib, restraint: Option<&SchedulerContext>) -> Result<Outcome, Error> {
-        let context = Context { cib, agents: &self.agents, local_node: None, now: now(), restraint };
+        let context =
+            Context { cib, agents: &self.agents, local_node: None, now: now(), restraint };
         let force = self.args.has_option("--force");
         let ((desired, notes), (baseline, omitted)) = match &self.declaration {
-            Declaration::Xml(config) => (((**config).clone(), Vec::new()), (cib.config.clone(), Vec::new())),
+            Declaration::Xml(config) => {
+                (((**config).clone(), Vec::new()), (cib.config.clone(), Vec::new()))
+            }
             Declaration::Commands(commands) => (
-                replay(&context, commands, force).map_err(|error| file::invalid(self.path, error))?,
+                replay(&context, commands, force)
+                    .map_err(|error| file::invalid(self.path, error))?,
                 replay_export(&context),
             ),
         };
@@ -140,14 +146,25 @@ impl<'a> DesiredState<'a> {
 fn verify_changed_resources(client: &mut Client, before: &Cib) -> Result<(), Error> {
     let (cib, (report, _)) = client.cib_and_status()?;
     let absent = report.absent_nodes();
-    let is_changed = |id: &str| cib.config.top_level_resource(id) != before.config.top_level_resource(id);
-    let mut failing = report.resources.iter().filter(|instance| instance.health(&absent).needs_attention());
+    let is_changed =
+        |id: &str| cib.config.top_level_resource(id) != before.config.top_level_resource(id);
+    let mut failing =
+        report.resources.iter().filter(|instance| instance.health(&absent).needs_attention());
     // A clone is available as long as one instance runs.
     let is_available = |id: &str| {
-        report.resources.iter().any(|it| strip_instance_suffix(&it.id) == id && it.is_active(&absent) && !it.failed)
+        report
+            .resources
+            .iter()
+            .any(|it| strip_instance_suffix(&it.id) == id && it.is_active(&absent) && !it.failed)
     };
-    match failing.find(|it| is_changed(strip_instance_suffix(&it.id)) && !is_available(strip_instance_suffix(&it.id))) {
-        Some(instance) => Err(Error::Unsettled(format!("{} does not run: {}", instance.id, instance.why.as_deref().unwrap_or("it has failed")))),
+    match failing.find(|it| {
+        is_changed(strip_instance_suffix(&it.id)) && !is_available(strip_instance_suffix(&it.id))
+    }) {
+        Some(instance) => Err(Error::Unsettled(format!(
+            "{} does not run: {}",
+            instance.id,
+            instance.why.as_deref().unwrap_or("it has failed")
+        ))),
         None => Ok(()),
     }
 }

@@ -116,7 +116,7 @@ pub fn run(argv: &[String]) -> ToolResult {
         Some("upgrade" | "erase" | "delete-all") if !args.has("force") => {
             Err(Failure::new(EXIT_UNSAFE, UNSAFE_MESSAGE))
         }
-        Some(command @ ("upgrade" | "bump")) => upgrade_or_bump(command),
+        Some(command @ ("upgrade" | "bump")) => upgrade_or_bump(command, &args),
         Some("query") => query(&args),
         Some("erase") => erase(),
         Some(command) => run_edit(command, &args),
@@ -147,9 +147,14 @@ const SCHEMA_NAME: &str = "pacemaker-3.9";
 
 /// Runs `--upgrade` or `--bump` on a file. Both are no-ops on a live cluster, whose CIB is always upgraded and gets a
 /// new version only when it changes.
-fn upgrade_or_bump(command: &str) -> ToolResult {
+fn upgrade_or_bump(command: &str, args: &Args) -> ToolResult {
     let mut source = CibSource::open()?;
     if source.client().is_some() {
+        super::ineffective_options::warn(
+            args,
+            &format!("--{command}"),
+            "the cluster maintains the CIB's schema and version",
+        );
         return Ok(());
     }
     let mut root = load_document(&mut source)?;

@@ -51,6 +51,7 @@ fn parse_subject(
 
 /// Checks that a node exists. When run as `pcs` this only warns, because pcs scripts configure nodes before they join.
 fn check_node(session: &mut EditSession<'_>, name: &str) -> Result<(), UserError> {
+    name_value::require_values("NODE", &[name])?;
     match super::super::node::check_node(session, name) {
         Err(unknown) if session.args.is_pcs() => {
             session.add_message(format!("warning: {unknown}"));
@@ -75,6 +76,13 @@ fn add_node_preferences(
             Preference::Avoids => -parse_score_arg(text)?,
         };
         let base = format!("location-{name}-{node}-{score}");
+        let is_move_or_ban = |it: &&Constraint| matches!(it, Constraint::Location(c) if c.id.starts_with("cli-") && c.rsc == location.rsc && c.node.as_deref() == Some(node));
+        if let Some(other) = session.config.constraints.iter().find(is_move_or_ban) {
+            session.add_message(format!(
+                "warning: {} also applies until: rota resource clear {name} {node}",
+                other.id()
+            ));
+        }
         let discovery = remove_superseded(session, &location, node);
         if let Some(retained) = &discovery {
             session.add_message(format!("keeping resource-discovery={retained} for {node}"));

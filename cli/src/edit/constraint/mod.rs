@@ -45,7 +45,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "constraint location delete|remove",
         "ID…",
         "Delete location constraints",
-        delete_by_id,
+        delete_locations,
     ),
     CibCommand::edit(
         "constraint location",
@@ -145,8 +145,34 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "Delete constraints or rules by id",
         delete_by_id,
     ),
-    CibCommand::edit("constraint rule delete|remove", "ID…", "Delete rules by id", delete_by_id),
+    CibCommand::edit("constraint rule delete|remove", "ID…", "Delete rules by id", delete_rules),
 ];
+
+fn delete_locations(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
+    delete_only(session, ids, "location constraint", |it| matches!(it, Constraint::Location(_)))
+}
+
+fn delete_rules(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
+    delete_only(session, ids, "rule", |_| false)
+}
+
+/// Like [`delete_by_id`], but refuses the id of a constraint that is not of this kind.
+fn delete_only(
+    session: &mut EditSession<'_>,
+    ids: &[&str],
+    kind: &str,
+    is_kind: fn(&Constraint) -> bool,
+) -> Result<(), UserError> {
+    let mut others =
+        session.config.constraints.iter().filter(|it| !is_kind(it)).map(Constraint::id);
+    match others.find(|id| ids.contains(&id.as_str())) {
+        Some(id) => Err(UserError::refused(
+            format!("'{id}' is not a {kind}"),
+            format!("write: rota constraint delete {id}"),
+        )),
+        None => delete_by_id(session, ids),
+    }
+}
 
 /// Deletes constraints, or rules of them, by id.
 fn delete_by_id(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {

@@ -128,7 +128,7 @@ pub(super) fn remove_from_orders(
 }
 
 /// Removes a resource from sets. Returns false if that removed the last set.
-fn remove_from_sets(sets: &mut Vec<ResourceSet>, resource: &str) -> bool {
+pub(super) fn remove_from_sets(sets: &mut Vec<ResourceSet>, resource: &str) -> bool {
     let before = sets.len();
     for set in sets.iter_mut() {
         set.resources.retain(|id| id != resource);

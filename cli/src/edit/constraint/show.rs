@@ -3,7 +3,6 @@
 use rota_cib::constraint::{
     Colocation, Constraint, Location, Order, OrderKind, ResourceSet, Role, Ticket,
 };
-use rota_cib::rule::{BooleanOp, Condition, Rule};
 use rota_cib::{Score, Text};
 
 use super::super::export;
@@ -118,17 +117,7 @@ fn id_suffix(session: &EditSession<'_>, id: &str) -> String {
 
 /// The ids of permanently expired location constraints.
 pub(super) fn expired_location_ids(session: &EditSession<'_>) -> Vec<Text> {
-    let (now, zone) = (session.context.now.0, rota_settings::system_zone());
-    let is_past = |end: &Text| rota_cib::date::parse(end, &zone).is_some_and(|end| end <= now);
-    let is_expired = |rule: &Rule| {
-        let one_is_enough = rule.boolean_op == Some(BooleanOp::Or) && rule.conditions.len() > 1;
-        let ends = rule.conditions.iter().filter_map(|condition| match condition {
-            // A `gt` date expression has no end date, so it never expires.
-            Condition::Date(test) if test.duration.is_none() => test.end.as_ref(),
-            _ => None,
-        });
-        !one_is_enough && ends.into_iter().any(is_past)
-    };
+    let is_expired = |rule| super::super::rule::is_expired(rule, session.context.now);
     let all = session.config.constraints.iter().filter_map(|constraint| match constraint {
         Constraint::Location(location) => Some(location),
         Constraint::Colocation(_) | Constraint::Order(_) | Constraint::Ticket(_) => None,

@@ -4,7 +4,7 @@ use rota_cib::constraint::{Constraint, LossPolicy, Role, Ticket};
 
 use super::super::name_value;
 use super::super::session::EditSession;
-use super::{add_constraint, check_resource, delete_where, parse_role_arg, resource_set};
+use super::{add_constraint, check_resource, parse_role_arg, resource_set};
 use crate::error::UserError;
 
 /// `rota constraint ticket set RESOURCE… [OPTIONS] [set …] setoptions ticket=TICKET`
@@ -20,6 +20,7 @@ pub(super) fn add_set_ticket(
         return Err(UserError::refused("no ticket is named", "add setoptions ticket=TICKET"));
     };
     let loss_policy = take_loss_policy(&mut options)?;
+    name_value::require_values("ticket", &[ticket])?;
     let ticket = ticket.into();
     let new = Ticket { id, ticket, sets, loss_policy, ..Ticket::default() };
     add_constraint(session, Constraint::Ticket(new))
@@ -28,10 +29,21 @@ pub(super) fn add_set_ticket(
 /// `rota constraint ticket remove TICKET RESOURCE`
 pub(super) fn remove_ticket(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
     let [ticket, resource] = args else { return Err(UserError::Form) };
-    delete_where(session, "such ticket constraint", |constraint| match constraint {
-        Constraint::Ticket(c) => c.ticket == *ticket && c.rsc.as_deref() == Some(*resource),
-        Constraint::Location(_) | Constraint::Colocation(_) | Constraint::Order(_) => false,
-    })
+    let before = session.config.constraints.clone();
+    session.config.constraints.retain_mut(|constraint| match constraint {
+        Constraint::Ticket(c) if c.ticket == *ticket => {
+            c.rsc.as_deref() != Some(*resource)
+                && super::order::remove_from_sets(&mut c.sets, resource)
+        }
+        _ => true,
+    });
+    if session.config.constraints == before {
+        return Err(UserError::refused(
+            "there is no such ticket constraint",
+            "to list them: rota constraint config --full",
+        ));
+    }
+    Ok(())
 }
 
 fn take_loss_policy<'a>(
@@ -72,6 +84,7 @@ pub(super) fn add_ticket(session: &mut EditSession<'_>, args: &[&str]) -> Result
     let loss_policy = take_loss_policy(&mut options)?;
     name_value::reject_unknown_options(&options, &["id", "loss-policy"])?;
     let rsc = Some(resource.into());
+    name_value::require_values("ticket", &[ticket])?;
     let ticket = ticket.into();
     add_constraint(
         session,

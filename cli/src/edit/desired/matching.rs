@@ -13,11 +13,15 @@ pub(super) fn match_children(ours: &Element, theirs: &Element) -> Vec<Option<usi
     let mut is_taken = vec![false; theirs.children.len()];
     for key_of in [exact_key, interval_key, subject_key] {
         let mut candidates: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for (at, child) in theirs.children.iter().enumerate().rev().filter(|(at, _)| !is_taken[*at]) {
+        for (at, child) in theirs.children.iter().enumerate().rev().filter(|(at, _)| !is_taken[*at])
+        {
             candidates.entry((kind(child), key_of(child))).or_default().push(at);
         }
-        for (child, found) in ours.children.iter().zip(&mut matches).filter(|(_, found)| found.is_none()) {
-            *found = key_of(child).and_then(|key| candidates.get_mut(&(kind(child), Some(key)))?.pop());
+        for (child, found) in
+            ours.children.iter().zip(&mut matches).filter(|(_, found)| found.is_none())
+        {
+            *found =
+                key_of(child).and_then(|key| candidates.get_mut(&(kind(child), Some(key)))?.pop());
             if let Some(at) = *found {
                 is_taken[at] = true;
             }
@@ -44,12 +48,17 @@ pub(super) fn is_constraint(element: &Element) -> bool {
 }
 
 pub(super) fn is_set(element: &Element) -> bool {
-    matches!(kind(element), "instance_attributes" | "meta_attributes" | "utilization" | "cluster_property_set")
+    matches!(
+        kind(element),
+        "instance_attributes" | "meta_attributes" | "utilization" | "cluster_property_set"
+    )
 }
 
 /// Whether this is an attribute set without a rule or reference.
 pub(super) fn is_plain_set(element: &Element) -> bool {
-    is_set(element) && element.get("id-ref").is_none() && element.children.iter().all(|child| child.name == "nvpair")
+    is_set(element)
+        && element.get("id-ref").is_none()
+        && element.children.iter().all(|child| child.name == "nvpair")
 }
 
 /// Whether two elements differ at most in their ids.
@@ -67,7 +76,11 @@ fn content(element: &Element) -> BTreeMap<&str, &str> {
 }
 
 fn values(element: &Element, names: &str) -> String {
-    names.split(' ').map(|name| element.get(name).unwrap_or_default()).collect::<Vec<_>>().join("\0")
+    names
+        .split(' ')
+        .map(|name| element.get(name).unwrap_or_default())
+        .collect::<Vec<_>>()
+        .join("\0")
 }
 
 fn exact_key(element: &Element) -> Option<String> {
@@ -94,7 +107,9 @@ fn subject_key(element: &Element) -> Option<String> {
     let is_move_or_ban = element.get("id").is_some_and(|id| id.starts_with("cli-"));
     Some(match kind(element) {
         "op" => values(element, "name role"),
-        "fencing-level" => values(element, "index target target-pattern target-attribute target-value"),
+        "fencing-level" => {
+            values(element, "index target target-pattern target-attribute target-value")
+        }
         "port-mapping" | "storage-mapping" => values(element, "port range target-dir"),
         _ if is_plain_set(element) => String::new(),
         _ if is_constraint(element) && element.children.is_empty() && !is_move_or_ban => values(

@@ -34,7 +34,8 @@ pub(crate) fn plan_change(
     let current = &context.cib.config;
     let mut session = EditSession::new(context, args);
     skip_unknown_nodes(&mut session, &mut desired);
-    let (merged, undeclared) = reconcile::reconcile([current, baseline, &desired], session.has_option("--prune"))?;
+    let (merged, undeclared) =
+        reconcile::reconcile([current, baseline, &desired], session.has_option("--prune"))?;
     session.config = merged;
     for element in undeclared {
         session.add_message(format!("not in the file, and kept without --prune: {element}"));
@@ -46,6 +47,8 @@ pub(crate) fn plan_change(
     }
     let mut outcome = session.finish()?;
     if let Some(config) = &outcome.config {
+        // Find what the cluster would refuse before any resource is stopped for its deletion.
+        preview::cib_after_command(context, &outcome, context.now)?;
         outcome.text = preview::describe_change(context, config);
     }
     Ok(outcome)
@@ -74,6 +77,7 @@ fn deleted_resources(current: &Config, merged: &Config) -> BTreeSet<Text> {
     let primitives = current.resources.iter().flat_map(Resource::primitives).map(|it| &it.id);
     let is_gone = |resource: &&Resource| resource.ids().iter().all(|id| !remaining.contains(id));
     let whole = current.resources.iter().filter(is_gone).map(Resource::id);
-    let gone: Vec<Text> = primitives.filter(|id| !remaining.contains(id.as_str())).chain(whole).cloned().collect();
+    let gone: Vec<Text> =
+        primitives.filter(|id| !remaining.contains(id.as_str())).chain(whole).cloned().collect();
     references::expand_deletion(current, &gone)
 }

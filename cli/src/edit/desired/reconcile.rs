@@ -12,7 +12,9 @@ use rota_cib::{Config, xml};
 use rota_xml::Element;
 
 use super::ROLLING_ATTRIBUTE;
-use super::matching::{has_same_content, is_constraint, is_plain_set, is_resource, is_set, kind, match_children};
+use super::matching::{
+    has_same_content, is_constraint, is_plain_set, is_resource, is_set, kind, match_children,
+};
 use crate::document::schema::config_to_element;
 use crate::error::UserError;
 
@@ -26,10 +28,20 @@ fn is_runtime_state(owner: &Element, pair: &Element) -> bool {
     match kind(owner) {
         "crm_config" => {
             name.ends_with("_REPL_INFO")
-                || matches!(name, "cluster-name" | "cluster-infrastructure" | "dc-version" | "have-watchdog" | "last-lrm-refresh")
+                || matches!(
+                    name,
+                    "cluster-name"
+                        | "cluster-infrastructure"
+                        | "dc-version"
+                        | "have-watchdog"
+                        | "last-lrm-refresh"
+                )
         }
         "node" => {
-            name == ROLLING_ATTRIBUTE || name.starts_with("master-") || name.starts_with("rmq-node-attr-") || name.ends_with("-data-status")
+            name == ROLLING_ATTRIBUTE
+                || name.starts_with("master-")
+                || name.starts_with("rmq-node-attr-")
+                || name.ends_with("-data-status")
         }
         _ => false,
     }
@@ -54,7 +66,8 @@ pub(super) fn reconcile(
     let [tree, mut baseline, mut desired] = [current, baseline, desired].map(config_to_element);
     remove_runtime_state(&mut baseline);
     remove_runtime_state(&mut desired);
-    let top_level = desired.children.iter().flat_map(|section| &section.children).filter(|it| is_resource(it));
+    let top_level =
+        desired.children.iter().flat_map(|section| &section.children).filter(|it| is_resource(it));
     let mut merger = Merger {
         current: index_resources(&tree),
         baseline: index_resources(&baseline),
@@ -70,7 +83,10 @@ pub(super) fn reconcile(
     }
     let document = format!("<cib>{}</cib>", merged.text());
     let cib = xml::read_allowing_duplicate_ids(document.as_bytes()).map_err(|error| {
-        UserError::refused(format!("the file conflicts with the current configuration: {}", error.problem), "preview its replacement with --prune")
+        UserError::refused(
+            format!("the file conflicts with the current configuration: {}", error.problem),
+            "preview its replacement with --prune",
+        )
     })?;
     Ok((cib.config, merger.undeclared))
 }
@@ -92,12 +108,25 @@ fn index_resources(element: &Element) -> ResourceIndex<'_> {
 }
 
 fn without_children(element: &Element) -> Element {
-    Element { name: element.name.clone(), attributes: element.attributes.clone(), ..Element::default() }
+    Element {
+        name: element.name.clone(),
+        attributes: element.attributes.clone(),
+        ..Element::default()
+    }
 }
 
 /// Whether the element has no meaning apart from its children.
 fn is_container(element: &Element) -> bool {
-    let is_list = matches!(kind(element), "operations" | "fencing-topology" | "tags" | "acls" | "alerts" | "rsc_defaults" | "op_defaults");
+    let is_list = matches!(
+        kind(element),
+        "operations"
+            | "fencing-topology"
+            | "tags"
+            | "acls"
+            | "alerts"
+            | "rsc_defaults"
+            | "op_defaults"
+    );
     is_plain_set(element) || is_list && element.get("id-ref").is_none()
 }
 
@@ -120,7 +149,13 @@ struct Merger<'e> {
 
 impl Merger<'_> {
     /// Merges three versions of one element. `owner` names its parent in messages.
-    fn merge(&mut self, current: &Element, baseline: &Element, desired: &Element, owner: &str) -> Result<Element, UserError> {
+    fn merge(
+        &mut self,
+        current: &Element,
+        baseline: &Element,
+        desired: &Element,
+        owner: &str,
+    ) -> Result<Element, UserError> {
         if is_constraint(desired) || matches!(kind(desired), "rule" | "select") {
             return Ok(if has_same_content(baseline, desired) { current } else { desired }.clone());
         }
@@ -129,18 +164,24 @@ impl Merger<'_> {
             false => current.get("uname").or(current.get("id")).unwrap_or(&current.name),
         };
         let mut merged = merge_attributes(current, baseline, desired);
-        let (in_baseline, in_desired) = (match_children(current, baseline), match_children(current, desired));
+        let (in_baseline, in_desired) =
+            (match_children(current, baseline), match_children(current, desired));
         for (at, child) in current.children.iter().enumerate() {
-            let base = in_baseline[at].map(|at| &baseline.children[at]).or_else(|| merged_set(baseline, child));
+            let base = in_baseline[at]
+                .map(|at| &baseline.children[at])
+                .or_else(|| merged_set(baseline, child));
             merged.children.extend(match in_desired[at] {
-                Some(at) => Some(self.merge(child, base.unwrap_or(child), &desired.children[at], owner)?),
+                Some(at) => {
+                    Some(self.merge(child, base.unwrap_or(child), &desired.children[at], owner)?)
+                }
                 None => self.keep_or_remove(child, base, desired, owner)?,
             });
         }
         let matched: BTreeSet<usize> = in_desired.into_iter().flatten().collect();
         for (at, base) in match_children(desired, baseline).into_iter().enumerate() {
             let child = &desired.children[at];
-            let is_expressed = || base.is_some_and(|base| has_same_content(&baseline.children[base], child));
+            let is_expressed =
+                || base.is_some_and(|base| has_same_content(&baseline.children[base], child));
             if !matched.contains(&at) && !is_expressed() {
                 merged.children.extend(self.add(child, owner)?);
             }
@@ -152,7 +193,11 @@ impl Merger<'_> {
         Ok(merged)
     }
 
-    fn merge_resource(&mut self, current: &Element, desired: &Element) -> Result<Element, UserError> {
+    fn merge_resource(
+        &mut self,
+        current: &Element,
+        desired: &Element,
+    ) -> Result<Element, UserError> {
         let baseline = self.baseline.get(&index_key(current)).copied();
         self.merge(current, baseline.unwrap_or(current), desired, "")
     }
@@ -174,7 +219,9 @@ impl Merger<'_> {
         }
         let name = current.get("name").filter(|_| current.name == "nvpair");
         let is_protected = name.is_some_and(|name| MAINTENANCE_VALUES.contains(&name));
-        let Some(baseline) = baseline.filter(|_| !is_protected) else { return Ok(Some(current.clone())) };
+        let Some(baseline) = baseline.filter(|_| !is_protected) else {
+            return Ok(Some(current.clone()));
+        };
         let mut desired = without_children(baseline);
         if is_container(current) || current.name == "node" {
             // A further set must not override the values that the file declares.
@@ -182,16 +229,24 @@ impl Merger<'_> {
                 let shared = match_children(current, set).into_iter().flatten();
                 desired.children.extend(shared.map(|at| set.children[at].clone()));
             }
-            return self.merge(current, baseline, &desired, owner).map(Some);
+            let rest = self.merge(current, baseline, &desired, owner)?;
+            let is_emptied =
+                is_container(current) && rest.children.is_empty() && !current.children.is_empty();
+            return Ok((!is_emptied).then_some(rest));
         }
         if self.prune {
             return Ok(None);
         }
         // A parent that the file lacks may contain resources that it declares.
         let reported = self.undeclared.len();
-        let kept = if is_resource(current) { self.merge(current, baseline, &desired, owner)? } else { current.clone() };
+        let kept = if is_resource(current) {
+            self.merge(current, baseline, &desired, owner)?
+        } else {
+            current.clone()
+        };
         self.undeclared.truncate(reported);
-        self.undeclared.push(format!("{} in {owner}", name.or(current.get("id")).unwrap_or(&current.name)));
+        self.undeclared
+            .push(format!("{} in {owner}", name.or(current.get("id")).unwrap_or(&current.name)));
         Ok(Some(kept))
     }
 
@@ -208,7 +263,8 @@ impl Merger<'_> {
             ));
         }
         let mut empty = without_children(desired);
-        let has_generated_id = is_set(desired) || matches!(kind(desired), "nvpair" | "op" | "acl_permission");
+        let has_generated_id =
+            is_set(desired) || matches!(kind(desired), "nvpair" | "op" | "acl_permission");
         if let Some(id) = desired.get("id").filter(|_| has_generated_id) {
             empty.set("id", &self.ids.generate(id));
         }
@@ -239,7 +295,11 @@ fn order_members(group: &mut Element, desired: &Element) {
     let mut rank = None;
     let mut ranked = Vec::new();
     for child in group.children.drain(..) {
-        rank = desired.children.iter().position(|member| is_resource(member) && id_of(member) == id_of(&child)).or(rank);
+        rank = desired
+            .children
+            .iter()
+            .position(|member| is_resource(member) && id_of(member) == id_of(&child))
+            .or(rank);
         ranked.push((rank, child));
     }
     ranked.sort_by_key(|(rank, _)| *rank);
@@ -247,12 +307,19 @@ fn order_members(group: &mut Element, desired: &Element) {
 }
 
 fn check_members(merged: &Element, current: &Element) -> Result<(), UserError> {
-    let count = |parent: &Element| parent.children.iter().filter(|child| is_resource(child)).count();
+    let count =
+        |parent: &Element| parent.children.iter().filter(|child| is_resource(child)).count();
     match (kind(merged), count(merged)) {
-        ("group" | "clone", 0) | ("clone" | "bundle", 2..) if count(current) > 0 => Err(UserError::refused(
-            format!("the file replaces or moves the whole content of {} '{}'", kind(merged), id_of(merged)),
-            "that requires a deletion, so use --prune",
-        )),
+        ("group" | "clone", 0) | ("clone" | "bundle", 2..) if count(current) > 0 => {
+            Err(UserError::refused(
+                format!(
+                    "the file replaces or moves the whole content of {} '{}'",
+                    kind(merged),
+                    id_of(merged)
+                ),
+                "that requires a deletion, so use --prune",
+            ))
+        }
         _ => Ok(()),
     }
 }

@@ -20,7 +20,10 @@ pub(crate) struct ScriptError {
 type Variables<'v> = &'v dyn Fn(&str, &str) -> Result<String, String>;
 
 /// Splits `text` into commands.
-pub(crate) fn split_commands(text: &str, variables: Variables<'_>) -> Result<Vec<ScriptCommand>, ScriptError> {
+pub(crate) fn split_commands(
+    text: &str,
+    variables: Variables<'_>,
+) -> Result<Vec<ScriptCommand>, ScriptError> {
     let mut lexer = Lexer { rest: text, line: 1, variables };
     let mut commands = Vec::new();
     while !lexer.rest.is_empty() {
@@ -59,11 +62,14 @@ impl Lexer<'_> {
                 '\\' => match self.advance() {
                     Some('\n') if !self.rest.is_empty() => {}
                     Some('\n') | None => return Err("the file ends within a command".to_owned()),
-                    Some(' ' | '\t') if word.is_none() => return Err("remove the blank after the backslash".to_owned()),
+                    Some(' ' | '\t') if word.is_none() => {
+                        return Err("remove the blank after the backslash".to_owned());
+                    }
                     Some(escaped) => word.get_or_insert_default().push(escaped),
                 },
                 // Typographic quotes and spaces come from pasted text, and would silently become part of a value.
-                _ if "|&<>()`‘’“”".contains(next) || next.is_whitespace() || next.is_control() => {
+                _ if "|&<>()`‘’“”".contains(next) || next.is_whitespace() || next.is_control() =>
+                {
                     return Err(unexpected(next));
                 }
                 _ => word.get_or_insert_default().push(next),
@@ -93,9 +99,16 @@ impl Lexer<'_> {
         let rest = self.rest;
         let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
         // This is how the export writes a control character.
-        if let Some((octal, after)) = rest.strip_prefix("(printf '\\").and_then(|it| it.split_once("')")) {
-            let bytes: Option<Vec<u8>> = octal.split('\\').map(|byte| u8::from_str_radix(byte, 8).ok()).collect();
-            word.push_str(&bytes.and_then(|bytes| String::from_utf8(bytes).ok()).ok_or_else(|| unexpected('$'))?);
+        if let Some((octal, after)) =
+            rest.strip_prefix("(printf '\\").and_then(|it| it.split_once("')"))
+        {
+            let bytes: Option<Vec<u8>> =
+                octal.split('\\').map(|byte| u8::from_str_radix(byte, 8).ok()).collect();
+            word.push_str(
+                &bytes
+                    .and_then(|bytes| String::from_utf8(bytes).ok())
+                    .ok_or_else(|| unexpected('$'))?,
+            );
             self.rest = after;
             return Ok(());
         }
@@ -114,5 +127,7 @@ impl Lexer<'_> {
 }
 
 fn unexpected(character: char) -> String {
-    format!("unexpected character {character:?}; if it is part of a value, put the value in single quotes")
+    format!(
+        "unexpected character {character:?}; if it is part of a value, put the value in single quotes"
+    )
 }

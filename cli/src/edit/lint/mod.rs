@@ -15,6 +15,7 @@ use rota_cib::validate::{Problem, validate};
 use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
 
+use super::ignored_options::{ignored_reason, is_ignored_by_agent};
 use super::nvsets::first_value;
 
 pub use crate::compat::edit_lint_aliases::*;
@@ -77,7 +78,7 @@ fn order_cycle_warnings(config: &Config) -> Vec<String> {
 
 /// The problems that [`validate`] does not report, each with advice.
 pub fn lint_config(config: &Config) -> Vec<String> {
-    let mut warnings = Vec::new();
+    let mut warnings = lint_ignored_options(config);
     for primitive in config.all_primitives() {
         warnings.extend(
             primitive
@@ -116,6 +117,31 @@ pub fn lint_config(config: &Config) -> Vec<String> {
     config.for_each_set(|_, _, set| {
         set.rule.iter().for_each(|rule| lint_date_rules(rule, &mut warnings))
     });
+    warnings
+}
+
+fn lint_ignored_options(config: &Config) -> Vec<String> {
+    fn pairs(sets: &[NvSet]) -> impl Iterator<Item = (&str, &str)> {
+        sets.iter()
+            .flat_map(|set| &set.pairs)
+            .filter_map(|pair| pair.name.as_deref().zip(pair.value.as_deref()))
+    }
+    let mut warnings = Vec::new();
+    for (name, value) in pairs(&config.properties).chain(pairs(&config.op_defaults)) {
+        warnings.extend(
+            ignored_reason(name, value)
+                .map(|reason| format!("'{name}' has no effect here: {reason}")),
+        );
+    }
+    for primitive in config.all_primitives() {
+        let agent = primitive.agent.as_deref().unwrap_or_default();
+        for (name, _) in
+            pairs(&primitive.parameters).filter(|(name, _)| is_ignored_by_agent(agent, name))
+        {
+            warnings
+                .push(format!("'{name}' has no effect on {}: {agent} ignores it", primitive.id));
+        }
+    }
     warnings
 }
 

@@ -18,9 +18,14 @@ fn operation_role(op: &Operation) -> Option<Role> {
 
 /// The problems of one operation.
 pub(super) fn lint_operation(resource: &str, op: &Operation) -> impl Iterator<Item = String> {
-    [lint_interval(resource, op), lint_start_delay(resource, op), lint_on_fail(resource, op)]
-        .into_iter()
-        .flatten()
+    [
+        lint_interval(resource, op),
+        lint_start_delay(resource, op),
+        lint_on_fail(resource, op),
+        lint_requires(resource, op),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 fn lint_interval(resource: &str, op: &Operation) -> Option<String> {
@@ -41,6 +46,15 @@ fn lint_start_delay(resource: &str, op: &Operation) -> Option<String> {
             op.name
         )
     })
+}
+
+fn lint_requires(resource: &str, op: &Operation) -> Option<String> {
+    let value =
+        operation_option(op, "requires").filter(|_| op.name != "start" && op.name != "promote")?;
+    Some(format!(
+        "'requires' has no effect on the {} of {resource}: rota resource meta {resource} requires={value}",
+        op.name
+    ))
 }
 
 fn lint_on_fail(resource: &str, op: &Operation) -> Option<String> {

@@ -77,15 +77,9 @@ pub(super) fn unclone(session: &mut EditSession<'_>, args: &[&str]) -> Result<()
     let (clone_id, child) = (clone.id.clone(), clone.child.clone());
     if let CloneChild::Group(group) = &child
         && group.members.iter().any(|member| member.id == *id)
+        && group.members.len() > 1
     {
-        let group = &group.id;
-        return Err(UserError::refused(
-            format!(
-                "cannot unclone resource '{id}' alone: it is one of several members of \
-                 '{group}', a group that is cloned as a whole"
-            ),
-            format!("to unclone the group: rota resource unclone {group}"),
-        ));
+        return super::group::remove_members(session, &[&group.id, id]);
     }
     match &child {
         CloneChild::Primitive(primitive) => {

@@ -4,6 +4,7 @@ use rota_cib::Text;
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::resource::{AgentClass, Clone_, CloneChild, Group, Operations, Primitive, Resource};
 use rota_cib::validate::corosync;
+use rota_cib::value::parse_bool;
 use rota_fencing_devices::BuiltIn;
 
 use super::super::agents::{self, AgentInfo, AgentSpec};
@@ -52,6 +53,12 @@ pub(in super::super) fn parse_create_args<'a>(
             }
             // `clone meta …` gives the clone's options.
             "meta" => continue,
+            "clone" | "promotable" if sections.clone_args.is_some() => {
+                return Err(UserError::refused(
+                    "'clone' or 'promotable' is given twice",
+                    "give only one of them",
+                ));
+            }
             "clone" | "promotable" => {
                 section = word;
                 sections.clone_args = Some((*word == "promotable", Vec::new()));
@@ -204,7 +211,8 @@ pub(in super::super) fn build_primitive(
     )?;
     let parameters = nvsets::new_set(&format!("{id}-instance_attributes"), &parameters, ids);
     let meta = nvsets::new_set(&format!("{id}-meta_attributes"), &meta, ids);
-    let ops = ops.iter().map(|op| operations::build_operation(id, op, ids)).collect();
+    let ops =
+        ops.iter().map(|op| operations::build_operation(id, op, ids)).collect::<Result<_, _>>()?;
     Ok(Primitive {
         id: claimed,
         class: Some(AgentClass::parse(&agent.class)),
@@ -302,8 +310,15 @@ pub(super) fn wrap_in_clone(
     let options: Vec<&str> = options.iter().copied().filter(|word| *word != "meta").collect();
     let mut meta = name_value::parse_pairs(&options)?;
     check_meta(session, &meta)?;
-    if promotable && !meta.iter().any(|(name, _)| *name == "promotable") {
-        meta.push(("promotable", "true"));
+    if promotable {
+        let given = name_value::take_option(&mut meta, "promotable").unwrap_or("true");
+        if parse_bool(given) != Some(true) {
+            return Err(UserError::refused(
+                format!("'promotable' contradicts promotable={given}"),
+                "for a clone without promotion, write 'clone'",
+            ));
+        }
+        meta.push(("promotable", given));
     }
     let meta = nvsets::new_set(&format!("{id}-meta_attributes"), &meta, ids);
     let (parameters, description) = (Vec::new(), None);

@@ -24,7 +24,8 @@ fn named_resources(session: &EditSession<'_>, args: &[&str]) -> Result<Vec<Text>
 /// The ids of a resource, of its enclosing clone or bundle, and of its child if it is a clone or bundle itself.
 fn with_clone_relatives(session: &EditSession<'_>, id: &str) -> Vec<Text> {
     let mut ids = vec![Text::from(id)];
-    for parent in parent_ids(&session.config, id) {
+    // Only the direct parent: enabling one member of a cloned group must not start the others.
+    if let Some(parent) = parent_ids(&session.config, id).into_iter().next() {
         let is_group =
             session.config.resources.iter().filter_map(|r| r.group()).any(|g| g.id == parent);
         if !is_group {
@@ -130,7 +131,12 @@ pub(in super::super) fn disable(
 
 /// `rota resource unmanage RESOURCE… [--monitor]`
 pub(super) fn unmanage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.accept_options(&["--monitor"]);
     for id in named_resources(session, args)? {
+        // A bundle's containers inherit from the bundle, not from its resource.
+        if matches!(find::find_mut(&mut session.config, &id), Some(ResourceMut::Bundle(_))) {
+            effective_meta::force_meta(session, &id, "is-managed", "false")?;
+        }
         for id in primitive_ids(&session.config, &id) {
             effective_meta::force_meta(session, &id, "is-managed", "false")?;
             if session.has_option("--monitor") {
@@ -143,6 +149,7 @@ pub(super) fn unmanage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(
 
 /// `rota resource manage RESOURCE… [--monitor]`
 pub(super) fn manage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.accept_options(&["--monitor"]);
     for id in named_resources(session, args)? {
         let mut all = vec![id.clone()];
         all.extend(parent_ids(&session.config, &id));

@@ -55,7 +55,7 @@ pub(super) fn insert_members(
     Ok(())
 }
 
-/// The primitive `id`, provided that it is top-level or in an uncloned group.
+/// The primitive `id`, provided that it is top-level or in a group.
 fn movable_primitive<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError> {
     find::check_exists(config, id)?;
     let refused = |problem: &str| {
@@ -66,7 +66,10 @@ fn movable_primitive<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, 
     };
     match config.top_level_resource(id) {
         Some(Resource::Primitive(primitive)) => Ok(primitive),
-        Some(Resource::Group(group)) => group
+        Some(
+            Resource::Group(group)
+            | Resource::Clone(Clone_ { child: CloneChild::Group(group), .. }),
+        ) => group
             .members
             .iter()
             .find(|member| member.id == id)
@@ -138,7 +141,9 @@ pub(super) fn add_members(session: &mut EditSession<'_>, args: &[&str]) -> Resul
 fn detach_primitive(config: &mut Config, id: &str) {
     config.resources.retain(|r| !(matches!(r, Resource::Primitive(_)) && r.id() == id));
     for resource in &mut config.resources {
-        if let Resource::Group(group) = resource {
+        if let Resource::Group(group)
+        | Resource::Clone(Clone_ { child: CloneChild::Group(group), .. }) = resource
+        {
             group.members.retain(|member| member.id != id);
         }
     }

@@ -261,11 +261,8 @@ pub(super) fn delete_resources(
     }
     let ids: Vec<_> = args.iter().map(|id| rota_cib::Text::from(*id)).collect();
     let removed = references::expand_deletion(&session.config, &ids);
-    session.outcome.stopped_first = if session.is_forced() {
-        None
-    } else {
-        config_with_stopped(&session.config, &removed)
-    };
+    session.outcome.stopped_first =
+        if session.is_forced() { None } else { config_with_stopped(&session.config, &removed) };
     for message in references::remove_with_references(&mut session.config, &removed) {
         session.add_message(message);
     }
@@ -283,6 +280,7 @@ pub(super) fn set_meta_attributes(
     };
     let pairs = super::name_value::parse_pairs(options)?;
     update::check_meta(session, &pairs)?;
+    update::check_guest_name(session, id, &pairs)?;
     let mut ids = session.id_allocator();
     let found = find::require_mut(&mut session.config, id)?;
     nvsets::set_values(found.meta_mut(), &format!("{id}-meta_attributes"), &pairs, &mut ids);

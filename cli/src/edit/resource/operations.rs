@@ -251,10 +251,10 @@ pub(super) fn build_operation(
     resource: &str,
     operation: &ResolvedOperation,
     ids: &mut IdGenerator,
-) -> Operation {
+) -> Result<Operation, UserError> {
     let given_id = operation.options.iter().find(|(name, _)| name == "id");
     let base = match given_id {
-        Some((_, id)) => id.clone(),
+        Some((_, id)) => super::check_new_id(id, ids).map(|()| id.clone())?,
         None => format!("{resource}-{}-interval-{}", operation.name, operation.interval),
     };
     let id = ids.generate(&base);
@@ -274,14 +274,14 @@ pub(super) fn build_operation(
             attributes.push((name.as_str().into(), value.as_str().into()));
         }
     }
-    Operation {
+    Ok(Operation {
         id,
         name: operation.name.as_str().into(),
         interval: operation.interval.as_str().into(),
         attributes,
         parameters,
         meta: Vec::new(),
-    }
+    })
 }
 
 fn require_primitive<'c>(
@@ -338,7 +338,7 @@ pub(in super::super) fn add_operation(
         let primitive =
             require_primitive(find::require_mut(&mut session.config, resource)?, resource)?;
         check_interval_unused(resource, &primitive.operations.ops, &operation)?;
-        let element = build_operation(resource, &operation, &mut ids);
+        let element = build_operation(resource, &operation, &mut ids)?;
         primitive.operations.ops.push(element);
     }
     Ok(())

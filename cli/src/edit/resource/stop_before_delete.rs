@@ -14,7 +14,10 @@ use super::super::{find, nvsets, references};
 use super::group::group_mut;
 
 /// The configuration in which the resources to be deleted are stopped, and all others keep running.
-pub(in crate::edit) fn config_with_stopped(config: &Config, deleted: &BTreeSet<Text>) -> Option<Config> {
+pub(in crate::edit) fn config_with_stopped(
+    config: &Config,
+    deleted: &BTreeSet<Text>,
+) -> Option<Config> {
     let mut stopped = config.clone();
     let mut ids = IdGenerator::avoiding_all_ids(config);
     detach_deleted(&mut stopped, deleted.clone(), &mut ids);

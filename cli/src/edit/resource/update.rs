@@ -7,7 +7,7 @@ use rota_cib::resource::Primitive;
 use super::super::agents::AgentSpec;
 use super::super::find::{self, ResourceMut};
 use super::super::name_value::parse_pairs;
-use super::super::nvsets::set_values;
+use super::super::nvsets::{first_value, set_values};
 use super::super::session::EditSession;
 use super::super::stonith;
 use super::create::{is_built_in, parse_create_args, validate_with_agent};
@@ -49,6 +49,7 @@ pub(in super::super) fn update_resource(
     }
     let (parameters, meta) = (parse_pairs(&sections.parameters)?, parse_pairs(&sections.meta)?);
     check_meta(session, &meta)?;
+    check_guest_name(session, id, &meta)?;
     check_updated_parameters(session, id, &parameters)?;
     stonith::check_fencer_parameters(session, &parameters)?;
     let mut ids = session.id_allocator();
@@ -184,4 +185,23 @@ pub(in super::super) fn check_meta(
         }
     }
     Ok(())
+}
+
+/// Guards a guest node's name. Changing it removes the node, and revokes its certificate.
+pub(super) fn check_guest_name(
+    session: &mut EditSession<'_>,
+    id: &str,
+    meta: &[(&str, &str)],
+) -> Result<(), UserError> {
+    let Some((_, new)) = meta.iter().find(|(name, _)| *name == "remote-node") else {
+        return Ok(());
+    };
+    let old =
+        first_value(find::require_mut(&mut session.config, id)?.meta_mut(), "remote-node").cloned();
+    match old.filter(|old| old != new) {
+        Some(old) => session.fail_unless_forced(format!(
+            "this removes the guest node {old}, as 'rota cluster node remove-guest {old}' does"
+        )),
+        None => Ok(()),
+    }
 }

@@ -215,6 +215,16 @@ fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
             "omit the clone, group or bundle: every node can use a fence device",
         ));
     }
+    // A device without a host list may be used for every node.
+    let is_host_list =
+        |word: &&&str| word.starts_with("pcmk_host_list=") || word.starts_with("pcmk_host_map=");
+    if let Some(last) = sections.parameters.iter().rfind(is_host_list)
+        && sections.parameters.iter().filter(is_host_list).all(|word| word.ends_with('='))
+    {
+        session.fail_unless_forced(format!(
+            "{last} names no node; in a script, check for an unset variable"
+        ))?;
+    }
     let agent = agent.strip_prefix("stonith:").unwrap_or(agent);
     let agent = AgentSpec { class: "stonith".to_owned(), provider: None, agent: agent.to_owned() };
     let mut ids = session.id_allocator();
@@ -231,8 +241,7 @@ fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
 
 /// Checks that every id names a fence device.
 fn check_devices(session: &EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
-    for id in ids {
-        find::check_exists(&session.config, id)?;
+    for id in &find::expand_tags(&session.config, ids)? {
         let primitive = session.config.all_primitives().find(|primitive| primitive.id == *id);
         let is_device =
             primitive.is_some_and(|primitive| find::is_fence_device(&session.config, primitive));

@@ -103,7 +103,27 @@ pub fn check_startup(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> 
     directory.roster()?;
     directory.cluster_id()?;
     directory.store_key()?;
+    warn_of_unusable_settings(&settings);
     Ok(ExitCode::SUCCESS)
+}
+
+/// These mistakes do not fail the check, because the daemon starts despite them.
+fn warn_of_unusable_settings(settings: &Settings) {
+    for (key, path) in [("ocf_root", &settings.ocf_root), ("tools_dir", &settings.tools_dir)] {
+        if let Some(path) = path.as_ref().filter(|path| !path.is_dir()) {
+            tracing::warn!("{key} is {}, which is not a directory", path.display());
+        }
+    }
+    if let (Some(web), Some(metrics)) = (settings.web, settings.metrics)
+        && web.port() == metrics.port()
+        && web.port() != 0
+        && (web.ip() == metrics.ip() || web.ip().is_unspecified() || metrics.ip().is_unspecified())
+    {
+        tracing::warn!(
+            "web and metrics both use port {}, so only one of them can listen",
+            web.port()
+        );
+    }
 }
 
 fn run_with_runtime(directory: ConfigDir, settings: Settings) -> Result<ExitCode> {

@@ -22,34 +22,10 @@ pub(in super::super) fn update_operation(
     let option = |name: &str| requested.options.iter().find(|(n, _)| *n == name).map(|(_, v)| *v);
     let mut ids = session.id_allocator();
     let primitive = require_primitive(find::require_mut(&mut session.config, resource)?, resource)?;
-    let role_of = |op: &Operation| {
-        op.attributes.iter().find(|(n, _)| n == "role").and_then(|(_, v)| Role::parse(v))
-    };
     let ops = &mut primitive.operations.ops;
-    let role = option("role").and_then(Role::parse);
-    let same_name: Vec<usize> =
-        (0..ops.len()).filter(|at| ops[*at].name == requested.name).collect();
-    let same_interval = same_name.iter().copied().find(|at| {
-        option("interval").is_some_and(|i| parse_duration(i) == parse_duration(&ops[*at].interval))
-            && (role.is_none() || role == role_of(&ops[*at]))
-    });
-    let only = match same_name[..] {
-        [at] if role.is_none() || role == role_of(&ops[at]) => Some(at),
-        _ => None,
-    };
-    // The role alone can select between the monitors of a promotable resource.
-    let mut by_role =
-        same_name.iter().copied().filter(|at| role.is_some() && role == role_of(&ops[*at]));
-    let by_role = by_role.next().filter(|_| by_role.next().is_none());
-    let Some(at) = same_interval.or(only).or(by_role) else {
-        if same_name.len() > 1 && option("interval").is_none() {
-            return Err(UserError::refused(
-                format!("'{resource}' has several '{}' operations", requested.name),
-                "select one operation by its interval",
-            ));
-        }
+    let Some(at) = select_operation(resource, ops, requested)? else {
         check_interval_unused(resource, ops, &resolved)?;
-        ops.push(build_operation(resource, &resolved, &mut ids));
+        ops.push(build_operation(resource, &resolved, &mut ids)?);
         return Ok(());
     };
     if option("interval").is_some_and(|interval| !interval.is_empty()) {
@@ -81,4 +57,36 @@ pub(in super::super) fn update_operation(
         }
     }
     Ok(())
+}
+
+/// The operation to update: by its id, else by its interval, else by its role.
+fn select_operation(
+    resource: &str,
+    ops: &[Operation],
+    requested: &OperationArgs<'_>,
+) -> Result<Option<usize>, UserError> {
+    let option = |name: &str| {
+        requested.options.iter().find(|(n, v)| *n == name && !v.is_empty()).map(|(_, v)| *v)
+    };
+    let role_of = |op: &Operation| {
+        op.attributes.iter().find(|(n, _)| n == "role").and_then(|(_, v)| Role::parse(v))
+    };
+    let (role, interval) =
+        (option("role").and_then(Role::parse), option("interval").and_then(parse_duration));
+    let same_name = || ops.iter().enumerate().filter(|(_, op)| op.name == requested.name);
+    let candidates: Vec<_> =
+        same_name().filter(|(_, op)| role.is_none() || role == role_of(op)).collect();
+    let by_id = same_name().find(|(_, op)| option("id") == Some(op.id.as_str()));
+    let by_interval = candidates
+        .iter()
+        .find(|(_, op)| interval.is_some() && interval == parse_duration(&op.interval));
+    match (by_id.or(by_interval.copied()), candidates.as_slice()) {
+        (Some((at, _)), _) | (None, &[(at, _)]) => Ok(Some(at)),
+        _ if interval.is_none() && same_name().count() > 1 => Err(UserError::refused(
+            format!("'{resource}' has several '{}' operations", requested.name),
+            "select one operation by its interval",
+        )),
+        // As in pcs, a new interval goes to the first operation of this role.
+        _ => Ok(candidates.iter().find(|(_, op)| role == role_of(op)).map(|(at, _)| *at)),
+    }
 }

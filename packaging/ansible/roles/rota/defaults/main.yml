@@ -9,3 +9,5 @@ rota_local_settings: {}
 rota_properties: {}
 rota_fence_devices: []
 rota_resources: []
+rota_config: ""
+rota_prune: false

@@ -1,28 +1,36 @@
 - name: Read the configuration
-  ansible.builtin.shell: set -o pipefail; rota cluster cib --config | sha256sum
-  args:
-    executable: /bin/bash
-  register: rota_before
+  ansible.builtin.command: rota config --output-format json
+  register: rota_current
   changed_when: false
   check_mode: false
 
-- name: Set the cluster properties
-  ansible.builtin.command:
-    argv: "{{ ['rota', 'property', 'set'] + rota_properties.items() | map('join', '=') | list }}"
-  when: rota_properties | length > 0
+- name: Reconcile the configuration
+  vars:
+    rota_desired: "{{ lookup('template', 'desired.j2', convert_data=false) }}"
+    rota_options: "{{ ['--prune'] if rota_prune | bool else [] }}"
+  when: rota_desired | trim | length > 0
+  block:
+    - name: Compare the configuration
+      ansible.builtin.command:
+        argv: "{{ ['rota', 'config', 'diff', '-'] + rota_options }}"
+        stdin: "{{ rota_desired }}"
+      register: rota_drift
+      failed_when: rota_drift.rc not in [0, 2]
+      changed_when: ansible_check_mode and rota_drift.rc == 2
+      check_mode: false
+
+    - name: Show the difference and the resulting actions
+      ansible.builtin.debug:
+        var: rota_drift.stdout_lines
+      when: rota_drift.rc == 2
+
+    - name: Apply the configuration
+      ansible.builtin.command:
+        argv: "{{ ['rota', 'config', 'apply', '-'] + rota_options }}"
+        stdin: "{{ rota_desired }}"
+      when: rota_drift.rc == 2
+      changed_when: true
+
+- name: Wait for the resulting actions
+  ansible.builtin.command: rota wait
   changed_when: false
-
-- name: Create or update the fence devices and resources
-  ansible.builtin.include_tasks: resource.yml
-  loop: "{{ ['stonith'] | product(rota_fence_devices) | list + ['resource'] | product(rota_resources) | list }}"
-  loop_control:
-    loop_var: rota_item
-    label: "{{ rota_item.1.id }}"
-
-# An update that changes nothing is not committed, so the commands above need no comparison of their own.
-- name: Report whether the configuration has changed
-  ansible.builtin.shell: set -o pipefail; rota wait >/dev/null && rota cluster cib --config | sha256sum
-  args:
-    executable: /bin/bash
-  register: rota_after
-  changed_when: rota_after.stdout != rota_before.stdout

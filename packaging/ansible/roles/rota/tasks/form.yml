@@ -16,6 +16,12 @@
   vars:
     found: "{{ rota_settings.results | selectattr('stat.exists') | map(attribute='item') | list }}"
 
+- name: Report the hosts that would join
+  ansible.builtin.debug:
+    msg: "{{ rota_node_name }} would create or join the cluster"
+  when: ansible_check_mode and inventory_hostname not in rota_members
+  changed_when: true
+
 - name: Create the cluster
   when: rota_members | length == 0 and inventory_hostname == rota_member
   any_errors_fatal: true
@@ -38,7 +44,7 @@
   when: inventory_hostname in rota_members
 
 - name: Join the cluster
-  when: inventory_hostname not in rota_members + [rota_member]
+  when: inventory_hostname not in rota_members + [rota_member] and not ansible_check_mode
   block:
     - name: Create a join token
       ansible.builtin.command: rota cluster token --valid 10min
@@ -58,3 +64,4 @@
   ansible.builtin.systemd:
     name: rotad
     enabled: true
+  when: inventory_hostname in rota_members or not ansible_check_mode

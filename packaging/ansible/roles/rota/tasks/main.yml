@@ -12,3 +12,5 @@
   ansible.builtin.import_tasks: configure.yml
   run_once: true
   delegate_to: "{{ rota_member }}"
+  # In check mode, a new cluster has not been created.
+  when: rota_members | length > 0 or not ansible_check_mode

@@ -1,0 +1,268 @@
+//! `rota config diff` and `rota config apply`.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use crate::fixture::{Cluster, ROTA};
+
+const EMPTY_CIB: &str = "<cib validate-with='pacemaker-3.9'><configuration><nodes><node id='1' uname='n1'/>\
+    <node id='2' uname='n2'/></nodes></configuration></cib>";
+
+const SHOP: &str = "# The shop
+rota property set batch-limit=5
+rota node attribute n1 rack=a
+rota resource create disk ocf:test:x size=1 op monitor interval=10s --group shop --force
+rota resource create db ocf:test:x \\
+    password=first --group shop --force
+rota resource create web ocf:test:x --force; pcs constraint location web prefers n1=50
+";
+
+/// A CIB file, and the desired-state file `want`.
+pub struct Site(tempfile::TempDir);
+
+impl Site {
+    pub fn new(cib: &str) -> Self {
+        let site = Self(tempfile::tempdir().unwrap());
+        site.write("cib.xml", cib);
+        site
+    }
+
+    fn shop() -> Self {
+        let site = Self::new(EMPTY_CIB);
+        site.converge(SHOP, "");
+        site
+    }
+
+    pub fn write(&self, name: &str, text: &str) {
+        fs::write(self.0.path().join(name), text).unwrap();
+    }
+
+    pub fn cib(&self) -> String {
+        fs::read_to_string(self.0.path().join("cib.xml")).unwrap()
+    }
+
+    /// Asserts a command's exit code, and returns its output and messages.
+    #[track_caller]
+    pub fn run(&self, args: &str, code: i32) -> String {
+        let done = Command::new(ROTA)
+            .args(["-f", "cib.xml"])
+            .args(args.split_whitespace())
+            .current_dir(&self.0)
+            .output()
+            .unwrap();
+        let output = String::from_utf8([done.stdout, done.stderr].concat()).unwrap();
+        assert_eq!(done.status.code(), Some(code), "{args}: {output}");
+        output
+    }
+
+    /// Asserts that the file differs, and matches after one application. Returns the difference.
+    #[track_caller]
+    pub fn converge(&self, file: &str, options: &str) -> String {
+        self.write("want", file);
+        let before = self.cib();
+        let difference = self.run(&format!("config diff want {options}"), 2);
+        assert_eq!(self.cib(), before);
+        self.run(&format!("config apply want {options}"), 0);
+        self.run(&format!("config diff want {options}"), 0);
+        difference
+    }
+
+    /// Asserts that applying the file has this result, and leaves the CIB as it is.
+    #[track_caller]
+    pub fn assert_no_change(&self, file: &str, options: &str, code: i32, message: &str) {
+        self.write("want", file);
+        let before = self.cib();
+        let output = self.run(&format!("config apply want {options}"), code);
+        assert!(output.contains(message), "{output}");
+        assert_eq!(self.cib(), before);
+    }
+
+    pub fn export(&self) -> String {
+        self.run("config --output-format cmd", 0)
+    }
+}
+
+#[test]
+fn an_export_of_every_kind_of_element_changes_nothing() {
+    for path in [
+        "../tests/clients/verbs.xml",
+        "tests/compat/shop.xml",
+        "../tests/corpus/policy/parameters-of-a-member-before-its-group.xml",
+    ] {
+        let site = Site::new(
+            &fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap(),
+        );
+        for file in [site.export(), site.cib()] {
+            site.assert_no_change(&file, "--prune", 0, "No change");
+        }
+    }
+}
+
+#[test]
+fn each_manual_edit_is_drift_and_only_prune_deletes() {
+    for (edit, is_addition) in [
+        ("resource update disk size=2", false),
+        ("resource update disk op monitor interval=20s", false),
+        ("resource op delete web monitor", false),
+        ("resource delete disk", false),
+        ("resource ungroup shop", false),
+        ("resource group add shop db --before disk", false),
+        ("constraint location web prefers n1=7", false),
+        ("property unset batch-limit", false),
+        ("node attribute n1 rack=b", false),
+        ("node utilization n2 cpu=1", true),
+        ("resource disable web", true),
+        ("resource defaults update priority=1", true),
+        ("resource ban web n1", true),
+        ("resource op add web start timeout=5s", true),
+        ("resource create extra ocf:test:x --group shop --force", true),
+        ("resource group add shop web", true),
+        ("resource clone shop", true),
+        ("tag create all web shop", true),
+        ("acl role create reader read xpath /cib", true),
+        ("alert create path=/bin/true", true),
+    ] {
+        let site = Site::shop();
+        let state = || {
+            let mut lines = Vec::from_iter(site.export().lines().map(str::to_owned));
+            lines.sort();
+            lines
+        };
+        let (original, expected) = (site.cib(), state());
+        for file in [SHOP, &original] {
+            site.run(edit, 0);
+            if is_addition {
+                site.assert_no_change(file, "", 0, "kept without --prune");
+            }
+            site.converge(file, if is_addition { "--prune" } else { "" });
+            assert_eq!(state(), expected, "{edit}");
+        }
+    }
+}
+
+#[test]
+fn a_changed_interval_replaces_the_monitor_and_a_new_parent_keeps_manual_settings() {
+    let site = Site::shop();
+    site.run("resource disable web", 0);
+    site.converge(&(SHOP.replace("interval=10s", "interval=7s") + "rota resource clone web"), "");
+    let export = site.export();
+    assert!(!export.contains("interval=10s") && export.contains("target-role=Stopped"), "{export}");
+    site.assert_no_change(&SHOP.replace("group shop", "group store"), "", 1, "use --prune");
+    site.converge(&SHOP.replace("group shop", "group store"), "--prune");
+}
+
+#[test]
+fn runtime_state_is_neither_restored_nor_pruned() {
+    let site = Site::shop();
+    site.run("node attribute n1 master-db=1001", 0);
+    let files = [site.export(), site.cib()];
+    site.run("node attribute n1 master-db=-1 standby=on", 0);
+    site.run("property set maintenance-mode=true cluster-name=shop", 0);
+    files.iter().for_each(|file| site.assert_no_change(file, "--prune", 0, "No change"));
+}
+
+#[test]
+fn secrets_come_from_files_and_are_never_printed() {
+    let site = Site::shop();
+    for (file, secret) in
+        [(site.export(), "it's $(second)"), (site.cib().replace("first", "********"), "third")]
+    {
+        site.assert_no_change(&file, "", 0, "db_password is not provided");
+        Site::new(EMPTY_CIB).assert_no_change(&file, "", 1, "a value for 'password' of db");
+        site.write("db_password", "\n");
+        site.assert_no_change(&file, "--secrets .", 1, "is empty");
+        site.write("db_password", secret);
+        let difference = site.converge(&file, "--secrets .");
+        assert!(
+            difference.contains("changed password") && !difference.contains(secret),
+            "{difference}"
+        );
+        assert!(site.run("resource config db --show-secrets", 0).contains(secret));
+    }
+    site.assert_no_change(
+        &SHOP.replace("password=first", "password_file=db_password"),
+        "",
+        0,
+        "No change",
+    );
+}
+
+#[test]
+fn exported_text_stays_text() {
+    let site = Site::shop();
+    site.converge(&SHOP.replace("size=1", "size='$A `b` \"c\" #d; \\e\u{92}\nf'\\'"), "");
+    assert!(site.cib().contains("$A `b` &quot;c&quot; #d; \\e"));
+    site.assert_no_change(
+        &format!("\u{feff}{}", site.export().replace('\n', "\r\n")),
+        "--prune",
+        0,
+        "No change",
+    );
+}
+
+#[test]
+fn an_invalid_file_applies_nothing() {
+    let site = Site::shop();
+    for (line, message) in [
+        ("rota constraint order web then absent", "line 8: resource 'absent'"),
+        ("rota resource cleanup", "does not define configuration"),
+        ("rota config", "does not define configuration"),
+        ("rota cluster destroy", "line 8"),
+        ("rota -f other resource disable web", "do not apply"),
+        ("touch file", "not a command of rota"),
+        ("rota node attribute n1 a=$(id)", "unexpected character '$'"),
+        ("rota node attribute n1 a=“b”", "unexpected character"),
+        ("rota node attribute n1 a=$ROTA_TEST_UNSET", "is not set"),
+        ("rota node attribute n1 'a=b", "closing ' is missing"),
+        ("rota node attribute n1 a=b \\", "ends within a command"),
+        ("rota resource update db password=-", "cannot prompt"),
+    ] {
+        site.assert_no_change(&(SHOP.replace("size=1", "size=2") + line), "--prune", 1, message);
+    }
+    for (file, message) in [
+        ("# nothing\n", "neither"),
+        ("<cib/>", "no configuration"),
+        (EMPTY_CIB, "no resource would be left"),
+    ] {
+        site.assert_no_change(file, "--prune", 1, message);
+    }
+}
+
+#[test]
+fn a_live_application_shows_actions_stops_before_it_deletes_and_is_undone_at_once() {
+    let ocf = tempfile::tempdir().unwrap();
+    let root = ocf.path().display();
+    fs::create_dir_all(ocf.path().join("resource.d/test")).unwrap();
+    // Without the group's ordering, the slow stop of db would finish last.
+    let agent = format!(
+        "#!/bin/sh\ncd {root}; r=$OCF_RESOURCE_INSTANCE\ncase $1 in\nmonitor) [ -e $r ] || exit 7 ;;\n\
+         start) [ $r != bad ] && touch $r ;;\nstop) [ $r != db ] || sleep 0.5; rm -f $r; echo $r >>stops ;;\nesac\n"
+    );
+    rota_test_programs::write_program(&ocf.path().join("resource.d/test/x"), &agent);
+    let Some(cluster) = Cluster::with_settings(&format!("ocf_root = \"{root}\"\n")) else { return };
+    let declare = |text: &str| {
+        fs::write(cluster.path("want"), format!("rota property set stonith-enabled=false\n{text}"))
+            .unwrap()
+    };
+    declare(SHOP);
+    let (code, output) = cluster.run("config apply want --dry-run");
+    assert!(code == 2 && output.contains("new: shop") && output.contains("Start"), "{output}");
+    cluster.run_ok("config apply want --wait=60");
+    cluster.run_ok("cluster cib before.xml");
+    cluster.run_ok("config diff want");
+
+    declare("rota resource create web ocf:test:x meta priority=1 --force");
+    assert!(cluster.run_ok("config apply want --prune --wait=60").contains("removed: shop"));
+    assert_eq!(fs::read_to_string(ocf.path().join("stops")).unwrap(), "db\ndisk\n");
+    let preview = cluster.run_ok("cluster cib-push before.xml --force --dry-run");
+    assert!(preview.contains("new: shop") && preview.contains("Start"), "{preview}");
+    cluster.run_ok("config diff want --prune");
+    let history = cluster.run_ok("history --changes");
+    let number = history.lines().last().unwrap().split_whitespace().next().unwrap();
+    cluster.run_ok(&format!("history undo {number} --yes"));
+    cluster.run_ok("config diff before.xml --prune");
+
+    declare("rota resource create bad ocf:test:x --force");
+    cluster.assert_fails("config apply want --wait=60", "bad does not run");
+}

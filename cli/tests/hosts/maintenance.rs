@@ -1,0 +1,127 @@
+//! `rota cluster rolling --command` and `rota cluster report`. Reboots are tested in the lab.
+
+use std::fs;
+use std::process::Command;
+
+use rota_test_programs::write_program;
+
+use crate::fixture::{Cluster, ROTA};
+
+/// Three nodes with the service `web`. The stand-in for ssh runs any shell command.
+fn start_cluster() -> Option<Cluster> {
+    let cluster = Cluster::unconfigured_hosts()?;
+    let root = cluster.directory.path().display();
+    let agent = format!(
+        "#!/bin/sh\nf={root}/$OCF_RESOURCE_INSTANCE-on-$OCF_RESKEY_CRM_meta_on_node\ncase $1 in\n\
+         monitor) [ -e $f ] || exit 7 ;;\nstart) [ ! -e {root}/broken ] && touch $f ;;\nstop) rm -f $f ;;\nesac\n"
+    );
+    fs::create_dir_all(cluster.path("resource.d/test")).unwrap();
+    write_program(&cluster.path("resource.d/test/file"), &agent);
+    for node in ["n1", "n2", "n3"] {
+        let settings = cluster.path(&format!("{node}/rotad.toml.d"));
+        fs::create_dir_all(&settings).unwrap();
+        fs::write(settings.join("test.toml"), format!("ocf_root = \"{root}\"\n")).unwrap();
+    }
+    let rsh = format!(
+        "#!/bin/sh\ncd {root}\n[ ! -e $1-unreachable ] || {{ echo no route >&2; exit 255; }}\n\
+         export ROTA_CONFIG={root}/$1 ROTA_SOCKET={root}/$1/run/rota.sock\nshift\n\
+         [ \"$1\" = rota ] || exec sh -c \"$1\"\nshift\nexec {ROTA} \"$@\"\n"
+    );
+    write_program(&cluster.path("rsh"), &rsh);
+    cluster.set_up_three_nodes();
+    cluster.run_ok_on("n1", "cluster timing 10s");
+    cluster.run_ok_on("n1", "property set stonith-enabled=false");
+    cluster
+        .run_ok_on("n1", "resource create web ocf:test:file password=first-secret --force --wait");
+    cluster.wait_for_output("n1", "quorum", |output| output.contains("Total votes:      3"));
+    Some(cluster)
+}
+
+#[track_caller]
+fn assert_rolling(cluster: &Cluster, args: &str, code: i32, message: &str) {
+    let found = cluster.run_on("n1", &format!("cluster rolling {args}"));
+    assert!(found.0 == code && found.1.contains(message), "{args}: {found:?}");
+}
+
+#[test]
+fn a_rolling_command_runs_on_drained_nodes_stops_at_a_failure_and_resumes_elsewhere() {
+    let Some(cluster) = start_cluster() else { return };
+    write_program(
+        &cluster.path("job"),
+        "#!/bin/sh\n[ ! -e web-on-$ROTA_NODE -a -e web-on-* -a ! -e $ROTA_NODE-fails ] && echo $ROTA_NODE >>done\n",
+    );
+    let done = || fs::read_to_string(cluster.path("done")).unwrap_or_default();
+    let start = "start --all --command ./job --timeout 60";
+    assert_rolling(&cluster, "start --command ./job", 64, "--all");
+    assert_rolling(&cluster, "start --all", 64, "--command");
+    assert_rolling(&cluster, "start --all --command=", 64, "empty");
+    for (change, revert, message) in [
+        (
+            "constraint location web rule score=-INFINITY #uname ne n1",
+            "constraint delete location-web",
+            "web stays down",
+        ),
+        ("resource unmanage web", "resource manage web", "unmanaged"),
+        ("node standby n3", "node unstandby n3", "n3 is offline, in standby"),
+    ] {
+        cluster.run_ok_on("n1", change);
+        assert_rolling(&cluster, start, 1, message);
+        cluster.run_ok_on("n1", revert);
+    }
+    assert_rolling(&cluster, &format!("{start} --dry-run"), 0, "Order: n2 n3 n1");
+    assert_eq!(done(), "");
+
+    fs::write(cluster.path("n3-fails"), "").unwrap();
+    assert_rolling(&cluster, start, 1, "the command failed on n3");
+    assert_rolling(&cluster, "status", 2, "n1: queued\nn3: draining\n");
+    assert_rolling(&cluster, start, 1, "unfinished");
+    assert_rolling(&cluster, "resume", 64, "--command");
+    assert_eq!(done(), "n2\n");
+    fs::remove_file(cluster.path("n3-fails")).unwrap();
+    cluster.run_ok_on("n2", "cluster rolling resume --command ./job --timeout 60");
+    assert_eq!(done(), "n2\nn3\nn1\n");
+    assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
+
+    // The command breaks a service, which shows only when the node leaves standby.
+    cluster.run_ok_on("n1", "resource create cache ocf:test:file clone --force --wait");
+    assert_rolling(&cluster, "start --all --command >broken --timeout 60", 1, "failed on n2");
+    assert_rolling(&cluster, "resume --command true --timeout 2", 124, "3 of 4 instances");
+    assert_rolling(&cluster, "abort", 0, "No rolling maintenance");
+    cluster.run_ok_on("n1", "cluster stop n2");
+    assert_rolling(&cluster, "start n3 --command true --force", 1, "would lose quorum");
+}
+
+#[test]
+fn a_report_has_the_files_of_all_nodes_and_no_password() {
+    let Some(cluster) = start_cluster() else { return };
+    let report = |args: &str| {
+        cluster.run_ok_on("n1", &format!("cluster report all --overwrite {args}"));
+        let tar = |mode| {
+            Command::new("tar").arg(mode).arg(cluster.path("all.tar.gz")).output().unwrap().stdout
+        };
+        ["-tf", "-xOf"].map(|mode| String::from_utf8(tar(mode)).unwrap())
+    };
+    cluster.run_ok_on("n1", "resource update web password=second-secret --wait");
+    cluster.run_ok_on("n1", "resource bundle create box container podman image=i options=DB_PASSWORD=third-secret --disabled");
+    let [names, content] = report("");
+    for directory in [".", "./nodes/n2", "./nodes/n3"] {
+        for file in ["cib.xml", "status.json", "history.txt", "rotad.log", "rotad.toml"] {
+            assert!(names.contains(&format!("{directory}/{file}")), "{names}");
+        }
+    }
+    assert!(
+        names.lines().any(|name| name.contains("scheduler/") && name.ends_with(".xml")),
+        "{names}"
+    );
+    assert_eq!(content.lines().find(|line| line.contains("-secret")), None);
+    assert!(!report("n2")[0].contains("n3"));
+    assert!(!report("--to 2020-01-01")[0].contains("scheduler/"));
+
+    // A stopped daemon cannot tell which words in its log are passwords.
+    cluster.run_ok_on("n1", "cluster stop n2");
+    fs::write(cluster.path("n2/rotad.log"), "login with second-secret failed\n").unwrap();
+    fs::write(cluster.path("n3-unreachable"), "").unwrap();
+    let [names, content] = report("");
+    assert!(names.contains("n2/no-daemon.txt") && names.contains("n3/error.txt"), "{names}");
+    assert!(content.contains("login with ******** failed"));
+}
