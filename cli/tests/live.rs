@@ -180,7 +180,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
     std::fs::write(directory.path().join("etc/rotad.log"), "all was well\n").unwrap();
     let (tools, archive) = (directory.path().join("bin"), directory.path().join("all"));
     std::fs::create_dir(&tools).unwrap();
-    let journal = "#!/bin/sh\n[ \"$1 $5\" = '--unit=rotad --since=@1767607200' ] && echo 'it was the \
+    let journal = "#!/bin/sh\n[ \"$1 $7\" = '--unit=rotad --since=@1767607200' ] && echo 'it was the \
                    cable'\n";
     rota_test_programs::write_program(&tools.join("journalctl"), journal);
     let result = Command::new(ROTA)

@@ -5,8 +5,8 @@ pub mod backup;
 pub mod cib;
 pub mod cluster;
 mod confirm_stopped;
-pub(crate) mod health;
 mod desired_state;
+pub(crate) mod health;
 pub mod history;
 pub mod pcs_output;
 pub mod resource_debug;
@@ -43,7 +43,6 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     backup::COMMANDS,
     cib::COMMANDS,
     confirm_stopped::COMMANDS,
-desired_state::COMMANDS,
     desired_state::COMMANDS,
     resource_debug::COMMANDS,
     stonith::COMMANDS,
