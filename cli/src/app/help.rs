@@ -8,6 +8,7 @@ pub use crate::compat::app_help_aliases::*;
 
 const GROUPS: &GroupDescriptions = &[
     ("cluster", "Create and manage the cluster, its nodes and its links"),
+    ("cluster rolling", "Patch or reboot the nodes one at a time"),
     ("cluster node", "Add, remove and rename nodes"),
     ("cluster link", "Manage the cluster networks"),
     ("cluster keys", "Manage the cluster keys"),
