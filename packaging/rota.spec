@@ -14,6 +14,7 @@ Summary: Remote node of a Rota high-availability cluster
 Conflicts: rota
 %endif
 License: Apache-2.0
+Conflicts: systemd < 244
 Requires: iproute
 Requires(pre): shadow-utils
 Recommends: resource-agents, fence-agents-ipmilan

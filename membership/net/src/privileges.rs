@@ -48,14 +48,21 @@ pub(crate) fn request_privileges(realtime: bool, lock_memory: bool) -> Privilege
     }
 }
 
-#[expect(unsafe_code, reason = "nix has no wrapper for sched_setscheduler")]
+#[expect(unsafe_code, reason = "nix has no wrapper for sched_setscheduler or setpriority")]
 fn set_realtime() -> io::Result<()> {
     let param = libc::sched_param { sched_priority: PRIORITY };
     // SAFETY: `param` lives through the call, which only reads it; 0 means the calling thread.
     let rc = unsafe {
         libc::sched_setscheduler(0, libc::SCHED_RR | libc::SCHED_RESET_ON_FORK, &raw const param)
     };
-    if rc == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+    if rc == 0 {
+        return Ok(());
+    }
+    let refusal = io::Error::last_os_error();
+    // A control group without a real-time budget still allows the highest normal priority.
+    // SAFETY: the call takes no pointers; on Linux, 0 means the calling thread.
+    unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, -20) };
+    Err(refusal)
 }
 
 /// Locks each page into RAM on first use, so that merely reserved stacks and arenas take no memory.
