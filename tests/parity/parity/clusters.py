@@ -87,10 +87,6 @@ class Cluster(ABC):
     def is_idle(self) -> bool:
         """Whether the DC has no transition in progress or due."""
 
-    @abstractmethod
-    def forget_fencing(self) -> None:
-        """Keeps the last scenario's fencing from affecting the next. It may change the configuration."""
-
     def spawn(self, command: str, node: str = ADMIN, limit_s: int = 120) -> "subprocess.Popen[str]":
         line = f"PATH={SHARED}/tools:$PATH exec timeout -k 1 {limit_s} sh -ec {shlex.quote(command)}"
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
@@ -208,8 +204,6 @@ class Cluster(ABC):
         if self.status().find("failures/failure[@task='stop']") is not None:
             self.run("crm_resource --cleanup")
             self.settle(samples=1)
-        if rebooted:
-            self.forget_fencing()
         self.replace_configuration(self.baseline)
         self.settle(samples=1)
         for node in {instance.node for instance in services.instances()}:
@@ -264,12 +258,6 @@ class Rota(Cluster):
         if node == ADMIN:
             self.run("rota cluster timing 3s")
 
-    def forget_fencing(self) -> None:
-        """Rota fences a node for a resource ID only once, until that resource has stopped there."""
-        for resources in (), (Clone(Primitive("app", operations=())),):
-            self.replace_configuration(cib.render(self.baseline, Configure(resources)))
-            self.settle(samples=1)
-
     def is_idle(self) -> bool:
         return self.run("rota wait --timeout 2; echo idle", check=False).endswith("idle\n")
 
@@ -294,9 +282,6 @@ class Pacemaker(Cluster):
         self.run("echo PCMK_logfile=none >/etc/default/pacemaker", node)
         self.run("cd /var/lib/pacemaker; install -d -o hacluster -g haclient . cib pengine cores", node)
         self.start_node(node)
-
-    def forget_fencing(self) -> None:
-        """Pacemaker's decisions do not depend on completed fencing."""
 
     def is_idle(self) -> bool:
         state = self.query_controller(f"--status {self.dc}", "state") if self.dc in self.members() else ""

@@ -1,16 +1,20 @@
 //! The agents' verdicts on the parameters that are to replace those of running instances.
 
+use std::collections::BTreeMap;
+
 use rota_cib::change::sanitize_exit_reason;
 use rota_executor::{Intent, OperationResult, is_validation};
 use rota_ids::{NodeId, Text};
 use rota_instance::lifecycle::Validation;
-use rota_policy::definitions::Validations;
 
 use super::{InstanceTable, Key, Role};
 
 impl InstanceTable {
     /// All validations, by instance name and node name.
-    pub(crate) fn validations(&self, name_of: impl Fn(NodeId) -> Option<Text>) -> Validations {
+    pub(crate) fn validations(
+        &self,
+        name_of: impl Fn(NodeId) -> Option<Text>,
+    ) -> BTreeMap<(Text, Text), Validation> {
         let all = self.validations.iter();
         all.filter_map(|(key, it)| Some(((key.name.clone(), name_of(key.node)?), it.clone())))
             .collect()

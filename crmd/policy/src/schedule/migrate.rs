@@ -9,6 +9,7 @@ use crate::schedule::actions::{
     ActionDetails, ActionIdx, ActionKind, Actions, Edge, ParamChange, edge, new_action,
 };
 use crate::schedule::definition_changes::param_change_on;
+use crate::schedule::probe::is_guest_in_transition;
 
 /// Creates the live migration actions if the resource may migrate.
 pub(crate) fn create_if_migratable(
@@ -21,6 +22,13 @@ pub(crate) fn create_if_migratable(
 ) {
     let (Some(source), Some(target)) = (current, assigned) else { return };
     if !can_migrate(world, rid, (source, target), partial) {
+        return;
+    }
+    // The admission check refuses `migrate_from` without a probe, and a starting guest is not probed.
+    if world.options.applies(LiveRule::CompleteRecovery)
+        && is_guest_in_transition(world, target)
+        && !partial
+    {
         return;
     }
     let is_compared = world.options.applies(LiveRule::CompleteRecovery) || world.can_run(source);

@@ -82,7 +82,7 @@ fn estimate_probe_count(world: &Assignment<'_>) -> usize {
 }
 
 /// Whether a guest's container starts, stops or moves, in which case the guest is not probed.
-fn is_guest_in_transition(world: &Assignment<'_>, nid: NodeIdx) -> bool {
+pub(super) fn is_guest_in_transition(world: &Assignment<'_>, nid: NodeIdx) -> bool {
     let node = &world.nodes[nid];
     let (NodeType::Guest, Some(container)) = (node.kind, node.container) else { return false };
     let rsc = &world.rscs[container];

@@ -114,8 +114,11 @@ fn multi_active_recovery(
     if !world.rscs[rid].is_managed() || nodes.iter().filter(counts).count() <= 1 {
         return MultiActiveRecovery::NotNeeded;
     }
+    let has_valid_role = world.rscs[rid].role != Role::Promoted || world.rscs[rid].promotable;
     match meta.multiple_active {
-        MultipleActive::StopUnexpected if assigned.is_some_and(|c| nodes.contains(&c)) => {
+        MultipleActive::StopUnexpected
+            if has_valid_role && assigned.is_some_and(|c| nodes.contains(&c)) =>
+        {
             MultiActiveRecovery::StopUnexpected
         }
         MultipleActive::StopUnexpected
