@@ -55,7 +55,7 @@ pub struct AttributeWrite {
 }
 
 impl AttributeWrite {
-    fn new(node: usize, name: String, value: NewValue) -> Self {
+    pub(crate) fn new(node: usize, name: String, value: NewValue) -> Self {
         Self { node, name: name.into(), value, private: false, dampened: false }
     }
 

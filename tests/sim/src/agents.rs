@@ -18,11 +18,14 @@ use crate::rng::Rng;
 
 const INVALID_PARAMETER: i32 = 2;
 const NOT_INSTALLED: i32 = 5;
-const NOT_RUNNING: i32 = 7;
+pub(crate) const NOT_RUNNING: i32 = 7;
 const PROMOTED: i32 = 8;
 const FAILED_PROMOTED: i32 = 9;
 const DEGRADED: i32 = 190;
 const DEGRADED_PROMOTED: i32 = 191;
+
+/// The action that checks parameters without touching the service.
+pub(crate) const VALIDATE: &str = "validate-all";
 
 /// The operating system's error for an agent that cannot be executed.
 const NOT_EXECUTED: &str = "Argument list too long (os error 7)";
@@ -69,6 +72,8 @@ pub struct HostServices {
     pub promoted: BTreeSet<Text>,
     /// Runs whose result the daemon has not released yet.
     pub runs: BTreeMap<RunId, AgentRun>,
+    /// The runs that exit with this code without doing anything.
+    pub(crate) early_exits: BTreeMap<RunId, i32>,
     run_queues: BTreeMap<Text, VecDeque<RunId>>,
     /// How many seconds the host's wall clock is fast.
     pub wall_is_fast: i64,
@@ -104,7 +109,7 @@ impl HostServices {
         run: RunId,
         op: ResourceOp,
     ) -> Option<StartedRun> {
-        let resource = op.resource.clone();
+        let resource = queue_name(&op);
         self.runs.insert(run, AgentRun { op, asked: now, state: RunState::Waiting });
         let queue = self.run_queues.entry(resource).or_default();
         queue.push_back(run);
@@ -116,6 +121,7 @@ impl HostServices {
         let op = &run.op;
         let named = |name: &Text| (op.resource.clone(), name.clone());
         let fault = (self.lacking.contains(&op.resource).then_some(AgentFault::Missing))
+            .or_else(|| self.early_exits.contains_key(&id).then_some(AgentFault::Blind))
             .or_else(|| self.tricks.remove(&named(&op.key.operation)))
             .or_else(|| self.tricks.remove(&named(&op.operation)))
             .or_else(|| self.broken.get(&named(&op.key.operation)).copied())
@@ -144,7 +150,10 @@ impl HostServices {
             self.editions.insert(op.resource.clone(), parameter(op, "edition"));
             self.levels.insert(op.resource.clone(), parameter(op, "level"));
         }
-        if op.operation == "promote" && self.active.contains(&op.resource) {
+        if op.operation == "promote"
+            && !self.early_exits.contains_key(&id)
+            && self.active.contains(&op.resource)
+        {
             self.activated.insert(op.resource.clone(), Role::Promoted);
             self.promoted.insert(op.resource.clone());
         }
@@ -174,7 +183,9 @@ impl HostServices {
                 status = ExecStatus::NotInstalled;
                 NOT_INSTALLED
             }
-            ("start", Some(AgentFault::Unfit)) | (_, Some(AgentFault::Blind)) => INVALID_PARAMETER,
+            ("start", Some(AgentFault::Unfit)) | (_, Some(AgentFault::Blind)) => {
+                self.early_exits.remove(&id).unwrap_or(INVALID_PARAMETER)
+            }
             ("monitor", Some(AgentFault::Unfit)) if !is_active => INVALID_PARAMETER,
             // The service runs with other parameters than the agent was given.
             ("stop", _) if overlooks_it => 0,
@@ -281,7 +292,7 @@ impl HostServices {
         if status == ExecStatus::NotExecuted {
             outcome.reason = NOT_EXECUTED.into();
         }
-        let resource = run.op.resource.clone();
+        let resource = queue_name(&run.op);
         self.runs.insert(id, AgentRun { state: RunState::Ended(outcome), ..run });
         self.dequeue(rng, now, &resource, id)
     }
@@ -314,7 +325,7 @@ impl HostServices {
             RunState::Waiting => now,
             RunState::Running { since, .. } => since,
         };
-        let resource = run.op.resource.clone();
+        let resource = queue_name(&run.op);
         run.state =
             RunState::Ended(agent_outcome(run, (since, fast), now, 1, ExecStatus::Cancelled));
         (true, self.dequeue(rng, now, &resource, id))
@@ -329,7 +340,7 @@ impl HostServices {
             self.drop_to_lower_role(&run.op);
         }
         let outcome = agent_outcome(&run, (since, self.wall_is_fast), now, 1, ExecStatus::Lost);
-        let resource = run.op.resource.clone();
+        let resource = queue_name(&run.op);
         self.runs.insert(id, AgentRun { state: RunState::Ended(outcome), ..run });
         self.dequeue(rng, now, &resource, id)
     }
@@ -417,6 +428,11 @@ impl HostServices {
             Some(_) | None => None,
         }
     }
+}
+
+/// Runs are serialized by resource, also where two resources name the same service.
+fn queue_name(op: &ResourceOp) -> Text {
+    if parameter(op, "service").is_empty() { &op.resource } else { &op.key.resource }.clone()
 }
 
 fn agent_outcome(

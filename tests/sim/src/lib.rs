@@ -23,6 +23,7 @@ pub mod invariants;
 mod main_loop;
 mod manual_actions;
 pub mod net;
+pub mod operator;
 pub mod remotes;
 pub mod resources;
 pub mod rng;

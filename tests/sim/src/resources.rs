@@ -262,7 +262,7 @@ impl ResourceSpec {
     }
 }
 
-fn nvpair_xml(owner_id: &str, name: &str, value: &str) -> String {
+pub(crate) fn nvpair_xml(owner_id: &str, name: &str, value: &str) -> String {
     format!("<nvpair id='{owner_id}-{name}' name='{name}' value='{value}'/>")
 }
 

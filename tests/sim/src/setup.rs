@@ -168,7 +168,7 @@ impl ClusterSetup {
         self.cib_xml_with(&resources, &constraints)
     }
 
-    fn cib_xml_with(&self, resources: &str, constraints: &str) -> String {
+    pub(crate) fn cib_xml_with(&self, resources: &str, constraints: &str) -> String {
         let (devices, levels) = self.fencing_xml();
         let policy = self.no_quorum.map(|policy| {
             format!("<nvpair id='sim-quorum' name='no-quorum-policy' value='{policy}'/>")

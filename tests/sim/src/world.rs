@@ -186,6 +186,8 @@ pub struct World {
     pub reports: Option<Vec<(usize, rota_node::LogEvent)>>,
     /// If set, computing a transition takes this long instead of a random time.
     pub planning_time: Option<Time>,
+    /// The agent and the harm checker of an operator run.
+    pub(crate) operator: Option<crate::operator::OperatorState>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -222,6 +224,7 @@ impl World {
             events: 0,
             reports: None,
             planning_time: None,
+            operator: None,
             queue: BinaryHeap::new(),
             seq: 0,
             last_serial: 0,

@@ -10,6 +10,7 @@ use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::injected_bugs::InjectedBug;
+use rota_sim::operator::{Action, Agent, Circumstance, OperatorBug, Scenario, Shape, Validation};
 use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
 use rota_sim::run::{RunOptions, run};
 use rota_sim::setup::ClusterSetup;
@@ -479,4 +480,63 @@ fn a_premature_idle_answer_is_caught() {
             world.run_for(20 * SECOND);
         },
     );
+}
+
+/// Performs an operator's action, which must be harmless without the bug and cause this violation with it.
+#[track_caller]
+fn assert_harm(validation: Validation, action: Action, inject: fn(&mut Scenario), expected: &str) {
+    let perform = |inject: fn(&mut Scenario)| {
+        let shapes = [Shape::RequiresQuorum, Shape::Primitive];
+        let mut scenario =
+            Scenario::new(&RunOptions::new(1, 0), Agent::new(validation, 6), &shapes);
+        inject(&mut scenario);
+        scenario.perform(action, 0, Circumstance::SlowAgent);
+        scenario.world
+    };
+    crate::common::assert_no_violation(&perform(|_| {}));
+    let violation = perform(inject).violation.expect("the bug was not detected");
+    assert!(violation.what.contains(expected), "{}", violation.what);
+}
+
+#[test]
+fn fencing_for_a_typo_is_caught() {
+    let inject = |it: &mut Scenario| it.inject(OperatorBug::HidesRejection);
+    assert_harm(
+        Validation::Unimplemented,
+        Action::CorrectedTypo,
+        inject,
+        "fenced without a failure",
+    );
+}
+
+#[test]
+fn a_stop_for_a_detectable_typo_is_caught() {
+    let inject = |it: &mut Scenario| it.inject(OperatorBug::SkipsValidation);
+    assert_harm(Validation::Accurate, Action::RevertedTypo, inject, "disrupted without a cause");
+}
+
+#[test]
+fn a_restart_for_a_false_monitor_failure_is_caught() {
+    let inject = |it: &mut Scenario| {
+        it.world.bug = Some(InjectedBug::CountsWhatDidNotFail);
+        it.world.run_for(300 * SECOND);
+    };
+    assert_harm(Validation::Accurate, Action::Refresh, inject, "disrupted without a cause");
+}
+
+#[test]
+fn a_runnable_service_that_waits_for_fencing_is_caught() {
+    let inject = |it: &mut Scenario| it.inject(OperatorBug::IgnoresRequires);
+    assert_harm(
+        Validation::Accurate,
+        Action::PowerLossWithBmc,
+        inject,
+        "runnable but was left down",
+    );
+}
+
+#[test]
+fn one_service_under_two_resources_is_caught() {
+    let inject = |it: &mut Scenario| it.world.bug = Some(InjectedBug::EndsEarly);
+    assert_harm(Validation::Accurate, Action::HandOver, inject, "runs twice");
 }

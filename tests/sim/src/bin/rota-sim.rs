@@ -7,9 +7,9 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
-use rota_sim::remotes;
 use rota_sim::run::{RunOptions, run};
 use rota_sim::setup::ClusterSetup;
+use rota_sim::{operator, remotes};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -101,6 +101,9 @@ struct Args {
     /// Remote and guest nodes, with faults of their own.
     #[arg(long, conflicts_with = "rough")]
     remotes: bool,
+    /// Operator actions and single faults, one at a time. Unjustified fencing, restarts and outages fail the seed.
+    #[arg(long, conflicts_with_all = ["rough", "remotes", "disks", "walls", "regrets", "drivers", "lost_after", "migrates_apart"])]
+    operator: bool,
     /// Measure the cost of fleets with these numbers of remote nodes.
     #[arg(long, value_delimiter = ',')]
     fleets: Vec<usize>,
@@ -203,12 +206,17 @@ fn main() -> ExitCode {
         return measure_fleets(&args);
     }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
+    let run_seed = match (args.remotes, args.operator) {
+        (true, _) => remotes::run,
+        (_, true) => operator::run,
+        _ => run,
+    };
     let began = Instant::now();
     let (mut events, mut plans, mut fenced, mut acked_writes, mut views) = (0, 0, 0, 0, 0);
     let mut failed = Vec::new();
     let (mut calm, mut not_admitted) = ((0, 0), 0);
     for seed in from..from + seeds {
-        let outcome = if args.remotes { remotes::run } else { run }(&run_options(&args, seed));
+        let outcome = run_seed(&run_options(&args, seed));
         let world = &outcome.world;
         events += world.events;
         plans += world.checks.plans;

@@ -30,6 +30,8 @@ impl World {
             return self
                 .schedule(50 * MS, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
         }
+        self.resolve_service(host_index, run, &mut op);
+        self.check_service_is_free(host_index, &op);
         self.check_agent_queued(host_index, &op);
         self.schedule_migration_faults(host_index, &op);
         self.schedule_role_interference(host_index, &op);
@@ -45,6 +47,7 @@ impl World {
     pub(crate) fn on_agent_started(&mut self, host_index: usize, started: Option<StartedRun>) {
         if let (Some(started), Some(boot)) = (started, self.hosts[host_index].boot) {
             self.check_agent_started(host_index, started.run);
+            self.check_operation_harm(host_index, started.run);
             let runs = &self.hosts[host_index].run.services.runs;
             if runs.get(&started.run).is_some_and(|run| run.op.operation == "promote") {
                 self.trigger_dc_fault();
@@ -85,6 +88,7 @@ impl World {
         let started = services.finish_run(&mut self.rng, now, run);
         let ended = services.runs.get(&run).map(|run| run.state.clone());
         self.check_agent_finished(host_index, run);
+        self.on_service_agent_finished(host_index, run);
         self.on_agent_started(host_index, started);
         if let Some((resource, target)) = migration {
             self.log(format!(

@@ -292,6 +292,7 @@ impl World {
         target: usize,
         requested_at: Time,
     ) {
+        self.check_fencing_harm(target);
         let (executor, _) = executor_daemon;
         self.expect.fencing.fenced_by.insert(target, executor_daemon);
         self.expect.fencing.fenced_at.insert(target, self.now);

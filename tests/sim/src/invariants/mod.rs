@@ -7,7 +7,7 @@ use rota_ids::Text;
 use rota_node::{ExecStatus, LogEvent, RunId};
 use rota_transition::ResourceOp;
 
-use crate::agents::RunState;
+use crate::agents::{RunState, VALIDATE};
 use crate::clock::{SECOND, Time};
 use crate::setup::ClusterSetup;
 use crate::world::World;
@@ -82,7 +82,7 @@ impl World {
     pub(crate) fn check_agent_started(&mut self, host_index: usize, run: RunId) {
         let runs = &self.hosts[host_index].run.services.runs;
         let Some(op) = runs.get(&run).map(|run| run.op.clone()) else { return };
-        if !self.expect.enabled {
+        if !self.expect.enabled || op.operation == VALIDATE {
             return;
         }
         if op.operation != "monitor" {
@@ -104,7 +104,7 @@ impl World {
         if op.operation == "notify" && succeeded {
             self.update_replication_source(host_index, &op);
         }
-        if !self.expect.enabled {
+        if !self.expect.enabled || op.operation == VALIDATE {
             return;
         }
         if op.operation != "monitor" {
