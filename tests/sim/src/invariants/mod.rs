@@ -173,7 +173,7 @@ impl World {
     }
 
     /// The running operations on all hosts.
-    fn running_operations(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
+    pub(crate) fn running_operations(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
         self.hosts.iter().enumerate().flat_map(|(host_index, host)| {
             let runs = host.run.services.runs.values();
             let running = runs.filter(|run| matches!(run.state, RunState::Running { .. }));

@@ -129,6 +129,9 @@ impl World {
             let name = format!("master-{}", resource_id(op));
             AttributeWrite::new(host, name, NewValue::Set(score.into()))
         });
+        if let Some(state) = self.operator.as_mut().filter(|_| op.interval == 0) {
+            state.harm.last_operation_at = self.now;
+        }
         if op.interval == 0 || outcome.rc != op.expected_rc {
             let (name, edition) = (self.name(host), parameter(op, "edition"));
             self.log(format!(

@@ -22,7 +22,7 @@ pub(super) struct HarmChecker {
     pub fenceable: BTreeSet<usize>,
     /// The services that may run on several hosts.
     pub replicated: BTreeSet<Text>,
-    /// When an operation other than a recurring monitor last began.
+    /// When an operation other than a recurring monitor last ended.
     pub last_operation_at: Time,
     stops: BTreeMap<(usize, Text), u32>,
 }
@@ -46,6 +46,12 @@ impl HarmChecker {
 }
 
 impl World {
+    /// Counts a service's promoted instances. Those of a formerly unique clone keep their numbers.
+    pub(super) fn promoted_count(&self, service: &str) -> usize {
+        let promoted = self.hosts.iter().flat_map(|host| &host.run.services.promoted);
+        promoted.filter(|name| strip_instance_suffix(name) == service).count()
+    }
+
     /// Checks a power-off by a fence device.
     pub(crate) fn check_fencing_harm(&mut self, target: usize) {
         let Some(state) = &mut self.operator else { return };
@@ -82,7 +88,8 @@ impl World {
             return;
         };
         let (service, name) = (&op.resource, self.name(host));
-        let (active, promoted) = (self.active_hosts(service), self.promoted_hosts(service));
+        let base_name = strip_instance_suffix(service);
+        let (active, promoted) = (self.active_hosts(service), self.promoted_count(base_name));
         let target = op.migrate_target.as_ref().and_then(|name| self.index_by_name(name));
         // An instance that is already being stopped cannot be disrupted again.
         let stops = services.runs.values().filter(|it| {
@@ -91,7 +98,6 @@ impl World {
         });
         let is_healthy = active.contains(&host) && stops.count() < 2;
         let Some(state) = &mut self.operator else { return };
-        state.harm.last_operation_at = self.now;
         if *fault == Some(AgentFault::Blind) {
             return;
         }
@@ -100,10 +106,10 @@ impl World {
             state.agent.started_by.insert(instance, resource_id(op).into());
         }
         let violation = match op.operation.as_str() {
-            "start" if active.len() > 1 && !state.harm.replicated.contains(service) => {
+            "start" if active.len() > 1 && !state.harm.replicated.contains(base_name) => {
                 Some("runs twice")
             }
-            "promote" if promoted.len() > 1 => Some("is promoted twice"),
+            "promote" if promoted > 1 => Some("is promoted twice"),
             "stop" | "demote" | "migrate_to" if is_healthy => {
                 (!state.harm.admits_disruption(host, op)).then_some("is disrupted without a cause")
             }

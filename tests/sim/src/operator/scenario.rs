@@ -20,8 +20,8 @@ use crate::world::{SimEvent, World};
 /// How long a recovery may take, including fencing, a reboot and slow agents.
 const RECOVERY_TIMEOUT: Time = 90 * SECOND;
 
-/// The time without operations after which the cluster has settled. It exceeds every monitor interval and agent run.
-const QUIET_PERIOD: Time = 6 * SECOND;
+/// The time without operations after which the cluster has settled. It exceeds every monitor interval.
+const QUIET_PERIOD: Time = 5 * SECOND;
 
 /// What else happens during an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -288,7 +288,9 @@ impl Scenario {
             return Some(format!("{} was left down", self.world.name(host)));
         }
         let quiet_at = self.world.operator.as_ref()?.harm.last_operation_at + QUIET_PERIOD;
-        (self.world.now < quiet_at).then(|| "the cluster keeps running operations".into())
+        let is_busy = self.world.running_operations().any(|(_, op)| op.interval == 0);
+        (is_busy || self.world.now < quiet_at)
+            .then(|| "the cluster keeps running operations".into())
     }
 
     /// How a resource's service differs from the intended configuration.
@@ -316,7 +318,7 @@ impl Scenario {
             "was not stopped"
         } else if instances.iter().any(is_outdated) {
             "still runs with old parameters"
-        } else if self.world.promoted_hosts(service).len() != primaries {
+        } else if self.world.promoted_count(service) != primaries {
             "has the wrong number of promoted instances"
         } else {
             return None;
