@@ -20,6 +20,7 @@ mod membership;
 mod migrations;
 mod missing_agents;
 mod node_lifecycle;
+mod operator_actions;
 mod random_faults;
 mod recovery_races;
 mod regressions;

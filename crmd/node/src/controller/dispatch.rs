@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use rota_cib::query::is_maintenance_mode;
 use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_executor::Definition;
@@ -111,6 +112,13 @@ impl Dispatcher {
             let call = action_request.operation()?;
             request.intent.definition =
                 Some(Arc::new(Definition::from_op(migrate_from.unwrap_or(call))));
+        }
+        // In maintenance mode, a refresh is the administrator's statement that the change was applied by hand.
+        let access = ServiceAccess::new(action_request.operation()?, node, &self.limits, state);
+        if let Some(in_use) = access.and_then(|it| it.probe_definition())
+            && !is_maintenance_mode(&state.cib, context.now.wall, zone)
+        {
+            request.intent.definition = Some(in_use);
         }
         if let Some(configured) =
             configured.filter(|it| it.is_fence_device || !state.is_witness(node))

@@ -1,7 +1,10 @@
 //! Checks an action against the services that other resources may be running, in the committed instance table.
 
+use std::sync::Arc;
+
+use rota_executor::Definition;
 use rota_ids::{NodeId, NodeName, OpKind, Text, strip_instance_suffix};
-use rota_instance::identity::{Access, Claim, Conflict, Service};
+use rota_instance::identity::{Access, Claim, Conflict, DefinitionStatus, Service};
 use rota_policy::{ConfiguredLimits, ResourceLimits};
 use rota_transition::ResourceOp;
 
@@ -50,6 +53,28 @@ impl<'a> ServiceAccess<'a> {
                 || format!("the same service may still be running as {name} on {node}").into(),
             )
         })
+    }
+
+    /// The definition in use, if a probe must not try the configured one: another resource on the node has yet to
+    /// release all of its new values. A refresh would adopt that resource's service, and lose track of its own.
+    pub fn probe_definition(&self) -> Option<Arc<Definition>> {
+        let (op, node) = (self.op, self.node);
+        let table = self.state.instance_table().filter(|_| self.access == Access::Probe)?;
+        let in_use = table.get(&Key { node, name: op.resource.clone() })?.definitions.first()?;
+        let mut new_values = Definition::from_op(op).params;
+        new_values.retain(|it| !in_use.params.contains(it));
+        let here = &self.state.name_of(node).filter(|_| !new_values.is_empty())?.0;
+        let holds_them = |name: &Text| {
+            table.claimed_definitions(&Key { node, name: name.clone() }).iter().any(|it| {
+                self.limits.definition_status(name, here, &it.digest) != DefinitionStatus::Current
+                    && it.has_same_agent(op)
+                    && new_values.iter().all(|value| it.params.contains(value))
+            })
+        };
+        let mut retired = self.limits.retired_instances().filter(|(_, at)| *at == here);
+        retired
+            .any(|(name, _)| strip_instance_suffix(name) != op.primitive_id() && holds_them(name))
+            .then(|| Arc::clone(in_use))
     }
 
     fn conflict(&self, other: &Key) -> Conflict {

@@ -292,7 +292,7 @@ impl Scenario {
         let hosts = self.world.hosts.len();
         self.state().harm.record_host_failure(host);
         // These do not wait for fencing, by the operator's choice.
-        self.allow_replicas(&[Shape::RequiresQuorum]);
+        self.allow_replicas(Shape::RequiresQuorum);
         for other in (0..hosts).filter(|it| *it != host) {
             self.world.net.cut(host, other, true);
             self.world.net.cut(other, host, true);

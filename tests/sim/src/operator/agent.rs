@@ -119,13 +119,17 @@ impl World {
         self.hosts[host].run.services.early_exits.extend(exit.map(|code| (run, code)));
     }
 
-    /// Logs an agent's result, and sets the promotion score of a running instance.
+    /// Logs an agent's result, and sets the promotion score of a running clone instance.
     pub(crate) fn on_service_agent_finished(&mut self, host: usize, run: RunId) {
         let services = &self.hosts[host].run.services;
         let run = services.runs.get(&run).filter(|_| self.operator.is_some());
         let Some(AgentRun { op, state: RunState::Ended(outcome), .. }) = run else { return };
+        // A running monitor keeps the environment that it had before its resource became promotable.
+        let clone_id = format!("{}-clone", resource_id(op));
+        let mut resources = self.cib().into_iter().flat_map(|cib| &cib.config.resources);
+        let is_clone = resources.any(|it| it.id() == clone_id.as_str());
         let score = if services.promoted.contains(&op.resource) { "20" } else { "10" };
-        let write = (op.is_promotable() && services.active.contains(&op.resource)).then(|| {
+        let write = (is_clone && services.active.contains(&op.resource)).then(|| {
             let name = format!("master-{}", resource_id(op));
             AttributeWrite::new(host, name, NewValue::Set(score.into()))
         });

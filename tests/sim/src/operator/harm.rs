@@ -20,7 +20,7 @@ pub(super) struct HarmChecker {
     pub evacuated: BTreeSet<usize>,
     /// The hosts of which one may be fenced, once.
     pub fenceable: BTreeSet<usize>,
-    /// The services that may run on several hosts.
+    /// The services that may run twice although they are no anonymous clones.
     pub replicated: BTreeSet<Text>,
     /// When an operation other than a recurring monitor last ended.
     pub last_operation_at: Time,
@@ -105,10 +105,12 @@ impl World {
             let instance = (target.unwrap_or(host), service.clone());
             state.agent.started_by.insert(instance, resource_id(op).into());
         }
+        let meta = |name: &str| op.meta.iter().find(|it| it.0 == name).map(|it| it.1.as_str());
+        let is_anonymous = meta("CRM_meta_clone_max").is_some()
+            && meta("CRM_meta_globally_unique") != Some("true");
+        let may_repeat = is_anonymous || state.harm.replicated.contains(base_name);
         let violation = match op.operation.as_str() {
-            "start" if active.len() > 1 && !state.harm.replicated.contains(base_name) => {
-                Some("runs twice")
-            }
+            "start" if active.len() > 1 && !may_repeat => Some("runs twice"),
             "promote" if promoted > 1 => Some("is promoted twice"),
             "stop" | "demote" | "migrate_to" if is_healthy => {
                 (!state.harm.admits_disruption(host, op)).then_some("is disrupted without a cause")

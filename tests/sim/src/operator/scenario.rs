@@ -130,6 +130,11 @@ impl Scenario {
             self.world.start_daemon(host);
             self.settle();
         }
+        // Until a cleanup, the cluster fences no second host for the same resource.
+        if circumstance == Circumstance::FailedStop {
+            self.forget(index, OperationFilter::Failed);
+            self.settle();
+        }
         self.wait_for(|it| it.world.convergence_problem(0));
     }
 
@@ -211,7 +216,6 @@ impl Scenario {
 
     /// Writes the intended configuration to the cluster.
     pub(super) fn commit(&mut self) {
-        self.allow_replicas(&[Shape::Clone, Shape::Promotable]);
         let mut resources = self.config.resources_xml();
         if self.state().agent.bug == Some(OperatorBug::IgnoresRequires) {
             resources = resources.replace("value='quorum'", "value='fencing'");
@@ -242,9 +246,9 @@ impl Scenario {
         }
     }
 
-    /// Lets the services of these shapes run on several hosts until the cluster has settled.
-    pub(super) fn allow_replicas(&mut self, shapes: &[Shape]) {
-        let resources = self.config.resources.iter().filter(|it| shapes.contains(&it.shape));
+    /// Lets the services of this shape run on several hosts until the cluster has settled.
+    pub(super) fn allow_replicas(&mut self, shape: Shape) {
+        let resources = self.config.resources.iter().filter(|it| it.shape == shape);
         let services: Vec<Text> = resources.map(|it| it.service.clone()).collect();
         self.state().harm.replicated.extend(services);
     }
@@ -273,7 +277,6 @@ impl Scenario {
             indexes.find_map(|index| it.service_problem(index)).or_else(|| it.cluster_problem())
         });
         self.state().harm = HarmChecker::default();
-        self.allow_replicas(&[Shape::Clone, Shape::Promotable]);
     }
 
     fn cluster_problem(&self) -> Option<String> {

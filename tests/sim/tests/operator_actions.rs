@@ -1,0 +1,42 @@
+//! Operator actions cause no fencing, no unnecessary restart and no lasting outage.
+
+use rota_sim::clock::SECOND;
+use rota_sim::operator::{Action, Agent, Circumstance, Scenario, Shape, Validation};
+use rota_sim::run::RunOptions;
+
+use crate::common::assert_no_violation;
+
+fn scenario(agent: Agent, shapes: &[Shape]) -> Scenario {
+    Scenario::new(&RunOptions::new(1, 0), agent, shapes)
+}
+
+#[test]
+fn rejected_parameters_are_harmless() {
+    use Validation::{Accurate, AlwaysAccepts, Unimplemented};
+    for (validation, rejection) in [(Accurate, 2), (AlwaysAccepts, 5), (Unimplemented, 6)] {
+        let mut scenario = scenario(Agent::new(validation, rejection), &[Shape::Grouped; 2]);
+        for action in [Action::RevertedTypo, Action::CreateWithTypo, Action::UpgradeStopped] {
+            scenario.perform(action, 0, Circumstance::Idle);
+        }
+        assert_no_violation(&scenario.world);
+    }
+}
+
+#[test]
+fn a_service_runs_once_while_it_passes_between_resources() {
+    let mut scenario = scenario(Agent::new(Validation::Accurate, 6), &[Shape::Primitive; 2]);
+    for action in [Action::Rename, Action::Recreate, Action::HandOver, Action::Swap] {
+        scenario.perform(action, 0, Circumstance::SlowAgent);
+    }
+    assert_no_violation(&scenario.world);
+}
+
+#[test]
+fn a_refresh_after_a_swap_does_not_adopt_the_other_service() {
+    let agent = Agent::new(Validation::Accurate, 6);
+    let mut scenario = scenario(agent, &[Shape::Primitive, Shape::Clone]);
+    // The refresh arrives before the first stop.
+    scenario.world.planning_time = Some(SECOND);
+    scenario.perform(Action::Swap, 0, Circumstance::Refresh);
+    assert_no_violation(&scenario.world);
+}
