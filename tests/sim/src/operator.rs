@@ -46,10 +46,17 @@ pub fn run(options: &RunOptions) -> Outcome {
     let shapes: Vec<Shape> = (0..rng.between(3, 5)).map(|_| Shape::random(&mut rng)).collect();
     let mut scenario = Scenario::new(options, Agent::random(&mut rng), &shapes);
     let end = options.until.unwrap_or(options.minutes * 60 * SECOND);
+    let mut had_failed_stop = vec![false; shapes.len()];
     while scenario.world.violation.is_none() && scenario.world.now < end {
         let action = Action::random(&mut rng);
         let circumstance = Circumstance::random(&mut rng, action, scenario.world.hosts.len());
-        scenario.perform(action, rng.index(shapes.len()), circumstance);
+        let index = rng.index(shapes.len());
+        // By design, a resource whose stop fails again is blocked instead of recovered.
+        if circumstance != Circumstance::FailedStop
+            || !std::mem::replace(&mut had_failed_stop[index], true)
+        {
+            scenario.perform(action, index, circumstance);
+        }
     }
     Outcome { violation: scenario.world.violation.clone(), world: scenario.world }
 }

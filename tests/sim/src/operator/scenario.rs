@@ -8,7 +8,7 @@ use super::config::{IntendedConfig, Resource, Shape};
 use super::harm::HarmChecker;
 use super::{Action, OperatorBug, OperatorState, pick};
 use crate::agents::AgentFault;
-use crate::chaos::FaultProfile;
+use crate::chaos::{FaultEvent, FaultProfile};
 use crate::client::ClientAction;
 use crate::clock::{MS, SECOND, Time};
 use crate::resources::Workload;
@@ -130,11 +130,6 @@ impl Scenario {
             self.world.start_daemon(host);
             self.settle();
         }
-        // Until a cleanup, the cluster fences no second host for the same resource.
-        if circumstance == Circumstance::FailedStop {
-            self.forget(index, OperationFilter::Failed);
-            self.settle();
-        }
         self.wait_for(|it| it.world.convergence_problem(0));
     }
 
@@ -187,6 +182,10 @@ impl Scenario {
     pub(super) fn cut_power(&mut self, host: usize) {
         self.state().harm.record_host_failure(host);
         self.world.power_off(host);
+        // A lost witness is not fenced, so the cluster does not power it on.
+        if host >= self.world.setup.service_host_count() {
+            self.world.schedule(10 * SECOND, SimEvent::Undo(FaultEvent::PowerOn(host)));
+        }
     }
 
     /// Refreshes a resource, or cleans up its failures.
