@@ -125,7 +125,10 @@ impl Scenario {
         self.apply(action, index);
         self.settle();
         self.pending = None;
-        self.world.hosts.iter_mut().for_each(|host| host.run.services.tricks.clear());
+        for host in &mut self.world.hosts {
+            host.run.services.tricks.clear();
+            host.run.services.refreshed.clear();
+        }
         if let Some(host) = self.unavailable.take() {
             self.world.start_daemon(host);
             self.settle();
@@ -239,6 +242,10 @@ impl Scenario {
             Circumstance::PowerLoss(host) => self.cut_power(host),
             // Refreshing a deleted resource tells the cluster to leave its service running.
             Circumstance::Refresh if !self.config.resources[index].is_deleted => {
+                // A refresh also declares that a running service has the configured parameters.
+                for (host, name) in self.instances(index) {
+                    self.world.hosts[host].run.services.refreshed.insert(name);
+                }
                 self.forget(index, OperationFilter::All);
             }
             _ => {}
