@@ -40,3 +40,14 @@ fn a_refresh_after_a_swap_does_not_adopt_the_other_service() {
     scenario.perform(Action::Swap, 0, Circumstance::Refresh);
     assert_no_violation(&scenario.world);
 }
+
+#[test]
+fn a_refresh_during_a_swap_does_not_let_the_start_overtake_the_stop() {
+    let agent = Agent::new(Validation::Unimplemented, 6);
+    let mut scenario = scenario(agent, &[Shape::Promotable, Shape::Clone]);
+    // Each refresh comes at another moment of the swap.
+    for _ in 0..20 {
+        scenario.perform(Action::Swap, 0, Circumstance::Refresh);
+    }
+    assert_no_violation(&scenario.world);
+}

@@ -95,7 +95,9 @@ impl Handovers {
         }
         for predecessor in self.0.iter().filter(|it| it.delays_starts) {
             if let Some(&gate) = gates.get(&predecessor.definition.agent.2) {
-                predecessor.releases.iter().for_each(|&it| acts.order(it, gate, edge::ORDER));
+                let probes = probes_without_history(world, acts, predecessor);
+                let releases = predecessor.releases.iter().chain(&probes);
+                releases.for_each(|&it| acts.order(it, gate, edge::ORDER));
             }
         }
     }
@@ -130,6 +132,19 @@ impl Handovers {
             .filter(|(_, conflict)| *conflict != Conflict::None)
             .collect()
     }
+}
+
+/// The probes of a predecessor whose history a refresh has deleted. Its stop is scheduled only once they have found it.
+fn probes_without_history(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    predecessor: &Predecessor,
+) -> Vec<ActionIdx> {
+    let id = strip_instance_suffix(&predecessor.definition.instance);
+    let all = world.rscs.enumerate().take_while(|_| predecessor.releases.is_empty());
+    all.filter(|(_, it)| it.is_primitive() && it.conf_id == id)
+        .filter_map(|(rid, _)| acts.find(rid, ActionKind::Monitor, Some(predecessor.nid)))
+        .collect()
 }
 
 /// Makes an activation depend on the predecessor's release, or blocks it if none is possible.
