@@ -51,3 +51,10 @@ fn a_refresh_during_a_swap_does_not_let_the_start_overtake_the_stop() {
     }
     assert_no_violation(&scenario.world);
 }
+
+#[test]
+fn a_swap_with_a_failed_stop_waits_for_the_fencing() {
+    let mut scenario = scenario(Agent::new(Validation::Accurate, 6), &[Shape::Primitive; 2]);
+    scenario.perform(Action::Swap, 0, Circumstance::FailedStop);
+    assert_no_violation(&scenario.world);
+}

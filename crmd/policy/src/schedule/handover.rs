@@ -45,7 +45,7 @@ impl Handovers {
             let releases = kinds.iter().filter_map(|&it| acts.find(rid?, it, Some(nid))).collect();
             let change = rid.and_then(|rid| acts.drift.param_changes.get(&rid));
             let delays_starts = world.options.observed.is_some()
-                && world.presence[nid].is_online_clean()
+                && world.presence[nid].online
                 && !matches!(change, Some(ParamChange::Reload(_)));
             Some(Predecessor { definition, status, nid, releases, delays_starts })
         });
