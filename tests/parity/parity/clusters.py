@@ -11,7 +11,7 @@ import lab
 import stacks
 
 from . import SOURCE_DIR, cib, services
-from .scenario import ADMIN, HOME, NODES, Clone, Configure, Primitive
+from .scenario import ADMIN, HOME, NODES, Primitive
 from .services import CONTROL, EVENTS, SHARED
 
 AGENT_PATH = "/usr/lib/ocf/resource.d/parity/recorder"
