@@ -159,3 +159,21 @@ fn a_service_whose_stop_failed_is_handed_over_after_the_administrator_confirms_i
     cluster.run_and_settle("resource cleanup x");
     assert_eq!(holders(&cluster, "c"), ["n1"]);
 }
+
+#[test]
+fn a_refresh_that_precedes_the_validation_stops_nothing() {
+    let cluster = cluster_with_service();
+    cluster.sh("echo first >services/n1.a; echo validate-all monitor >services/checked-actions");
+    for command in [
+        "resource unmanage x",
+        "resource update x reject=6",
+        "resource refresh x",
+        "resource manage x",
+        "resource update x reject=",
+    ] {
+        cluster.run_and_settle(command);
+        assert!(is_first_instance(&cluster, "a"), "{command}");
+    }
+    cluster.run_and_settle("resource ban x n1");
+    assert_eq!(holders(&cluster, "a"), ["n2"]);
+}

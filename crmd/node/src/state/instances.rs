@@ -103,8 +103,8 @@ impl<'a> Instances<'a> {
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
         let row = self.table.as_ref().and_then(|table| table.get(&key));
         let intent = row.and_then(|row| row.intent(id)).cloned();
-        let adopters = match intent.as_ref().filter(|_| self.feature_level >= DEFINITION_LIFECYCLE)
-        {
+        let intent = intent.filter(|_| self.feature_level >= DEFINITION_LIFECYCLE);
+        let adopters = match &intent {
             Some(intent) => self
                 .reader()?
                 .adopters_affected_by(&key, intent, |claim, it| claim.invalidates_probe_of(it)),
@@ -118,6 +118,8 @@ impl<'a> Instances<'a> {
             table.apply_event(&key, Event::Abandoned(id));
             return Ok(None);
         };
+        let localized = intent.as_ref().and_then(|it| table.localize_rejection(&key, it, result));
+        let result = localized.as_ref().unwrap_or(result);
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
         if !is_pending && report.sequence <= table.records(&key).last_report_number {

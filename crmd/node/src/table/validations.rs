@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rota_cib::change::sanitize_exit_reason;
 use rota_executor::{Intent, OperationResult, is_validation};
 use rota_ids::{NodeId, Text};
+use rota_instance::OcfCode;
 use rota_instance::lifecycle::Validation;
 
 use super::{InstanceTable, Key, Role};
@@ -44,6 +45,26 @@ impl InstanceTable {
                 intent.definition = Some(in_use.clone());
             }
         }
+    }
+
+    /// The result to record for an inactive instance's probe that rejects a proposed change. "Not configured" would stop
+    /// the instances that work with their old parameters, whereas "invalid parameter" rules out only this node.
+    pub(crate) fn localize_rejection(
+        &self,
+        key: &Key,
+        intent: &Intent,
+        result: &OperationResult,
+    ) -> Option<OperationResult> {
+        let is_rejected = result.is_probe && result.code() == OcfCode::NotConfigured;
+        let proposed = intent.definition.as_ref().filter(|_| is_rejected)?;
+        let mut rows = self.rows_of(&key.name).map(|(_, row)| row);
+        let is_change =
+            rows.any(|row| row.was_running && row.definitions.iter().any(|it| it != proposed));
+        (is_change && !self.get(key)?.may_be_active()).then(|| {
+            let mut result = result.clone();
+            result.record.rc = OcfCode::InvalidParameter.number();
+            result
+        })
     }
 
     /// Applies an operation result to the validations. Returns whether the transition must be computed again.

@@ -65,6 +65,8 @@ fn disrupts_service(world: &Assignment<'_>, rid: ResourceIdx, action: &DraftActi
     use ActionKind::{Cancel, Demote, MigrateTo, Notify, NotifyPseudo, Reload, Stop};
     match action.kind {
         Stop | Demote => !action.pseudo && !world.rscs[rid].must_stop(),
+        // A monitor of the stopped role would fail with rejected parameters.
+        ActionKind::Monitor => action.interval_ms > 0,
         // Once a notification is sent, the action that it announces runs even if the transition is aborted.
         kind => matches!(kind, Cancel | MigrateTo | Notify | NotifyPseudo | Reload),
     }
