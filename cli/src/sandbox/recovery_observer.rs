@@ -171,7 +171,8 @@ impl RecoveryObserver {
 
     fn summary(&self) -> String {
         let stats = snapshot(&self.probe_stats);
-        let current_host = stats.last_success.map_or_else(|| "nobody".to_owned(), |(_, host)| host);
+        let current_host =
+            stats.last_success.map_or_else(|| "no node".to_owned(), |(_, host)| host);
         let address = self.sandbox.virtual_ip_addr();
         // Short gaps between requests are normal on a busy machine.
         if stats.longest_outage < PROBE_INTERVAL * 4 {
