@@ -18,6 +18,14 @@ rota resource create db ocf:test:x \\
 rota resource create web ocf:test:x --force; pcs constraint location web prefers n1=50
 ";
 
+const METADATA: &str = "<resource-agent name='x'><parameters><parameter name='size'/><parameter name='password'/>\
+    <parameter name='url'/><parameter name='erlang_cookie'/></parameters></resource-agent>";
+
+const DEVICES: &str =
+    "rota stonith create f1 fence_rota_ipmi ip=127.0.0.1 username=a password=b pcmk_host_list=n1
+rota stonith create f2 fence_rota_ipmi ip=127.0.0.2 username=a password=b pcmk_host_list=n2
+";
+
 /// A CIB file, and the desired-state file `want`.
 pub struct Site(tempfile::TempDir);
 
@@ -25,6 +33,12 @@ impl Site {
     pub fn new(cib: &str) -> Self {
         let site = Self(tempfile::tempdir().unwrap());
         site.write("cib.xml", cib);
+        let agents = site.0.path().join("resource.d/test");
+        fs::create_dir_all(&agents).unwrap();
+        rota_test_programs::write_program(
+            &agents.join("x"),
+            &format!("#!/bin/sh\necho \"{METADATA}\"\n"),
+        );
         site
     }
 
@@ -49,6 +63,7 @@ impl Site {
             .args(["-f", "cib.xml"])
             .args(args.split_whitespace())
             .current_dir(&self.0)
+            .env("OCF_ROOT", self.0.path())
             .output()
             .unwrap();
         let output = String::from_utf8([done.stdout, done.stderr].concat()).unwrap();
@@ -223,7 +238,7 @@ fn an_invalid_file_applies_nothing() {
     for (file, message) in [
         ("# nothing\n", "neither"),
         ("<cib/>", "no configuration"),
-        (EMPTY_CIB, "no resource would be left"),
+        (EMPTY_CIB, "delete all services"),
     ] {
         site.assert_no_change(file, "--prune", 1, message);
     }
@@ -237,10 +252,12 @@ fn a_live_application_shows_actions_stops_before_it_deletes_and_is_undone_at_onc
     // Without the group's ordering, the slow stop of db would finish last.
     let agent = format!(
         "#!/bin/sh\ncd {root}; r=$OCF_RESOURCE_INSTANCE\ncase $1 in\nmonitor) [ -e $r ] || exit 7 ;;\n\
+         meta-data) echo \"{METADATA}\" ;;\n\
          start) [ $r != bad ] && touch $r ;;\nstop) [ $r != db ] || sleep 0.5; rm -f $r; echo $r >>stops ;;\nesac\n"
     );
     rota_test_programs::write_program(&ocf.path().join("resource.d/test/x"), &agent);
     let Some(cluster) = Cluster::with_settings(&format!("ocf_root = \"{root}\"\n")) else { return };
+    std::os::unix::fs::symlink(ocf.path(), cluster.path("agent-root")).unwrap();
     let declare = |text: &str| {
         fs::write(cluster.path("want"), format!("rota property set stonith-enabled=false\n{text}"))
             .unwrap()
@@ -263,6 +280,136 @@ fn a_live_application_shows_actions_stops_before_it_deletes_and_is_undone_at_onc
     cluster.run_ok(&format!("history undo {number} --yes"));
     cluster.run_ok("config diff before.xml --prune");
 
+    for secret in ["HIDDEN1", "HIDDEN2"] {
+        declare(&format!(
+            "rota resource create web ocf:test:x url=a://u:{secret}@h erlang_cookie={secret}c"
+        ));
+        let output = cluster.run_ok("config apply want --wait=60");
+        assert!(!output.contains("HIDDEN"), "{output}");
+    }
+    let history = cluster.run_ok("history --changes");
+    let number = history.lines().nth_back(2).unwrap().split_whitespace().next().unwrap();
+    for query in ["history", "history --output-format json", &format!("history diff {number}")] {
+        let output = cluster.run_ok(query);
+        assert!(
+            output.contains("erlang_cookie") && !output.contains("HIDDEN"),
+            "{query}: {output}"
+        );
+    }
+    assert!(cluster.run_ok("cib query").contains("u:HIDDEN2@h"));
+
     declare("rota resource create bad ocf:test:x --force");
     cluster.assert_fails("config apply want --wait=60", "bad does not run");
+}
+
+#[test]
+fn only_changes_are_validated_and_only_the_force_of_apply_counts() {
+    let site = Site::shop();
+    site.converge(&format!("{SHOP}{DEVICES}rota resource create old ocf:test:absent"), "--force");
+    let (export, xml) = (site.export(), site.cib());
+    for (file, message) in [
+        (export.replace("web ocf:test:x", "web ocf:test:absent"), "not installed"),
+        (export.replace("interval=10s", "interval=abc"), "'abc'"),
+        (export.replace("batch-limit=5", "stonith-enabled=ture"), "'ture'"),
+        (export.replace("ip=127.0.0.1", ""), "ip: is required"),
+        (format!("{export}rota alert create --force path=relative"), "absolute path"),
+        (xml.replace("type=\"x\"", "type=\"y\""), "not installed"),
+        (xml.replace("name=\"size\"", "name=\"sise\""), "no option 'sise'"),
+    ] {
+        site.assert_no_change(&file, "--prune", 1, message);
+    }
+    site.converge(&export.replace("size=1", "size=2").replace("--force", ""), "--prune");
+    site.converge(&xml, "--prune");
+}
+
+#[test]
+fn pruning_all_services_all_devices_or_acl_enforcement_needs_force() {
+    let parts = [SHOP, DEVICES, "rota property set enable-acl=true\n"];
+    let (site, whole) = (Site::shop(), parts.concat());
+    for (part, message) in
+        parts.into_iter().zip(["all services", "all fence devices", "enable-acl"])
+    {
+        site.converge(&whole, "");
+        site.assert_no_change(&whole.replace(part, ""), "--prune", 1, message);
+        site.converge(&whole.replace(part, ""), "--prune --force");
+    }
+    site.converge(&format!("{SHOP}rota property set stonith-enabled=false"), "--prune");
+}
+
+#[test]
+fn fencing_coverage_is_reported_for_the_result() {
+    let warning = "no fence device is configured for n2";
+    assert!(!Site::shop().converge(DEVICES, "").contains(warning));
+    assert!(Site::shop().converge(DEVICES.lines().next().unwrap(), "").contains(warning));
+}
+
+#[test]
+fn embedded_secrets_are_hidden_and_never_overwritten_by_the_placeholder() {
+    let site = Site::shop();
+    let file = SHOP.replace(
+        "size=1",
+        "size='user=a password=HIDDEN' url=a://u:HIDDEN@h/x erlang_cookie=HIDDEN",
+    ) + "rota alert create id=a path=/bin/true; rota alert recipient add a id=r value=https://u:HIDDEN@h/";
+    for output in [
+        site.converge(&file, ""),
+        site.export(),
+        site.run("config", 0),
+        site.run("config --output-format json", 0),
+    ] {
+        assert!(!output.contains("HIDDEN"), "{output}");
+    }
+    let export = site.export();
+    site.assert_no_change(&export, "--prune", 0, "No change");
+    site.converge(&export.replace("interval=10s", "interval=9s"), "--prune");
+    site.assert_no_change(&export.replace("id=r", "id=s"), "", 1, "no such secret");
+    site.assert_no_change(&SHOP.replace("rack=a", "rack=$n1_rack"), "", 1, "no such secret");
+    site.assert_no_change(
+        &SHOP.replace("size=1", "size=password=$unset_password"),
+        "",
+        1,
+        "is not set",
+    );
+    for edit in ["resource update disk url=********", "alert recipient update r value=********"] {
+        assert!(site.run(edit, 1).contains("placeholder"));
+    }
+    assert_eq!(site.cib().matches("HIDDEN").count(), 4);
+}
+
+#[test]
+fn a_secret_in_the_wrong_place_is_not_printed() {
+    let site = Site::shop();
+    site.write("bmc", "HIDDEN<&'\">");
+    for (typo, force, code) in
+        [("pasword=$bmc", "--force", 2), ("password $bmc", "", 1), ("$bmc", "", 1)]
+    {
+        site.write("want", &SHOP.replace("password=first", typo));
+        let output = site.run(&format!("config diff want --secrets . {force}"), code);
+        assert!(!output.contains("HIDDEN"), "{output}");
+    }
+}
+
+#[test]
+fn rolling_maintenance_is_not_captured() {
+    let site = Site::shop();
+    site.run("node attribute n1 rota-rolling=draining:3:0 standby=on", 0);
+    site.run("node attribute n2 rota-rolling=queued standby=on", 0);
+    let files = [site.export(), site.cib()];
+    assert!(!files[0].contains("rota-rolling") && files[0].contains("n2 standby=on"));
+    for edit in ["rack=a", "rota-rolling= standby="] {
+        site.run(&format!("node attribute n1 {edit}"), 0);
+        files.iter().for_each(|file| site.assert_no_change(file, "--prune", 0, "No change"));
+    }
+}
+
+#[test]
+fn regrouping_does_not_end_maintenance() {
+    let site = Site::shop();
+    site.run("resource meta shop maintenance=true", 0);
+    let renamed = SHOP.replace("group shop", "group store");
+    for file in [&renamed, &SHOP.replacen("--group shop", "", 1)] {
+        site.assert_no_change(file, "--prune --force", 1, "end its maintenance");
+    }
+    for value in ["true", "false"] {
+        site.converge(&format!("{renamed}rota resource meta store maintenance={value}"), "--prune");
+    }
 }

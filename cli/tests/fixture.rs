@@ -133,6 +133,8 @@ impl Cluster {
             .current_dir(self.directory.path())
             .env("ROTA_SOCKET", self.path("etc/run/rota.sock"))
             .env_remove("CIB_file")
+            // A test may provide its own agents.
+            .envs(self.path("agent-root").canonicalize().map(|root| ("OCF_ROOT", root)))
             .output()
             .unwrap();
         code_and_output(done)

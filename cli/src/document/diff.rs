@@ -8,7 +8,8 @@ use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
 use serde_json::Value;
 
-use rota_cib::secret::{REDACTED, contains_secret};
+use rota_access::display::{is_sensitive, redact_message};
+use rota_cib::secret::REDACTED;
 
 /// How two configurations differ.
 pub fn render_config_diff(a: &Config, b: &Config) -> String {
@@ -60,8 +61,7 @@ pub fn render_edits(edits: &[Edit], inverse: &[Edit]) -> String {
             }
             Edit::SetProperties { values, .. } => {
                 for (name, value) in values {
-                    let value =
-                        if contains_secret(name, value) { REDACTED } else { value.as_str() };
+                    let value = if is_sensitive(name, value) { REDACTED } else { value.as_str() };
                     let _ = writeln!(text, "+ {name}={value}");
                 }
             }
@@ -76,21 +76,21 @@ pub fn redact_secrets(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             let text = |name: &str| fields.get(name).and_then(Value::as_str);
-            if text("name")
-                .zip(text("value"))
-                .is_some_and(|(name, value)| contains_secret(name, value))
+            if text("value")
+                .is_some_and(|value| is_sensitive(text("name").unwrap_or_default(), value))
             {
                 fields.insert("value".to_owned(), REDACTED.into());
             }
             fields.values_mut().for_each(redact_secrets);
         }
         Value::Array(all) => match all.as_mut_slice() {
-            [Value::String(name), Value::String(value)] if contains_secret(name, value) => {
+            [Value::String(name), Value::String(value)] if is_sensitive(name, value) => {
                 REDACTED.clone_into(value);
             }
             all => all.iter_mut().for_each(redact_secrets),
         },
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+        Value::String(text) => *text = redact_message(text),
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
     }
 }
 
@@ -148,14 +148,14 @@ fn redact_line(line: &str) -> String {
     };
     match (part("name"), part("value")) {
         (Some((from, to)), Some(value))
-            if contains_secret(&line[from..to], &line[value.0..value.1]) =>
+            if is_sensitive(&line[from..to], &line[value.0..value.1]) =>
         {
             format!("{}{REDACTED}{}", &line[..value.0], &line[value.1..])
         }
         // Other attributes can assign a secret too, such as the container options of a bundle.
         _ => {
             let redact =
-                |(at, part)| if at % 2 == 1 && contains_secret("", part) { REDACTED } else { part };
+                |(at, part)| if at % 2 == 1 && is_sensitive("", part) { REDACTED } else { part };
             line.split('"').enumerate().map(redact).collect::<Vec<_>>().join("\"")
         }
     }

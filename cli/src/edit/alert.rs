@@ -123,7 +123,11 @@ fn check_path(session: &mut EditSession<'_>, path: &str) -> Result<(), UserError
         format!("'{path}' is not an absolute path"),
         "name the program as it is found on every node: path=/usr/local/bin/…",
     ))
-    .or_else(|error: UserError| if session.is_forced() { Ok(()) } else { Err(error) })
+    .or_else(
+        |error: UserError| {
+            if session.try_override(error.to_string()) { Ok(()) } else { Err(error) }
+        },
+    )
 }
 
 fn non_empty(value: &str) -> Option<Text> {
@@ -320,7 +324,8 @@ pub(super) fn show_alerts(session: &mut EditSession<'_>, _: &[&str]) -> Result<(
             session.write_line("  Recipients:");
         }
         for one in &alert.recipients {
-            session.write_line(format!("   Recipient: {} (value={})", one.id, one.value));
+            let value = display_value("", &one.value, session.has_option("--show-secrets"));
+            session.write_line(format!("   Recipient: {} (value={value})", one.id));
             write_details(session, 4, one.description.as_deref(), &one.parameters, &one.meta);
         }
     }

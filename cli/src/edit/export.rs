@@ -9,6 +9,7 @@ pub(super) use cluster_config::{
     export_tags,
 };
 
+use rota_access::display::is_sensitive;
 use rota_cib::constraint::{Colocation, Constraint, Location, Order, ResourceSet, Role, Ticket};
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::NvSet;
@@ -17,7 +18,6 @@ use rota_cib::rule::Rule;
 use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Text};
 
-use super::is_secret;
 use super::rule::{AllowedConditions, parse};
 use crate::output::quote;
 
@@ -30,7 +30,7 @@ pub(super) fn export_resources<'c>(
     let mut lines = Vec::new();
     for resource in resources.clone() {
         let parent_bundle = if let Resource::Bundle(one) = resource { Some(one) } else { None };
-        lines.extend(parent_bundle.into_iter().flat_map(export_bundle));
+        lines.extend(parent_bundle.into_iter().flat_map(|one| export_bundle(one, show_secrets)));
         lines.extend(
             resource
                 .primitives()
@@ -64,6 +64,17 @@ pub(super) fn export_resources<'c>(
 /// A command line, quoted for a shell.
 fn command_line(args: Vec<String>) -> String {
     format!("rota {}", shell_join(&args))
+}
+
+/// Like [`command_line`], with a variable for each secret of the element `id`, unless `show_secrets` is set.
+fn command_line_with_secrets(id: &str, args: &[String], show_secrets: bool) -> String {
+    let render = |word: &String| match word.split_once('=') {
+        Some((name, value)) if !show_secrets && is_sensitive(name, value) => {
+            secret_placeholder(id, name)
+        }
+        _ => format!(" {}", quote(word)),
+    };
+    format!("rota{}", args.iter().map(render).collect::<String>())
 }
 
 fn shell_join(args: &[String]) -> String {
@@ -123,7 +134,8 @@ struct ExportedParameters {
 impl ExportedParameters {
     fn from_sets(id: &str, sets: &[NvSet], show_secrets: bool) -> Self {
         let is_hidden = |pair: &String| {
-            !show_secrets && pair.split_once('=').is_some_and(|(name, _)| is_secret(name))
+            !show_secrets
+                && pair.split_once('=').is_some_and(|(name, value)| is_sensitive(name, value))
         };
         let (secret, public): (Vec<String>, Vec<String>) =
             name_value_args(sets).into_iter().partition(is_hidden);
@@ -151,7 +163,7 @@ fn with_keyword(keyword: &str, args: Vec<String>) -> Vec<String> {
     }
 }
 
-fn export_bundle(bundle: &Bundle) -> Vec<String> {
+fn export_bundle(bundle: &Bundle, show_secrets: bool) -> Vec<String> {
     let options = |all: &[(Text, Text)]| {
         all.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>()
     };
@@ -168,7 +180,7 @@ fn export_bundle(bundle: &Bundle) -> Vec<String> {
     let rest = conditional_set_comments(&bundle.id, &[&bundle.meta])
         .into_iter()
         .chain(description_comment(&bundle.id, &bundle.description));
-    [command_line(args)].into_iter().chain(rest).collect()
+    [command_line_with_secrets(&bundle.id, &args, show_secrets)].into_iter().chain(rest).collect()
 }
 
 fn export_primitive(

@@ -8,11 +8,45 @@ use rota_cib::validate::unsupported::is_remote;
 use rota_cib::value::parse_bool;
 use rota_cib::{Config, Text};
 
+use super::REDACTED;
 use super::agents::AgentSpec;
 use super::nvsets::first_value;
 use super::resource::agent_spec;
 use super::session::EditSession;
 use crate::error::UserError;
+
+/// Keeps a client that has read redacted output from overwriting a stored value with the placeholder.
+fn check_placeholders(session: &mut EditSession<'_>) -> Result<(), UserError> {
+    let redacted = value_names(&session.config, true);
+    if redacted.is_empty() {
+        return Ok(());
+    }
+    let current = &session.context.cib.config;
+    let stored = &value_names(current, false) - &value_names(current, true);
+    redacted.intersection(&stored).try_for_each(|name| {
+        session.fail_unless_forced(format!(
+            "{name} would be overwritten with the placeholder '{REDACTED}'"
+        ))
+    })
+}
+
+/// Names the values that are, or are not, the placeholder for a secret.
+fn value_names(config: &Config, is_redacted: bool) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    let mut visit = |owner: &str, name: &str, value: &str| {
+        if (value == REDACTED) == is_redacted {
+            names.insert(format!("'{name}' of {owner}"));
+        }
+    };
+    config.for_each_set(|_, owner, set| {
+        let pairs = set.pairs.iter().filter_map(|pair| pair.name.as_ref().zip(pair.value.as_ref()));
+        pairs.for_each(|(name, value)| visit(owner, name, value));
+    });
+    for recipient in config.alerts.iter().flat_map(|alert| &alert.recipients) {
+        visit(&recipient.id, "value", &recipient.value);
+    }
+    names
+}
 
 /// Checks the session's edit. Problems that the configuration already had are ignored.
 pub(super) fn check(session: &mut EditSession<'_>) -> Result<(), UserError> {
@@ -22,6 +56,7 @@ pub(super) fn check(session: &mut EditSession<'_>) -> Result<(), UserError> {
         found.retain(|problem| !known.contains(problem));
     }
     found.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))?;
+    check_placeholders(session)?;
     // Only a warning, because older agents do not list all of their actions.
     for agent in
         &promotable_agents(&session.config) - &promotable_agents(&session.context.cib.config)

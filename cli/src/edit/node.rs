@@ -81,7 +81,10 @@ pub(super) fn node_names(session: &EditSession<'_>) -> Vec<String> {
 /// Checks that a node exists. The check is skipped if the CIB lists no nodes, as may happen with a file.
 pub(super) fn check_node(session: &EditSession<'_>, name: &str) -> Result<(), UserError> {
     let names = node_names(session);
-    if names.is_empty() || names.iter().any(|known| known == name) || session.is_forced() {
+    if names.is_empty()
+        || names.iter().any(|known| known == name)
+        || session.try_override(format!("node '{name}' does not exist"))
+    {
         return Ok(());
     }
     Err(UserError::not_found("node", name, names.iter().map(String::as_str)))

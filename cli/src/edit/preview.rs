@@ -205,7 +205,7 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
     if lines.is_empty() {
         return "No resource would start, stop or move.\n".to_owned();
     }
-    format!("What would change:\n{lines}")
+    format!("What would change:\n{}", rota_access::display::redact_message(&lines))
 }
 
 /// Why a resource stops. The temporary ban of a restart would only confuse.

@@ -26,8 +26,24 @@ impl EditRequest {
 
     /// Computes the command's output and changes.
     pub fn run(&self, context: &Context<'_>) -> Result<Outcome, UserError> {
+        self.run_session(context, false).map(|(outcome, _)| outcome)
+    }
+
+    /// Runs a command of a desired-state file. Also returns the problems in its arguments that `--force` overrode.
+    pub(super) fn replay(
+        &self,
+        context: &Context<'_>,
+    ) -> Result<(Outcome, Vec<String>), UserError> {
+        self.run_session(context, true)
+    }
+
+    fn run_session(
+        &self,
+        context: &Context<'_>,
+        is_replayed: bool,
+    ) -> Result<(Outcome, Vec<String>), UserError> {
         let args = self.arguments.view();
-        let mut session = EditSession::new(context, &args);
+        let mut session = EditSession { is_replayed, ..EditSession::new(context, &args) };
         let positionals =
             node_names::canonicalize_node_args(&session, &self.verb.syntax, args.positionals());
         let positionals: Vec<&str> = positionals.iter().map(String::as_str).collect();
@@ -36,12 +52,12 @@ impl EditRequest {
             error => error,
         })?;
         let preview = PreviewOptions::from_args(self.verb, &args);
-        let outcome = session.finish()?;
+        let overridden = session.overridden.take();
+        let mut outcome = session.finish()?;
         if preview.needs_scheduler() {
-            preview.preview_or_refuse(context, outcome, &positionals)
-        } else {
-            Ok(outcome)
+            outcome = preview.preview_or_refuse(context, outcome, &positionals)?;
         }
+        Ok((outcome, overridden))
     }
 
     /// The command's name, its positional arguments, and the names of its options.

@@ -1,6 +1,7 @@
 //! The input and the result of a command.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 
 use rota_cib::change::{Author, Change, Configure, Edit, diff};
 use rota_cib::id_generator::IdGenerator;
@@ -151,13 +152,24 @@ pub struct EditSession<'a> {
     pub(super) config: Config,
     /// The output and changes collected so far; see [`Outcome`].
     pub(super) outcome: Outcome,
+    /// Whether the command is one of a desired-state file, and so sees an incomplete configuration.
+    pub(super) is_replayed: bool,
+    /// The problems that `--force` has overridden.
+    pub(super) overridden: RefCell<Vec<String>>,
 }
 
 impl<'a> EditSession<'a> {
     /// Starts from a copy of the current configuration.
     pub(super) fn new(context: &Context<'a>, args: &'a CommandArgs<'a>) -> Self {
         let (config, outcome) = (context.cib.config.clone(), Outcome::default());
-        Self { context: *context, args, config, outcome }
+        Self {
+            context: *context,
+            args,
+            config,
+            outcome,
+            is_replayed: false,
+            overridden: RefCell::default(),
+        }
     }
 
     /// Whether an option was given.
@@ -237,13 +249,19 @@ impl<'a> EditSession<'a> {
         self.outcome.text.push('\n');
     }
 
+    /// Records `problem` as overridden if `--force` was given. Returns whether it was.
+    pub(super) fn try_override(&self, problem: String) -> bool {
+        self.overridden.borrow_mut().extend(self.is_forced().then_some(problem));
+        self.is_forced()
+    }
+
     /// Fails with `problem`, or with `--force` only warns.
     pub(super) fn fail_unless_forced(
         &mut self,
         problem: impl Into<String>,
     ) -> Result<(), UserError> {
         let problem = problem.into();
-        if !self.is_forced() {
+        if !self.try_override(problem.clone()) {
             return Err(UserError::needs_force(problem));
         }
         self.add_message(format!("warning: {problem}"));

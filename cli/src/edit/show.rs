@@ -6,9 +6,9 @@ use rota_cib::resource::{
 };
 use rota_cib::{Config, Text};
 
+use super::REDACTED;
 use super::find;
 use super::session::{EditSession, OutputFormat};
-use super::{REDACTED, is_secret};
 use super::{export, json};
 use crate::error::UserError;
 use rota_cib::rule_format::format_rule;
@@ -185,7 +185,7 @@ fn show_node_sets(
 
 /// A value for display. Passwords are redacted unless `show_secrets` is set.
 pub(super) fn display_value<'v>(name: &str, value: &'v str, show_secrets: bool) -> &'v str {
-    if is_secret(name) && !show_secrets { REDACTED } else { value }
+    if rota_access::display::is_sensitive(name, value) && !show_secrets { REDACTED } else { value }
 }
 
 /// Builds the indented text output of the `config` commands.

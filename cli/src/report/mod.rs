@@ -14,7 +14,7 @@ use rota_status::history::HistoryEvent;
 
 use crate::client::{Client, HistoryRange};
 use crate::document::diff::render_edits;
-use crate::edit::{REDACTED, is_secret};
+use crate::edit::REDACTED;
 use crate::error::Error;
 use crate::host::clock::{format_millis, parse_since_ms};
 use redaction::{collect_secrets, redact_document, redact_text};
@@ -265,7 +265,10 @@ fn read_log_tail(path: &Path) -> std::io::Result<Vec<u8>> {
 /// Writes the settings, with secrets in `agent_env` redacted.
 fn write_settings(folder: &Path, config_dir: &ConfigDir) -> std::io::Result<()> {
     let written = config_dir.settings().and_then(|mut settings| {
-        let given = settings.agent_env.iter_mut().filter(|(name, _)| is_secret(name));
+        let given = settings
+            .agent_env
+            .iter_mut()
+            .filter(|(name, value)| rota_access::display::is_sensitive(name, value));
         given.for_each(|(_, value)| REDACTED.clone_into(value));
         ConfigDir::new(folder).write_settings(&settings)
     });

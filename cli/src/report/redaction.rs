@@ -1,7 +1,8 @@
 //! Removes passwords from the files of a report.
 
+use rota_access::display::{is_sensitive, redact_message, url_passwords};
 use rota_cib::Cib;
-use rota_cib::secret::{REDACTED, contains_secret, is_secret};
+use rota_cib::secret::REDACTED;
 use rota_ids::xml::Escaping;
 use rota_xml::Element;
 
@@ -20,12 +21,14 @@ pub(super) fn collect_secrets(cib: &Cib) -> Vec<String> {
     let mut all = Vec::new();
     cib.config.for_each_set(|_, _, set| {
         let pairs = set.pairs.iter().filter_map(|pair| pair.name.as_ref().zip(pair.value.as_ref()));
-        for (_, value) in
-            pairs.filter(|(name, value)| is_secret(name) && value.len() >= SECRET_BYTES_MIN)
-        {
+        let secrets = pairs.flat_map(|(name, value)| {
+            let whole = is_sensitive(name, "").then_some(value.as_str());
+            url_passwords(value).map(|at| &value.as_str()[at]).chain(whole)
+        });
+        for value in secrets.filter(|value| value.len() >= SECRET_BYTES_MIN) {
             let in_json = value.replace('\\', "\\\\").replace('"', "\\\"");
             let in_xml = Escaping::DoubleQuoted.escape(value);
-            all.extend([value.to_string(), in_json, in_xml]);
+            all.extend([value.to_owned(), in_json, in_xml]);
         }
     });
     all
@@ -34,17 +37,16 @@ pub(super) fn collect_secrets(cib: &Cib) -> Vec<String> {
 /// Redacts these passwords from a text, since agents may print them.
 pub(super) fn redact_text(text: &[u8], secrets: &[String]) -> String {
     let text = String::from_utf8_lossy(text).into_owned();
-    secrets.iter().fold(text, |text, secret| text.replace(secret, REDACTED))
+    redact_message(&secrets.iter().fold(text, |text, secret| text.replace(secret, REDACTED)))
 }
 
 fn redact_element(element: &mut Element) {
     let pair = element.get("name").zip(element.get("value"));
-    if pair.is_some_and(|(name, value)| contains_secret(name, value)) {
+    if pair.is_some_and(|(name, value)| is_sensitive(name, value)) {
         element.set("value", REDACTED);
     }
     // Such as the container options of a bundle.
-    for (_, value) in element.attributes.iter_mut().filter(|(_, value)| contains_secret("", value))
-    {
+    for (_, value) in element.attributes.iter_mut().filter(|(_, value)| is_sensitive("", value)) {
         REDACTED.clone_into(value);
     }
     element.children.iter_mut().for_each(redact_element);
@@ -75,6 +77,13 @@ mod tests {
             "{redacted}"
         );
         assert!(!redacted.contains("abc"), "{redacted}");
+    }
+
+    #[test]
+    fn urls_and_cookies_are_redacted() {
+        let text = r#"<a><nvpair name="erlang_cookie" value="abc"/><recipient value="https://u:abc@h/"/></a>"#;
+        assert!(!redact_document(text).expect("a document").contains("abc"));
+        assert_eq!(redact_text(b"mysql://u:abc@h", &[]), "mysql://u:********@h");
     }
 
     #[test]

@@ -7,6 +7,7 @@
 
 mod change;
 mod compat;
+pub mod display;
 mod hidden_elements;
 mod permissions;
 pub mod redaction;

@@ -100,3 +100,17 @@ fn password_on_a_group_clone_or_operation_is_refused() {
         "<operations><op id='o' name='monitor' interval='60'>{set}</op></operations>"
     ))));
 }
+
+#[test]
+fn messages_lose_only_their_secrets() {
+    for pattern in [
+        "db: url=mysql://ü:{}@host/x, erlang_cookie={}, port=1",
+        "amqp://u:{}@a,amqp://:{}@b",
+        "(parameter erlang_cookie, {} -> {})",
+        "parameter erlang_cookie added, {}",
+        "http://host:80/x ssh://git@host:22 http://[::1]/a@b cookie_file=/c cookie, web",
+    ] {
+        let redacted = rota_access::display::redact_message(&pattern.replace("{}", "a/b@ç"));
+        assert_eq!(redacted, pattern.replace("{}", REDACTED));
+    }
+}

@@ -1,6 +1,7 @@
 //! `rota config diff` and `rota config apply`: the configuration as a desired-state file.
 
 mod file;
+mod variables;
 
 use std::process::ExitCode;
 
@@ -19,6 +20,7 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::transaction::{CibFile, MAX_ATTEMPTS, stop_before_delete};
 use file::Declaration;
+use variables::Variables;
 
 pub(super) const COMMANDS: &[Command] = &[
     Command::with_exit_code(
@@ -47,6 +49,7 @@ struct DesiredState<'a> {
     args: &'a CommandArgs<'a>,
     path: &'a str,
     declaration: Declaration,
+    variables: Variables<'a>,
     agents: CachedAgents,
 }
 
@@ -55,8 +58,10 @@ impl<'a> DesiredState<'a> {
         let &[path] = args.positionals() else {
             return Err(Error::Usage("name a FILE, or '-' for standard input".to_owned()));
         };
-        let declaration = file::read(path, args.value("--secrets"))?;
-        Ok(Self { args, path, declaration, agents: CachedAgents::default() })
+        let variables = Variables::new(args.value("--secrets"))?;
+        let declaration =
+            file::read(path, &variables).map_err(|error| variables.redact_error(error))?;
+        Ok(Self { args, path, declaration, variables, agents: CachedAgents::default() })
     }
 
     fn diff(&self) -> Result<ExitCode, Error> {
@@ -119,6 +124,20 @@ impl<'a> DesiredState<'a> {
     }
 
     fn plan(&self, cib: &Cib, restraint: Option<&SchedulerContext>) -> Result<Outcome, Error> {
+        let mut outcome = self
+            .plan_unredacted(cib, restraint)
+            .map_err(|error| self.variables.redact_error(error))?;
+        for text in outcome.messages.iter_mut().chain([&mut outcome.text]) {
+            *text = self.variables.redact(text);
+        }
+        Ok(outcome)
+    }
+
+    fn plan_unredacted(
+        &self,
+        cib: &Cib,
+        restraint: Option<&SchedulerContext>,
+    ) -> Result<Outcome, Error> {
         let context =
             Context { cib, agents: &self.agents, local_node: None, now: now(), restraint };
         let force = self.args.has_option("--force");

@@ -7,6 +7,7 @@ pub mod undo;
 
 use std::ops::ControlFlow;
 
+use rota_access::display::redact_message;
 use rota_cib::change::{Edit, Item};
 use rota_status::history::{HistoryEvent, Record, RecordPosition};
 use serde_json::{Value, json};
@@ -124,7 +125,7 @@ fn print_record(position: RecordPosition, record: &Record, as_json: bool) {
     if as_json {
         return out!("{}", record_json(position, record));
     }
-    let text = record.what.describe_with_author();
+    let text = redact_message(&record.what.describe_with_author());
     out!("{:>8}  {}  {text}", position.to_string(), format_millis(record.at_ms));
 }
 
@@ -249,7 +250,7 @@ pub fn show_entry(args: &CommandArgs<'_>) -> Result<(), Error> {
             out!("  computed by {dc}; 'rota simulate --plan {plan}' on that node recomputes it");
             for (action, reason) in actions {
                 match reason {
-                    Some(reason) => out!("  {action}: {reason}"),
+                    Some(reason) => out!("  {action}: {}", redact_message(reason)),
                     None => out!("  {action}"),
                 }
             }

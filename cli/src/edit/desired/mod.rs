@@ -1,5 +1,6 @@
 //! Computes the change from the current configuration to the one that a file declares.
 
+mod checks;
 mod matching;
 mod reconcile;
 mod replay;
@@ -7,11 +8,14 @@ mod script;
 
 use std::collections::BTreeSet;
 
+use rota_cib::node::Node;
 use rota_cib::resource::Resource;
 use rota_cib::{Config, Text, remote, zone};
 
+use super::nvsets::first_value;
 use super::resource::config_with_stopped;
 use super::session::{Context, EditSession, Outcome};
+use super::stonith::coverage::report_uncovered_nodes;
 use super::{preview, references};
 use crate::args::CommandArgs;
 use crate::error::UserError;
@@ -23,6 +27,20 @@ pub(crate) use script::{ScriptCommand, ScriptError, split_commands};
 /// The node attribute in which `rota cluster rolling` records its progress.
 pub(crate) const ROLLING_ATTRIBUTE: &str = "rota-rolling";
 
+/// Removes the progress of `rota cluster rolling`, and the standby that it has set.
+pub(super) fn remove_rolling_state(node: &mut Node) {
+    let phase =
+        first_value(&node.attributes, ROLLING_ATTRIBUTE).and_then(|it| it.split(':').next());
+    let is_drained = matches!(phase, Some("draining" | "rebooting")) && !node.is_witness();
+    for set in &mut node.attributes {
+        set.pairs.retain(|pair| match pair.name.as_deref() {
+            Some(ROLLING_ATTRIBUTE) => false,
+            Some("standby") => !is_drained,
+            _ => true,
+        });
+    }
+}
+
 /// The change that makes the configuration match `desired`, with its description as the text. `baseline` is the
 /// current configuration as the file's format expresses it.
 pub(crate) fn plan_change(
@@ -33,10 +51,15 @@ pub(crate) fn plan_change(
 ) -> Result<Outcome, UserError> {
     let current = &context.cib.config;
     let mut session = EditSession::new(context, args);
+    desired.nodes.iter_mut().for_each(remove_rolling_state);
     skip_unknown_nodes(&mut session, &mut desired);
     let (merged, undeclared) =
         reconcile::reconcile([current, baseline, &desired], session.has_option("--prune"))?;
     session.config = merged;
+    if session.config != *current {
+        checks::check_change(&mut session)?;
+        report_uncovered_nodes(&mut session);
+    }
     for element in undeclared {
         session.add_message(format!("not in the file, and kept without --prune: {element}"));
     }

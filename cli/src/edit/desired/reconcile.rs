@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_access::display::is_sensitive;
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::node::WITNESS_SET_PREFIX;
 use rota_cib::secret::REDACTED;
@@ -156,6 +157,7 @@ impl Merger<'_> {
         desired: &Element,
         owner: &str,
     ) -> Result<Element, UserError> {
+        check_stored_secrets(current, desired, owner)?;
         if is_constraint(desired) || matches!(kind(desired), "rule" | "select") {
             return Ok(if has_same_content(baseline, desired) { current } else { desired }.clone());
         }
@@ -256,12 +258,7 @@ impl Merger<'_> {
             let moves = !self.pinned.contains(id_of(desired));
             return moves.then(|| self.merge_resource(current, desired)).transpose();
         }
-        if let (Some(name), Some(REDACTED)) = (desired.get("name"), desired.get("value")) {
-            return Err(UserError::refused(
-                format!("neither the file nor the cluster has a value for '{name}' of {owner}"),
-                "provide it with --secrets DIR",
-            ));
-        }
+        check_stored_secrets(&Element::default(), desired, owner)?;
         let mut empty = without_children(desired);
         let has_generated_id =
             is_set(desired) || matches!(kind(desired), "nvpair" | "op" | "acl_permission");
@@ -271,6 +268,26 @@ impl Merger<'_> {
         let added = self.merge(&empty, &empty, desired, owner)?;
         Ok((!is_container(&added) || !added.children.is_empty()).then_some(added))
     }
+}
+
+/// Checks that each placeholder in `desired` stands for a secret in `current`.
+fn check_stored_secrets(
+    current: &Element,
+    desired: &Element,
+    owner: &str,
+) -> Result<(), UserError> {
+    for (attribute, _) in desired.attributes.iter().filter(|(_, value)| value == REDACTED) {
+        let name = desired.get("name").filter(|_| attribute == "value").unwrap_or(attribute);
+        if !current.get(attribute).is_some_and(|it| it == REDACTED || is_sensitive(name, it)) {
+            return Err(UserError::refused(
+                format!(
+                    "the file lacks a value for '{name}' of {owner}, and no such secret is stored"
+                ),
+                "set its variable, or provide it with --secrets DIR",
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn merge_attributes(current: &Element, baseline: &Element, desired: &Element) -> Element {

@@ -17,9 +17,14 @@ pub(crate) fn replay(
 ) -> Result<(Config, Vec<String>), ScriptError> {
     let (mut cib, mut messages) = (starting_point(&context.cib.config), Vec::new());
     for ScriptCommand { line, words } in commands {
+        // Only a change needs --force, and changes are validated after the merge.
         let added = run_command(context, &mut cib, words, force)
+            .or_else(|error| match error {
+                UserError::Doubted(_) => run_command(context, &mut cib, words, true),
+                error => Err(error),
+            })
             .map_err(|error| ScriptError { line: *line, problem: error.to_string() })?;
-        messages.extend(added.iter().map(|message| format!("line {line}: {message}")));
+        messages.extend(added.messages.iter().map(|message| format!("line {line}: {message}")));
     }
     Ok((cib.config, messages))
 }
@@ -41,6 +46,28 @@ pub(crate) fn replay_export(context: &Context<'_>) -> (Config, Vec<String>) {
     (cib.config, omitted.into_iter().map(warning).collect())
 }
 
+/// The reasons for which unforced commands would refuse to create `config`, each with its element.
+pub(super) fn refusals(context: &Context<'_>, config: &Config) -> Vec<String> {
+    let (mut cib, mut found) = (starting_point(config), Vec::new());
+    for line in export::export_config(config, true) {
+        for command in split_commands(&line, &|_, _| Ok(String::new())).unwrap_or_default() {
+            let problems = match run_command(context, &mut cib, &command.words, true) {
+                Ok(findings) => findings.overridden,
+                // The export may have omitted the element. References are validated on the whole configuration.
+                Err(UserError::NotFound { .. }) => Vec::new(),
+                Err(error) => vec![error.to_string()],
+            };
+            let words = command.words.iter().skip(1).map(String::as_str);
+            let subject =
+                words.take_while(|it| !it.contains('=')).filter(|it| !it.starts_with("--"));
+            let subject =
+                Vec::from_iter(subject.take_while(|it| !matches!(*it, "op" | "meta"))).join(" ");
+            found.extend(problems.iter().map(|problem| format!("{subject}: {problem}")));
+        }
+    }
+    found
+}
+
 /// What commands can refer to but not create: nodes, templates, and the resources that use a template.
 fn starting_point(config: &Config) -> Cib {
     let bare =
@@ -60,12 +87,19 @@ fn starting_point(config: &Config) -> Cib {
     }
 }
 
+/// What a command reported.
+struct Findings {
+    messages: Vec<String>,
+    /// The problems that need `--force`.
+    overridden: Vec<String>,
+}
+
 fn run_command(
     context: &Context<'_>,
     cib: &mut Cib,
     words: &[String],
     force: bool,
-) -> Result<Vec<String>, UserError> {
+) -> Result<Findings, UserError> {
     let Some((program, args)) =
         words.split_first().filter(|(first, _)| matches!(first.as_str(), "rota" | "pcs"))
     else {
@@ -90,7 +124,7 @@ fn run_command(
     }
     request.arguments.is_pcs = program == "pcs";
     request.arguments.options.extend(force.then_some(("--force", None)));
-    let outcome = request.run(&Context {
+    let (outcome, overridden) = request.replay(&Context {
         cib,
         agents: context.agents,
         now: context.now,
@@ -101,5 +135,7 @@ fn run_command(
         apply(cib, &change, context.now)
             .map_err(|error| UserError::refused(error.to_string(), "correct the command"))?;
     }
-    Ok(outcome.messages)
+    let mut messages = outcome.messages;
+    messages.retain(|message| !overridden.iter().any(|problem| message.ends_with(problem)));
+    Ok(Findings { messages, overridden })
 }

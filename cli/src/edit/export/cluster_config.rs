@@ -4,6 +4,7 @@ use rota_cib::Config;
 use rota_cib::fencing::Level;
 use rota_cib::nvset::NvSet;
 
+use super::super::desired::remove_rolling_state;
 use super::super::stonith::format_target;
 use super::alerts_and_acls::{export_acls, export_alerts};
 use super::{
@@ -37,7 +38,8 @@ fn set_args_ignoring_rule(set: &NvSet) -> Vec<String> {
 /// The commands that set node attributes and utilization.
 pub(in super::super) fn export_nodes(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
-    for node in &config.nodes {
+    for mut node in config.nodes.iter().cloned() {
+        remove_rolling_state(&mut node);
         for (verb, sets) in [("attribute", &node.attributes), ("utilization", &node.utilization)] {
             let pairs = name_value_args(sets);
             if !pairs.is_empty() {

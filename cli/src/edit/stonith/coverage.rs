@@ -16,7 +16,6 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
     if nodes.is_empty() || device.is_heuristic() {
         return;
     }
-    let can_fence = |device: &Device, node: &String| device.can_fence(&node.as_str().into());
     let covered: Vec<&str> =
         nodes.iter().filter(|node| can_fence(device, node)).map(String::as_str).collect();
     match (&device.targets, covered.as_slice()) {
@@ -32,6 +31,20 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
         )),
         (_, covered) => session.add_message(format!("'{id}' can fence {}", covered.join(", "))),
     }
+    if !session.is_replayed {
+        report_uncovered_nodes(session);
+    }
+}
+
+fn can_fence(device: &Device, node: &str) -> bool {
+    device.can_fence(&node.into())
+}
+
+/// Reports the nodes that none of the configured devices can fence.
+pub(in super::super) fn report_uncovered_nodes(session: &mut EditSession<'_>) {
+    let nodes = node_names(session);
+    let zone = rota_settings::system_zone();
+    let devices = rota_fencing::config::devices(&session.config, session.context.now, &zone);
     let all_targets_known =
         !devices.iter().any(|device| matches!(device.targets, Targets::Listed(None)));
     let is_witness =
@@ -39,7 +52,7 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
     let is_uncovered =
         |node: &&String| !is_witness(node) && !devices.iter().any(|device| can_fence(device, node));
     let uncovered: Vec<&str> = nodes.iter().filter(is_uncovered).map(String::as_str).collect();
-    if all_targets_known && !uncovered.is_empty() {
+    if all_targets_known && !devices.is_empty() && !uncovered.is_empty() {
         session
             .add_message(format!("no fence device is configured for {} yet", uncovered.join(", ")));
     }

@@ -1,6 +1,6 @@
 //! `rota stonith …`: configures fence devices and levels. Fencing and its history are in `commands::stonith`.
 
-mod coverage;
+pub(super) mod coverage;
 mod fencer_parameters;
 mod level;
 mod single_host_check;

@@ -106,7 +106,8 @@ pub(super) async fn get(call: Call) -> Result<EventPage, RequestError> {
     let records = records.map_err(|cause| RequestError::new("no-answer", cause))?;
     let events = records.iter().filter_map(|(position, bytes)| {
         let Record { at_ms, what, .. } = Record::decode(bytes)?;
-        let (kind, message) = (EventKind::of(&what), what.describe_with_author());
+        let kind = EventKind::of(&what);
+        let message = rota_access::display::redact_message(&what.describe_with_author());
         Some(Event { number: position.to_string(), at_ms, kind, message })
     });
     Ok(EventPage { events: events.collect() })

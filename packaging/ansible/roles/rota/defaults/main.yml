@@ -11,3 +11,4 @@ rota_fence_devices: []
 rota_resources: []
 rota_config: ""
 rota_prune: false
+rota_force: false

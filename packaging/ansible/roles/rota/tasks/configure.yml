@@ -7,7 +7,13 @@
 - name: Reconcile the configuration
   vars:
     rota_desired: "{{ lookup('template', 'desired.j2', convert_data=false) }}"
-    rota_options: "{{ ['--prune'] if rota_prune | bool else [] }}"
+    rota_existing: "{{ (rota_current.stdout | from_json).resources.primitives | map(attribute='id') | list }}"
+    rota_new_arguments: >-
+      {{ (rota_fence_devices + rota_resources) | rejectattr('id', 'in', rota_existing)
+         | selectattr('arguments', 'defined') | map(attribute='arguments') | flatten }}
+    # The --force of one entry must not lift the guards on pruning.
+    rota_forced: "{{ rota_force | bool or ('--force' in rota_new_arguments and not rota_prune | bool) }}"
+    rota_options: "{{ (['--prune'] if rota_prune | bool else []) + (['--force'] if rota_forced | bool else []) }}"
   when: rota_desired | trim | length > 0
   block:
     - name: Compare the configuration
