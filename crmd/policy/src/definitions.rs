@@ -77,6 +77,11 @@ impl WorkingSet<'_> {
             return;
         };
         for (instance, _) in self.current_rejections(validations).into_keys() {
+            let mut old = self.retired_definitions.iter().filter(|(it, _)| it.instance == instance);
+            // Keeping a service that another resource is to take over would run it twice.
+            if old.any(|(it, _)| self.is_reassigned(it, &definitions.active)) {
+                continue;
+            }
             self.rejected_changes.insert(strip_instance_suffix(&instance).into());
             // The resource could not start on another node.
             self.options.held.insert(instance);
@@ -96,6 +101,30 @@ impl WorkingSet<'_> {
     fn configured_primitives(&self) -> FxHashMap<&str, ResourceIdx> {
         let all = self.rscs.enumerate().filter(|(_, it)| it.is_primitive() && !it.orphan);
         all.map(|(rid, it)| (it.conf_id.as_str(), rid)).collect()
+    }
+
+    /// Whether another resource of the same agent is about to use a value that this definition's resource has given up.
+    fn is_reassigned(&self, old: &ActiveDefinition, active: &[ActiveDefinition]) -> bool {
+        let (mut configured, nid) =
+            (self.configured_primitives(), self.node_by_name.get(&old.node));
+        let params = |rid| self.params(rid, nid.copied());
+        let Some(new) = configured.remove(strip_instance_suffix(&old.instance)).map(params) else {
+            return false;
+        };
+        let (kept, given_up): (Vec<_>, Vec<_>) = old.params.iter().partition(|it| new.contains(it));
+        configured.retain(|_, rid| self.conf(*rid).is_some_and(|it| it.agent == old.agent.2));
+        configured.into_iter().any(|(id, rid)| {
+            let other = params(rid);
+            given_up.iter().filter(|value| other.contains(value)).any(|value| {
+                match active.iter().find(|it| strip_instance_suffix(&it.instance) == id) {
+                    Some(running) => !running.params.contains(value),
+                    // A stopped resource that differs elsewhere merely shares a setting, such as a netmask.
+                    None => {
+                        kept.iter().all(|own| other.iter().all(|it| it.0 != own.0 || it == *own))
+                    }
+                }
+            })
+        })
     }
 
     fn current_rejections(&self, validations: &Validations) -> Validations {

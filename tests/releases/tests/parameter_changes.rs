@@ -177,3 +177,32 @@ fn a_refresh_that_precedes_the_validation_stops_nothing() {
     cluster.run_and_settle("resource ban x n1");
     assert_eq!(holders(&cluster, "a"), ["n2"]);
 }
+
+#[test]
+fn a_rejected_change_does_not_keep_an_address_that_is_reassigned() {
+    let cluster = cluster_with_service();
+    cluster.sh("echo validate-all >services/checked-actions");
+    cluster.run_and_settle("resource create y ocf:t:strict address=b label=y --force");
+    cluster.run_and_settle("constraint location y prefers n2");
+    cluster.run_and_settle("resource update x address=c reject=6");
+    cluster.run_and_settle("resource update y address=a --force");
+    assert_eq!(holders(&cluster, "a"), ["n2"]);
+    assert_eq!(fs::read_to_string(cluster.path("services/started-twice")).unwrap(), "");
+}
+
+#[test]
+fn a_rejected_start_and_its_correction_restart_no_other_clone_instance() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource clone x");
+    cluster.sh("echo first >services/n1.a; echo validate-all >services/checked-actions");
+    for command in [
+        "resource update x reject=6",
+        "node standby n2",
+        "node unstandby n2",
+        "resource update x reject=",
+    ] {
+        cluster.run_and_settle(command);
+        assert!(is_first_instance(&cluster, "a"), "{command}");
+    }
+    assert_eq!(holders(&cluster, "a"), ["n1", "n2"]);
+}

@@ -66,7 +66,8 @@ impl FencingTargets {
             Some(FenceTrigger::Ticket(ticket)) => FenceCause::TicketLost(ticket.clone()),
             Some(FenceTrigger::Attribute) => FenceCause::Attribute,
             _ if state.node_named(target).is_some_and(|it| state.is_lost(it.id)) => {
-                FenceCause::NodeLost
+                // A DC that is fenced for a failed stop is lost before it can record that.
+                failed_stop_on(target, state).map_or(FenceCause::NodeLost, FenceCause::FailedAction)
             }
             _ => FenceCause::UnknownState,
         }
@@ -251,6 +252,15 @@ impl QuorumGuard {
         request.after = self.predecessor.as_ref().or(before_dc).cloned();
         self.gate.admit(&mut request).is_err()
     }
+}
+
+/// A resource whose failed stop on this node calls for fencing.
+fn failed_stop_on(node: &NodeName, state: &ClusterState) -> Option<rota_ids::Text> {
+    let (table, exempt) = (state.instance_table()?, state.fencing_exemptions());
+    let failed = table.rows_on(state.node_named(node)?.id).filter(|(key, row)| {
+        table.records(key).open_failures(row).any(|it| it.kind() == rota_ids::OpKind::Stop)
+    });
+    failed.map(|(key, _)| key.name.clone()).find(|it| !exempt.contains(&(it.clone(), node.clone())))
 }
 
 #[cfg(test)]

@@ -230,7 +230,7 @@ fn fail_count_owner(world: &WorkingSet<'_>, nid: NodeIdx, name: &Text) -> Option
 }
 
 /// Whether a recorded operation was run with other parameters than it would be now.
-fn definition_changed(
+pub(super) fn definition_changed(
     world: &WorkingSet<'_>,
     nid: NodeIdx,
     rid: ResourceIdx,

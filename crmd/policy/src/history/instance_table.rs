@@ -4,11 +4,11 @@ use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, normalize_degraded_rc, operation_key};
 use rota_ids::{NodeName, OpKind, Text};
 
-use super::failure::failure_expired;
+use super::failure::{definition_changed, failure_expired};
 use super::on_fail::{escalate_on_fail, on_fail, restrict_after_failure};
 use super::record::{ban_for_error, clear_on_fail, interpret_exit_code};
 use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
-use crate::model::{ResourceHealth, WorkingSet};
+use crate::model::{BanReason, ResourceHealth, WorkingSet};
 use crate::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
 
 /// Fills in `summary`; `ops` are in call order. Returns whether the state is known without a probe.
@@ -99,7 +99,12 @@ fn handle_failure(
     let before = (summary.on_fail, summary.max_role_after_failure);
     let severity = escalate_on_fail(world, op, summary);
     summary.on_fail = summary.on_fail.max(if may_ignore { severity } else { OnFail::Recover });
-    ban_for_error(world, summary, result);
+    let is_outdated = || op.digest.is_some() && definition_changed(world, nid, rid, op);
+    if result == status::ERROR_FATAL && (world.is_change_rejected(rid) || is_outdated()) {
+        ban_except_where_active(world, summary);
+    } else {
+        ban_for_error(world, summary, result);
+    }
     if !is_unresolved {
         clear_on_fail(world, rid, summary);
         // A probe that found no usable agent only bans the node, whatever `on-fail` says.
@@ -116,6 +121,17 @@ fn handle_failure(
             summary.max_role_after_failure = Some(Role::Stopped);
         } else if world.rscs[rid].is_managed() && !world.nodes[nid].maintenance {
             summary.role = Role::Unpromoted;
+        }
+    }
+}
+
+/// A fatal error of rejected or replaced parameters says nothing about the instances that are active on other nodes.
+fn ban_except_where_active(world: &mut WorkingSet<'_>, summary: &HistorySummary) {
+    for nid in world.nodes.ids() {
+        let rows = world.options.observed.as_ref().and_then(|it| it.get(&world.nodes[nid].name));
+        let row = rows.and_then(|it| it.get(&world.rscs[summary.rid].history_id));
+        if nid == summary.nid || row.is_none_or(|it| it.role == ObservedRole::Stopped) {
+            world.ban(world.ban_target(summary.rid), nid, BanReason::HardError);
         }
     }
 }

@@ -165,10 +165,6 @@ fn apply_result(
 pub(super) fn ban_for_error(world: &mut WorkingSet<'_>, summary: &HistorySummary, result: i32) {
     let target = world.ban_target(summary.rid);
     match result {
-        // The instances that still run with their old parameters are not affected.
-        status::ERROR_FATAL if world.is_change_rejected(summary.rid) => {
-            world.ban(target, summary.nid, BanReason::HardError);
-        }
         status::ERROR_FATAL => {
             for nid in world.nodes.ids() {
                 world.ban(target, nid, BanReason::HardError);
