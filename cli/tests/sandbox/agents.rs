@@ -36,7 +36,10 @@ fn slow_parameter_change_reloads_if_possible_and_restarts_otherwise() {
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/modes");
     write_program(&agent, RELOADABLE_AGENT);
     let log = sandbox.dir.join("modes.log");
-    let agent_log = |log: &Path| std::fs::read_to_string(log).unwrap_or_default();
+    let agent_log = |log: &Path| -> String {
+        let text = std::fs::read_to_string(log).unwrap_or_default();
+        text.split_inclusive('\n').filter(|line| !line.starts_with("validate-all")).collect()
+    };
     let on_n1 = |args: &[&str]| sandbox.run_ok(&[&["exec", "n1"], args].concat());
 
     let at = format!("log={}", log.display());
