@@ -222,6 +222,7 @@ DELIBERATE = (
         (Harm.RESTARTED,),
         ("swap-parameters", "rename-with-exclusive-discovery"),
     ),
+    Difference("defaults does not affect stops", (Harm.FENCED, Harm.LEFT_DOWN), ("ignored-stop-by-default",)),
     Difference("Pacemaker starts the service a second time", (Harm.LEFT_DOWN,), ("rename-in-node-maintenance",)),
     Difference(
         "When a parameter is corrected, Rota retries a failed start at once",

@@ -82,7 +82,7 @@ fn skip_unknown_nodes(session: &mut EditSession<'_>, desired: &mut Config) {
     let remotes = remote::definitions(desired, session.context.now, &zone::UTC);
     desired.nodes.retain(|node| {
         let is_known = session.config.nodes.iter().any(|known| known.uname == node.uname);
-        if !is_known && !(node.attributes.is_empty() && node.utilization.is_empty()) {
+        if !(is_known || node.attributes.is_empty() && node.utilization.is_empty()) {
             let is_remote = remotes.iter().any(|remote| remote.name.as_str() == node.uname);
             let when = if is_remote { "is configured" } else { "has joined" };
             session.add_message(format!(
