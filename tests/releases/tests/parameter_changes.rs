@@ -206,3 +206,14 @@ fn a_rejected_start_and_its_correction_restart_no_other_clone_instance() {
     }
     assert_eq!(holders(&cluster, "a"), ["n1", "n2"]);
 }
+
+#[test]
+fn stop_only_keeps_a_multiply_active_resource_stopped_until_a_cleanup() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource meta x multiple-active=stop_only");
+    cluster.sh("touch services/n2.a");
+    cluster.run_and_settle("resource refresh x");
+    assert!(holders(&cluster, "a").is_empty());
+    cluster.run_and_settle("resource cleanup x");
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+}

@@ -4,7 +4,6 @@ use rota_cib::Config;
 use rota_cib::change::{Change, Configure};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::Resource;
-use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
@@ -215,17 +214,4 @@ fn a_refresh_on_a_preferred_node_without_the_agent_restarts_nothing() {
     let has_stopped = world.reports.iter().flatten().any(|(_, event)| is_stop(event));
     assert!(!has_stopped, "{}", log_tail(&world));
     assert_eq!(sole_host(&world, "db"), host);
-}
-
-#[test]
-fn stop_only_keeps_a_multiply_active_resource_stopped_until_a_refresh() {
-    let mut world = cluster_with("db", ResourceKind::Single);
-    set_meta(&mut world, "db", "multiple-active", "stop_only");
-    let home = sole_host(&world, "db");
-    world.hosts[(home + 1) % 3].run.services.active.insert("db".into());
-    for instances in [0, 1] {
-        world.run_admin_action(AdminAction::Refresh(0));
-        world.run_for(30 * SECOND);
-        assert_eq!(world.active_hosts("db").len(), instances, "{}", log_tail(&world));
-    }
 }
