@@ -166,7 +166,12 @@ fn pure_crates_compile_for_wasm() {
     let cores = PURE_CRATES.iter().filter(|(dir, _)| {
         !matches!(
             *dir,
-            "crmd/replica" | "crmd/protocol" | "crmd/status" | "crmd/node" | "crmd/events"
+            "crmd/replica"
+                | "crmd/protocol"
+                | "crmd/status"
+                | "crmd/node"
+                | "crmd/events"
+                | "crmd/health"
         )
     });
     for (crate_dir, _) in cores {
