@@ -1,6 +1,6 @@
 //! The progress of a rolling maintenance. It is stored in node attributes, so that any node can resume it.
 //!
-//! The command to run is not stored: whoever may write an attribute could otherwise make root run theirs.
+//! The command to run is not stored: a user who can write node attributes could otherwise run commands as root.
 
 use std::collections::BTreeMap;
 
