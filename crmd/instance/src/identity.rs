@@ -18,6 +18,8 @@ pub struct Service<'a> {
 enum Similarity {
     Unrelated,
     SameAgent,
+    /// The agent is the same, and so is some value, which may be the one that names the service.
+    Overlapping,
     /// The definitions have parameters in common, and agree on all of those.
     Compatible,
     Identical,
@@ -40,8 +42,9 @@ impl<'a> Service<'a> {
     fn similarity(self, other: Self) -> Similarity {
         let value_of = |name| other.params.iter().find(|(own, _)| own == name).map(|it| &it.1);
         let shared = self.params.iter().filter_map(|(name, own)| Some(value_of(name)? == own));
-        let (count, agree) = shared.fold((0, true), |(n, all), equal| (n + 1, all && equal));
-        let (is_compatible, has_same_agent) = (agree && count > 0, self.agent == other.agent);
+        let (count, equal) = shared.fold((0, 0), |(n, k), it| (n + 1, k + usize::from(it)));
+        let is_compatible = equal == count && count > 0;
+        let has_same_agent = self.agent == other.agent;
         let is_complete = count == self.params.len() && count == other.params.len();
         if !self.is_real() || !other.is_real() {
             Similarity::Unrelated
@@ -50,6 +53,8 @@ impl<'a> Service<'a> {
             Similarity::Identical
         } else if is_compatible {
             Similarity::Compatible
+        } else if has_same_agent && equal > 0 {
+            Similarity::Overlapping
         } else if has_same_agent {
             Similarity::SameAgent
         } else {
@@ -127,7 +132,7 @@ impl<'a> Claim<'a> {
         }
         match (access, self.status, self.service.similarity(other)) {
             (_, _, Similarity::Unrelated)
-            | (_, Current, Similarity::SameAgent)
+            | (_, Current, Similarity::SameAgent | Similarity::Overlapping)
             | (Access::Probe, Current, _)
             | (Access::Probe, Superseded, Similarity::SameAgent) => Conflict::None,
             (_, Current, _) if self.service.agent != other.agent => Conflict::None,

@@ -42,6 +42,17 @@ fn a_refresh_after_a_swap_does_not_adopt_the_other_service() {
 }
 
 #[test]
+fn a_probe_on_an_idle_node_does_not_adopt_the_swapped_service() {
+    let agent = Agent::new(Validation::Accurate, 6);
+    let mut scenario = scenario(agent, &[Shape::Primitive, Shape::Promotable]);
+    scenario.world.planning_time = Some(SECOND);
+    for _ in 0..4 {
+        scenario.perform(Action::Swap, 0, Circumstance::Refresh);
+    }
+    assert_no_violation(&scenario.world);
+}
+
+#[test]
 fn a_refresh_during_a_swap_does_not_let_the_start_overtake_the_stop() {
     let agent = Agent::new(Validation::Unimplemented, 6);
     let mut scenario = scenario(agent, &[Shape::Promotable, Shape::Clone]);

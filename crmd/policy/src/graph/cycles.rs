@@ -7,6 +7,8 @@ use rota_transition::ActionId;
 /// The cost of removing an edge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum EdgeWeight {
+    /// A precaution that must not displace any other ordering.
+    Tentative,
     /// An optional or serializing order constraint, or an advisory ordering.
     Optional,
     /// An implicit ordering without other effects.

@@ -86,6 +86,7 @@ fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
         let optional = edge::CONSTRAINT | edge::SERIALIZE | edge::ADVISORY;
         let has_effects = e.flags.without(edge::NO_REASON | optional) != edge::ORDER;
         weights[then.index()].push(match e.flags.has(optional) {
+            _ if e.flags == edge::TENTATIVE => EdgeWeight::Tentative,
             _ if has_effects || activates_instance(acts, e) => EdgeWeight::Mandatory,
             true => EdgeWeight::Optional,
             false => EdgeWeight::Implicit,

@@ -62,7 +62,7 @@ impl Handovers {
                 if conflict == Conflict::Exclusive && world.options.observed.is_some() {
                     require_release(acts, predecessor, aid);
                 } else if acts.acts[aid].kind == ActionKind::Monitor {
-                    predecessor.releases.iter().for_each(|&it| acts.order(it, aid, edge::ORDER));
+                    order_probe(world, acts, predecessor, aid);
                 }
             }
         }
@@ -131,6 +131,25 @@ impl Handovers {
             })
             .filter(|(_, conflict)| *conflict != Conflict::None)
             .collect()
+    }
+}
+
+/// Delays a probe that could adopt the predecessor's service.
+fn order_probe(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    predecessor: &Predecessor,
+    probe: ActionIdx,
+) {
+    if predecessor.status == DefinitionStatus::Deleted {
+        return predecessor.releases.iter().for_each(|&it| acts.order(it, probe, edge::ORDER));
+    }
+    // A configured predecessor has orderings of its own, and may be waiting for this very probe.
+    let probes = probes_without_history(world, acts, predecessor);
+    for &release in predecessor.releases.iter().chain(&probes) {
+        if !acts.acts[release].optional {
+            acts.order(release, probe, edge::TENTATIVE);
+        }
     }
 }
 

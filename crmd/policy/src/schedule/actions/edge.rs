@@ -61,3 +61,5 @@ pub const NOT_IN_GRAPH: OrderFlags = OrderFlags(1 << 11);
 pub const CONSTRAINT: OrderFlags = OrderFlags(1 << 12);
 /// Like `ORDER`, but among the first orderings to be dropped from a cycle.
 pub const ADVISORY: OrderFlags = OrderFlags(1 << 13);
+/// Like `ORDER`, but dropped from a cycle before any other ordering.
+pub const TENTATIVE: OrderFlags = OrderFlags(1 << 14);

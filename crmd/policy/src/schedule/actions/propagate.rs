@@ -10,7 +10,7 @@ impl Actions {
         self.incoming_edges = self.acts.map(|_| Vec::new());
         self.queued = self.acts.map(|_| false);
         for (i, edge) in self.edges.iter().enumerate() {
-            if edge.flags.without(edge::ADVISORY) != edge::ORDER {
+            if edge.flags.without(edge::ADVISORY | edge::TENTATIVE) != edge::ORDER {
                 self.outgoing_edges[edge.first].push(i as u32);
                 self.incoming_edges[edge.then].push(i as u32);
             }
