@@ -117,7 +117,7 @@ parity() {
     /usr/bin/python3 tests/parity/test_parity.py
     require_root
     require_packages systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service openipmi:ipmi_sim \
-        iproute2:ip util-linux:unshare resource-agents:/usr/lib/ocf/resource.d/heartbeat/IPaddr2
+        iproute2:ip ipmitool:ipmitool util-linux:unshare resource-agents:/usr/lib/ocf/resource.d/heartbeat/IPaddr2
     build
     ROTA_LAB_DIR=$ROTA_BIN_DIR tests/parity/run "$@"
 }

@@ -11,7 +11,7 @@ from queue import SimpleQueue
 from .clusters import Cluster, LabError
 from .execution import Execution
 from .outcome import Outcome
-from .scenario import ADMIN, Scenario
+from .scenario import ADMIN, Procedure, Scenario
 from .services import EVENTS
 
 #: A scenario with its outcome, or with the reason why it has none.
@@ -30,14 +30,18 @@ class Worker:
             self.cluster = None
 
     def prepare_cluster(self, scenario: Scenario) -> Cluster:
+        if self.cluster and self.cluster.kind != scenario.kind:
+            self.discard_cluster()
         if self.cluster:
             try:
                 self.cluster.reset(scenario.offline)
                 return self.cluster
             except LabError as error:
-                print(f"replacing the cluster after {self.previous}: {error}", flush=True)
+                print(
+                    f"replacing the cluster after {self.previous}: {error}", flush=True
+                )
                 self.discard_cluster()
-        self.cluster = self.stack()
+        self.cluster = self.stack(scenario.kind)
         self.cluster.form()
         self.cluster.reset(scenario.offline)
         return self.cluster
@@ -51,8 +55,15 @@ class Worker:
         finally:
             shutil.copy(EVENTS, f"{stem}.events")
             began = EVENTS.read_text().partition(" ")[0]
-            journal = cluster.run(f"journalctl --output short-unix --since @{began}", ADMIN, check=False)
+            journal = cluster.run(
+                f"journalctl --output short-unix --since @{began}", ADMIN, check=False
+            )
             Path(f"{stem}.journal").write_text(journal)
+            if (
+                Procedure.REMOVE in scenario.steps
+                or Procedure.DESTROY in scenario.steps
+            ):
+                self.discard_cluster()
 
     def drain(self, pending: deque[Scenario], results: SimpleQueue[Result]) -> None:
         while True:
@@ -64,16 +75,30 @@ class Worker:
             try:
                 results.put((scenario, self.run(scenario)))
             except Exception as error:
-                results.put((scenario, str(error) if isinstance(error, LabError) else traceback.format_exc()))
+                results.put(
+                    (
+                        scenario,
+                        str(error)
+                        if isinstance(error, LabError)
+                        else traceback.format_exc(),
+                    )
+                )
                 self.discard_cluster()
 
 
-def run_all(stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path) -> Iterator[Result]:
+def run_all(
+    stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path
+) -> Iterator[Result]:
     """Yields a result for each scenario as it finishes. The labs end with this process, even if it is killed."""
-    pending = deque(sorted(scenarios, key=lambda scenario: scenario.offline))
+    pending = deque(
+        sorted(scenarios, key=lambda scenario: (scenario.kind, scenario.offline))
+    )
     results: SimpleQueue[Result] = SimpleQueue()
     workers = [Worker(stack, logs) for _ in range(jobs)]
-    threads = [threading.Thread(target=worker.drain, args=(pending, results), daemon=True) for worker in workers]
+    threads = [
+        threading.Thread(target=worker.drain, args=(pending, results), daemon=True)
+        for worker in workers
+    ]
     for thread in threads:
         thread.start()
     for _ in scenarios:

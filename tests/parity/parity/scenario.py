@@ -2,14 +2,39 @@
 
 import hashlib
 import json
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
+from enum import StrEnum, auto
 from typing import Any
 
 #: Commands run on ADMIN. Resources prefer HOME, then SPARE, then ADMIN. Faults are injected on HOME.
 ADMIN, SPARE, HOME = NODES = ("node1", "node2", "node3")
+#: If HOME is no member, this third member runs its connection or its virtual machine, and no other service.
+GATEWAY = "node4"
+#: The resource ID and service of a guest's virtual machine.
+MACHINE = "machine"
 AGENT = "ocf:parity:recorder"
 UNIT = "systemd:recorder"
 VIRTUAL_IP = "10.10.0.100"
+
+
+class Kind(StrEnum):
+    """The kind of node that HOME is."""
+
+    MEMBER = auto()
+    REMOTE = auto()
+    GUEST = auto()
+
+
+class Procedure(StrEnum):
+    """A cluster-wide procedure, whose commands depend on the stack. REMOVE applies to HOME."""
+
+    STOP = auto()
+    START = auto()
+    BACKUP = auto()
+    RESTORE = auto()
+    ROTATE_KEYS = auto()
+    REMOVE = auto()
+    DESTROY = auto()
 
 
 @dataclass(frozen=True)
@@ -112,14 +137,32 @@ class Repair:
 
 @dataclass(frozen=True)
 class StopNode:
-    """Stops the cluster on HOME gracefully."""
+    """Stops the cluster on a node gracefully."""
+
+    node: str = HOME
+
+
+@dataclass(frozen=True)
+class StartNode:
+    """Starts the cluster on a node, and boots the host first if it is off."""
+
+    node: str = HOME
+
+
+@dataclass(frozen=True)
+class Disturb:
+    """Runs a command on HOME, in which {unit} is the stack's unit, and gives the cluster time to notice."""
+
+    command: str
+    seconds: int = 5
 
 
 @dataclass(frozen=True)
 class CutPower:
-    """Powers HOME off."""
+    """Powers a host off, together with its guest."""
 
     with_bmc: bool = False
+    node: str = HOME
 
 
 @dataclass(frozen=True)
@@ -134,8 +177,19 @@ class Observe:
     settle: bool = True
 
 
-Injection = Fault | StartByHand | Kill | RemoveAgent | Uninstall | Repair | StopNode | CutPower
-Step = Configure | Run | Hold | Sleep | Observe | Injection
+Injection = (
+    Fault
+    | StartByHand
+    | Kill
+    | RemoveAgent
+    | Uninstall
+    | Repair
+    | StopNode
+    | StartNode
+    | Disturb
+    | CutPower
+)
+Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection
 
 
 @dataclass(frozen=True)
@@ -146,12 +200,37 @@ class Scenario:
     max_active: int = 1
     #: Nodes that were stopped gracefully before the first step.
     offline: tuple[str, ...] = ()
+    kind: Kind = Kind.MEMBER
+    #: Whether fencing, or a restart of the guest, is harm even if Pacemaker does the same.
+    forbids_fencing: bool = field(default=False, compare=False)
 
     def digest(self) -> str:
         """The key of the stored outcome. Adding a field with a default does not change it."""
-        return hashlib.sha256(json.dumps(self, default=explicit_fields, sort_keys=True).encode()).hexdigest()[:16]
+        return hashlib.sha256(
+            json.dumps(self, default=explicit_fields, sort_keys=True).encode()
+        ).hexdigest()[:16]
+
+
+def named(
+    name: str, *steps: Step, max_active: int = 1, offline: tuple[str, ...] = ()
+) -> Scenario:
+    """Adds a checkpoint after each Configure, Run and Procedure, and at the end."""
+    expanded: list[Step] = []
+    for step in steps:
+        expanded += (
+            [step, Observe()]
+            if isinstance(step, Configure | Run | Procedure)
+            else [step]
+        )
+    if expanded[-1] != Observe():
+        expanded.append(Observe())
+    return Scenario(name, tuple(expanded), max_active, offline)
 
 
 def explicit_fields(item: Any) -> dict[str, object]:
-    values = {field.name: value for field in fields(item) if (value := getattr(item, field.name)) != field.default}
+    values = {
+        it.name: value
+        for it in fields(item)
+        if it.compare and (value := getattr(item, it.name)) != it.default
+    }
     return {type(item).__name__: values}

@@ -1,0 +1,210 @@
+"""What differs between a Rota cluster and a Pacemaker cluster."""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+from typing import assert_never
+from xml.etree.ElementTree import fromstring
+
+import lab
+import stacks
+
+from . import SOURCE_DIR
+from .clusters import Cluster, address
+from .scenario import ADMIN, HOME, MACHINE, Kind, Procedure
+from .services import SHARED
+
+#: Plain UDP and a token that pauses early need far less CPU time than the defaults.
+COROSYNC = """totem {
+version: 2
+cluster_name: lab
+transport: udpu
+token: 2000
+token_coefficient: 0
+seqno_unchanged_const: 3
+}
+quorum {
+provider: corosync_votequorum
+}
+system {
+move_to_root_cgroup: no
+}
+"""
+
+
+class Rota(Cluster):
+    name = "rota"
+    units = "rotad"
+    remote_unit = "rota-remoted"
+    fence_agent = stacks.Rota.fence_agent
+
+    def share_programs(self) -> None:
+        subprocess.run(["mount", "--bind", lab.built()[0], SHARED / "bin"], check=True)
+        for names in [], ["pcs"]:
+            install = [
+                f"{SHARED}/bin/rota",
+                "compat",
+                "install",
+                f"{SHARED}/tools",
+                *names,
+            ]
+            subprocess.run(install, check=True, stdout=subprocess.DEVNULL)
+
+    def join(self, node: str) -> None:
+        unit = (SOURCE_DIR / "packaging/rotad.service").read_text()
+        self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rotad /usr/sbin", node)
+        self.run("cat >/etc/systemd/system/rotad.service", node, unit)
+        action = (
+            "init lab"
+            if node == ADMIN
+            else "join " + self.run("rota cluster token").split()[-1]
+        )
+        self.run(
+            f"rota cluster {action} --no-start --node {node} --link {address(node)}",
+            node,
+        )
+        self.start_node(node)
+        self.wait_for_members()
+        if node == ADMIN:
+            self.run("rota cluster timing 3s")
+
+    def join_remote(self) -> None:
+        self.replace_configuration(self.baseline)
+        unit = (SOURCE_DIR / "packaging/rota-remoted.service").read_text()
+        self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rota-remoted /usr/sbin", HOME)
+        self.run("cat >/etc/systemd/system/rota-remoted.service", HOME, unit)
+        self.run(
+            self.run(f"rota cluster token --remote {HOME}").strip() + " --no-start",
+            HOME,
+        )
+        self.start_node(HOME)
+
+    def carry_out(self, procedure: Procedure) -> None:
+        archive = f"{SHARED}/backup --force --passphrase-file {SHARED}/passphrase"
+        match procedure:
+            case Procedure.STOP:
+                self.run("rota cluster stop --all")
+                self.stop_voters()
+            case Procedure.START:
+                self.start_voters()
+            case Procedure.BACKUP:
+                self.run(
+                    f"umask 077; echo a-passphrase >{SHARED}/passphrase; rota config backup {archive}"
+                )
+            case Procedure.RESTORE:
+                self.run(f"rota config restore {archive}")
+            case Procedure.ROTATE_KEYS:
+                self.run("rota cluster keys rotate")
+            case Procedure.REMOVE:
+                self.run(f"rota cluster node remove-{self.kind} {HOME}")
+            case Procedure.DESTROY:
+                self.carry_out(Procedure.STOP)
+                for node in self.voters:
+                    self.run("rota cluster destroy --yes", node)
+            case _:
+                assert_never(procedure)
+
+    def is_idle(self) -> bool:
+        return self.run("rota wait --timeout 2; echo idle", check=False).endswith(
+            "idle\n"
+        )
+
+
+class Pacemaker(Cluster):
+    name = "pacemaker"
+    units = "pacemaker corosync"
+    remote_unit = "pacemaker_remote"
+    fence_agent = f"{stacks.Pacemaker.fence_agent} power_wait=0"
+    # The load of the machine is not that of a host, and must not throttle it.
+    properties = "load-threshold=10000% node-action-limit=16"
+    dc = ADMIN
+
+    def share_programs(self) -> None:
+        """The hosts inherit the machine's packages. pacemaker-remote conflicts with them, so it is unpacked."""
+        if self.kind != Kind.MEMBER:
+            package = Path(os.environ["ROTA_PACEMAKER_REMOTE"])
+            for name in (
+                "usr/sbin/pacemaker-remoted",
+                "lib/systemd/system/pacemaker_remote.service",
+            ):
+                shutil.copy(package / name, SHARED / "bin")
+
+    def join(self, node: str) -> None:
+        nodes = "".join(
+            f"node {{\nname: {name}\nnodeid: {number}\nring0_addr: {address(name)}\n}}\n"
+            for number, name in enumerate(self.voters, 1)
+        )
+        self.run(
+            "cat >/etc/corosync/corosync.conf",
+            node,
+            f"{COROSYNC}nodelist {{\n{nodes}}}\n",
+        )
+        self.run("echo PCMK_logfile=none >/etc/default/pacemaker", node)
+        self.run(
+            "cd /var/lib/pacemaker; install -d -o hacluster -g haclient . cib pengine cores",
+            node,
+        )
+        self.start_node(node)
+
+    def join_remote(self) -> None:
+        self.replace_key()
+        self.run(
+            f"cd {SHARED}/bin; cp pacemaker-remoted /usr/sbin; cp *.service /etc/systemd/system",
+            HOME,
+        )
+        self.start_node(HOME)
+        self.replace_configuration(self.baseline)
+
+    def replace_key(self) -> None:
+        key = os.urandom(128).hex()
+        for node in self.hosts:
+            self.run(
+                "install -D -m 640 -o hacluster -g haclient /dev/stdin /etc/pacemaker/authkey",
+                node,
+                key,
+            )
+
+    def carry_out(self, procedure: Procedure) -> None:
+        """The lab runs no pcsd, so this does on each host what pcsd would do."""
+        match procedure:
+            case Procedure.STOP:
+                self.run_on_voters("systemctl stop pacemaker")
+                self.stop_voters()
+            case Procedure.START:
+                self.start_voters()
+            case Procedure.BACKUP:
+                self.run(f"pcs cluster cib {SHARED}/backup")
+            case Procedure.RESTORE:
+                self.run(f"pcs cluster cib-push {SHARED}/backup --config")
+            case Procedure.ROTATE_KEYS:
+                self.replace_key()
+            case Procedure.REMOVE:
+                guest = f"meta {MACHINE} remote-node= remote-addr= --force"
+                self.run(
+                    f"pcs resource {guest}"
+                    if self.is_guest(HOME)
+                    else f"pcs resource delete {HOME}"
+                )
+            case Procedure.DESTROY:
+                self.carry_out(Procedure.STOP)
+                self.run_on_voters("pcs cluster destroy")
+            case _:
+                assert_never(procedure)
+
+    def is_idle(self) -> bool:
+        state = (
+            self.query_controller(f"--status {self.dc}", "state")
+            if self.dc in self.members()
+            else ""
+        )
+        if state in ("", "S_NOT_DC"):
+            self.dc = self.query_controller("--dc_lookup", "node_name")
+        return state == "S_IDLE"
+
+    def query_controller(self, option: str, attribute: str) -> str:
+        reply = self.run(
+            f"exec crmadmin {option} --output-as=xml", check=False, limit_s=5
+        )
+        found = fromstring(reply or "<unavailable/>").find(f"*[@{attribute}]")
+        return "" if found is None else found.attrib[attribute]
