@@ -23,81 +23,46 @@ def outcome(*checkpoints: Checkpoint) -> Outcome:
     return Outcome(checkpoints or (HEALTHY,), {}, {}, [])
 
 
-def harms(
-    rota: Outcome, pacemaker: Outcome, scenario: Scenario = EXAMPLE
-) -> list[Harm]:
+def harms(rota: Outcome, pacemaker: Outcome, scenario: Scenario = EXAMPLE) -> list[Harm]:
     return [finding.harm for finding in judge.compare(scenario, rota, pacemaker)]
 
 
 def events(*lines: str) -> list[Event]:
-    return [
-        Event("node3", "app", kind, details) for kind, *details in map(str.split, lines)
-    ]
+    return [Event("node3", "app", kind, details) for kind, *details in map(str.split, lines)]
 
 
 class Catalog(unittest.TestCase):
     def test_only_impossible_pairs_are_not_covered(self) -> None:
         cases = generate.select_cases()
         self.assertGreaterEqual(len(cases), 200)
-        every_pair = {
-            pair
-            for both in combinations(generate.DIMENSIONS.values(), 2)
-            for pair in product(*both)
-        }
+        every_pair = {pair for both in combinations(generate.DIMENSIONS.values(), 2) for pair in product(*both)}
         impossible = {
-            *product(
-                ["systemd"],
-                [
-                    "update",
-                    "typo",
-                    *(f"rc{code}" for code in (*range(2, 10), 190, 191)),
-                ],
-            ),
-            *product(
-                ["clone", "promotable"],
-                [one for one in generate.OPTIONS if "multiple-active" in one],
-            ),
+            *product(["systemd"], ["update", "typo", *(f"rc{code}" for code in (*range(2, 10), 190, 191))]),
+            *product(["clone", "promotable"], [one for one in generate.OPTIONS if "multiple-active" in one]),
             *product(set(generate.SHAPES) - {"promotable"}, ["on-fail=demote"]),
             ("clone", "move"),
         }
-        self.assertEqual(
-            every_pair - {pair for case in cases for pair in combinations(case, 2)},
-            impossible,
-        )
+        self.assertEqual(every_pair - {pair for case in cases for pair in combinations(case, 2)}, impossible)
 
     def test_each_kind_of_node_is_paired_with_every_value(self) -> None:
         for cases in generate.cases_by_kind().values():
-            self.assertEqual(
-                set(chain(*cases)), set(chain(*generate.DIMENSIONS.values()))
-            )
+            self.assertEqual(set(chain(*cases)), set(chain(*generate.DIMENSIONS.values())))
 
     def test_names_are_unique(self) -> None:
         self.assertEqual(len({scenario.name for scenario in SCENARIOS}), len(SCENARIOS))
 
     def test_pacemaker_outcomes_are_current(self) -> None:
-        self.assertEqual(
-            Records(SUITE_DIR / "pacemaker.jsonl").stale_names(SCENARIOS),
-            [],
-            "use 'run --record'",
-        )
+        self.assertEqual(Records(SUITE_DIR / "pacemaker.jsonl").stale_names(SCENARIOS), [], "use 'run --record'")
 
     def test_deliberate_differences_are_documented(self) -> None:
         page = (SOURCE_DIR / "docs/compatibility.md").read_text()
         for difference in catalog.DELIBERATE:
             self.assertTrue(difference.statement in page, difference.statement)
             for pattern in difference.patterns:
-                self.assertTrue(
-                    any(fnmatchcase(scenario.name, pattern) for scenario in SCENARIOS),
-                    pattern,
-                )
+                self.assertTrue(any(fnmatchcase(scenario.name, pattern) for scenario in SCENARIOS), pattern)
 
     def test_a_record_is_stale_once_its_scenario_changes(self) -> None:
-        stored = Outcome(
-            (Checkpoint(), Checkpoint("app@node1*", "node3", "app", True)),
-            {"app": 1},
-            {"app": 2},
-            [0],
-        )
+        stored = Outcome((Checkpoint(), Checkpoint("app@node1*", "node3", "app", True)), {"app": 1}, {"app": 2}, [0])
         with tempfile.TemporaryDirectory() as directory:
             Records(Path(directory, "records"))[EXAMPLE] = stored
             records = Records(Path(directory, "records"))
@@ -127,82 +92,45 @@ class Judge(unittest.TestCase):
                 self.assertEqual(harms(worse, worse) + harms(outcome(), worse), [])
 
     def test_too_many_instances_fail_even_if_pacemaker_has_as_many(self) -> None:
-        active, promoted = (
-            replace(outcome(), peaks={role: 2}) for role in ("app", "app*")
-        )
+        active, promoted = (replace(outcome(), peaks={role: 2}) for role in ("app", "app*"))
         clone = replace(EXAMPLE, max_active=3)
         self.assertEqual(harms(active, active), [Harm.TOO_MANY])
         self.assertEqual(harms(active, active, clone), [])
         self.assertEqual(harms(promoted, promoted, clone), [Harm.TOO_MANY])
 
     def test_a_stopped_cluster_leaves_nothing_running(self) -> None:
-        running, empty = (
-            outcome(replace(HEALTHY, stopped=True)),
-            outcome(Checkpoint(stopped=True)),
-        )
+        running, empty = (outcome(replace(HEALTHY, stopped=True)), outcome(Checkpoint(stopped=True)))
         self.assertEqual(harms(running, empty), [Harm.LEFT_RUNNING])
 
     def test_a_scenario_can_forbid_fencing_that_pacemaker_does_too(self) -> None:
         fenced = outcome(replace(HEALTHY, fenced="node2"))
-        self.assertEqual(
-            harms(fenced, fenced, replace(EXAMPLE, forbids_fencing=True)), [Harm.FENCED]
-        )
+        self.assertEqual(harms(fenced, fenced, replace(EXAMPLE, forbids_fencing=True)), [Harm.FENCED])
 
     def test_roles_matter_but_placement_does_not(self) -> None:
         self.assertEqual(harms(outcome(), outcome(Checkpoint("app@node1"))), [])
-        self.assertEqual(
-            harms(outcome(), outcome(Checkpoint("app@node3*"))), [Harm.LEFT_DOWN]
-        )
+        self.assertEqual(harms(outcome(), outcome(Checkpoint("app@node3*"))), [Harm.LEFT_DOWN])
 
     def test_a_later_recovery_does_not_excuse_an_outage(self) -> None:
-        self.assertEqual(
-            harms(outcome(Checkpoint(), HEALTHY), outcome(HEALTHY, HEALTHY)),
-            [Harm.LEFT_DOWN],
-        )
+        self.assertEqual(harms(outcome(Checkpoint(), HEALTHY), outcome(HEALTHY, HEALTHY)), [Harm.LEFT_DOWN])
 
     def test_losing_the_majority_is_an_outage(self) -> None:
-        self.assertEqual(
-            harms(outcome(HEALTHY), outcome(HEALTHY, HEALTHY)), [Harm.LEFT_DOWN]
-        )
+        self.assertEqual(harms(outcome(HEALTHY), outcome(HEALTHY, HEALTHY)), [Harm.LEFT_DOWN])
 
     def test_a_restart_is_no_worse_than_an_outage_or_fencing(self) -> None:
-        self.assertEqual(
-            harms(replace(outcome(), restarts={"app": 1}), outcome(Checkpoint())), []
-        )
-        self.assertEqual(
-            harms(
-                replace(outcome(), restarts={"app": 1}),
-                outcome(replace(HEALTHY, fenced="node2")),
-            ),
-            [],
-        )
+        self.assertEqual(harms(replace(outcome(), restarts={"app": 1}), outcome(Checkpoint())), [])
+        self.assertEqual(harms(replace(outcome(), restarts={"app": 1}), outcome(replace(HEALTHY, fenced="node2"))), [])
 
     def test_an_exemption_is_limited_to_its_harms_and_scenarios(self) -> None:
         difference = judge.Difference("", (Harm.RESTARTED,), ("ex*",))
         self.assertTrue(difference.covers(EXAMPLE, judge.Finding(Harm.RESTARTED, "")))
         self.assertFalse(difference.covers(EXAMPLE, judge.Finding(Harm.FENCED, "")))
-        self.assertFalse(
-            difference.covers(
-                replace(EXAMPLE, name="other"), judge.Finding(Harm.RESTARTED, "")
-            )
-        )
+        self.assertFalse(difference.covers(replace(EXAMPLE, name="other"), judge.Finding(Harm.RESTARTED, "")))
 
     def test_events_give_restarts_and_peaks(self) -> None:
-        log = events(
-            "started 1",
-            "started 3",
-            "promoted 1",
-            "demoted",
-            "stopped",
-            "started 2",
-            "promoted 1",
-            "stopped",
-        )
+        log = events("started 1", "started 3", "promoted 1", "demoted", "stopped", "started 2", "promoted 1", "stopped")
         self.assertEqual(judge.count_restarts(log), {"app": 1, "app*": 1})
         self.assertEqual(judge.find_peaks(log), {"app": 3})
-        self.assertEqual(
-            judge.count_restarts(events("started 1", "migrated 1", "stopped")), {}
-        )
+        self.assertEqual(judge.count_restarts(events("started 1", "migrated 1", "stopped")), {})
 
     def test_status_is_compared_with_the_active_instances(self) -> None:
         for attributes, active, expected in (
@@ -220,10 +148,7 @@ class Judge(unittest.TestCase):
             )
             instances = [Instance.parse(word) for word in active.split()]
             with self.subTest(attributes=attributes, active=active):
-                self.assertEqual(
-                    judge.find_misreported(status, {"renamed": "app"}, instances),
-                    expected,
-                )
+                self.assertEqual(judge.find_misreported(status, {"renamed": "app"}, instances), expected)
 
 
 if __name__ == "__main__":

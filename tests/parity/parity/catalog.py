@@ -30,9 +30,7 @@ from .scenario import (
 
 
 def commands(name: str, *lines: str) -> Scenario:
-    return named(
-        f"pcs/{name}", Configure((APP, OTHER)), *(Run(f"pcs {line}") for line in lines)
-    )
+    return named(f"pcs/{name}", Configure((APP, OTHER)), *(Run(f"pcs {line}") for line in lines))
 
 
 def prefers(resource: str, node: str, more: str = "") -> str:
@@ -42,10 +40,7 @@ def prefers(resource: str, node: str, more: str = "") -> str:
 APP = Primitive("app", "service=app")
 OTHER = Primitive("other", "service=other")
 BY_ID = Primitive("app", "service=app lookup=id")
-ROLE_MONITORS = (
-    "monitor interval=1s role=Promoted",
-    "monitor interval=2s role=Unpromoted",
-)
+ROLE_MONITORS = ("monitor interval=1s role=Promoted", "monitor interval=2s role=Unpromoted")
 VIP = Primitive(
     "vip",
     f"ip={VIRTUAL_IP} cidr_netmask=24 nic=ring0",
@@ -69,17 +64,10 @@ NAMED = (
         Run("pcs resource update vip iflabel=internal_api"),
         Run("pcs resource update vip iflabel=api"),
     ),
-    named(
-        "old-definition",
-        Configure((Primitive("app", "service=app version=1"),)),
-        *UPGRADE_BY_HAND,
-    ),
+    named("old-definition", Configure((Primitive("app", "service=app version=1"),)), *UPGRADE_BY_HAND),
     named(
         "old-definition-without-fencing",
-        Configure(
-            (Primitive("app", "service=app version=1"),),
-            properties="stonith-enabled=false",
-        ),
+        Configure((Primitive("app", "service=app version=1"),), properties="stonith-enabled=false"),
         *UPGRADE_BY_HAND,
     ),
     named(
@@ -91,13 +79,7 @@ NAMED = (
     named(
         "swap-parameters",
         Configure((APP, OTHER), (prefers("other", SPARE),)),
-        Hold(
-            "stop",
-            Configure(
-                (replace(APP, id="other"), replace(OTHER, id="app")),
-                (prefers("other", SPARE),),
-            ),
-        ),
+        Hold("stop", Configure((replace(APP, id="other"), replace(OTHER, id="app")), (prefers("other", SPARE),))),
         Sleep(3),
     ),
     named(
@@ -112,10 +94,7 @@ NAMED = (
         Configure((APP,), (prefers("app", HOME, "resource-discovery=exclusive"),)),
         Hold(
             "stop",
-            Configure(
-                (replace(APP, id="renamed"),),
-                (prefers("renamed", SPARE, "resource-discovery=exclusive"),),
-            ),
+            Configure((replace(APP, id="renamed"),), (prefers("renamed", SPARE, "resource-discovery=exclusive"),)),
         ),
         Sleep(3),
     ),
@@ -123,9 +102,7 @@ NAMED = (
         "rename-in-node-maintenance",
         Configure((BY_ID,)),
         Run(f"pcs node maintenance {HOME}"),
-        Run(
-            """cibadmin -Q -o resources | sed 's/id="app"/id="renamed"/' | cibadmin -R -o resources -p"""
-        ),
+        Run("""cibadmin -Q -o resources | sed 's/id="app"/id="renamed"/' | cibadmin -R -o resources -p"""),
         Run(f"pcs node unmaintenance {HOME}"),
     ),
     named(
@@ -139,10 +116,7 @@ NAMED = (
     ),
     named(
         "ignored-stop-by-default",
-        Configure(
-            (replace(APP, operations=("monitor interval=1s", "stop")),),
-            op_defaults="on-fail=ignore",
-        ),
+        Configure((replace(APP, operations=("monitor interval=1s", "stop")),), op_defaults="on-fail=ignore"),
         Fault("stop", "1"),
         Run(f"pcs resource ban app {HOME}"),
     ),
@@ -157,16 +131,8 @@ NAMED = (
     named(
         "clone-max-on-primitive",
         Configure(
-            (
-                Clone(
-                    replace(APP, meta="clone-max=2", operations=ROLE_MONITORS),
-                    "promotable=true",
-                ),
-                OTHER,
-            ),
-            (
-                "rsc_order first=app-clone first-action=promote then=other then-action=start",
-            ),
+            (Clone(replace(APP, meta="clone-max=2", operations=ROLE_MONITORS), "promotable=true"), OTHER),
+            ("rsc_order first=app-clone first-action=promote then=other then-action=start",),
         ),
         max_active=3,
     ),
@@ -176,9 +142,7 @@ NAMED = (
         Configure((Clone(APP),)),
         max_active=3,
     ),
-    named(
-        "container-attribute", Configure((OTHER, replace(APP, meta="container=other")))
-    ),
+    named("container-attribute", Configure((OTHER, replace(APP, meta="container=other")))),
     named(
         "refresh-where-agent-is-missing",
         RemoveAgent(),
@@ -196,45 +160,18 @@ NAMED = (
     ),
     named(
         "power-cut",
-        Configure(
-            (Clone(replace(APP, operations=ROLE_MONITORS), "promotable=true"), OTHER)
-        ),
+        Configure((Clone(replace(APP, operations=ROLE_MONITORS), "promotable=true"), OTHER)),
         CutPower(),
         max_active=3,
     ),
     named("node-shutdown", Configure((APP, OTHER)), StopNode()),
-    commands(
-        "move",
-        "resource defaults update resource-stickiness=1000",
-        f"resource move app {ADMIN}",
-    ),
-    commands(
-        "meta",
-        "resource meta app target-role=Stopped",
-        "resource meta app target-role=",
-    ),
-    commands(
-        "op",
-        "resource op add app monitor interval=3s OCF_CHECK_LEVEL=10",
-        "resource op remove app-op-0",
-    ),
+    commands("move", "resource defaults update resource-stickiness=1000", f"resource move app {ADMIN}"),
+    commands("meta", "resource meta app target-role=Stopped", "resource meta app target-role="),
+    commands("op", "resource op add app monitor interval=3s OCF_CHECK_LEVEL=10", "resource op remove app-op-0"),
     commands("safe-disable", "resource safe-disable app"),
-    commands(
-        "order",
-        "constraint order other then app",
-        "resource disable other",
-        "constraint order remove app",
-    ),
-    commands(
-        "ticket",
-        "constraint ticket add site app loss-policy=stop",
-        "constraint ticket remove site app",
-    ),
-    commands(
-        "attribute",
-        "constraint location app rule score=1000 rack eq a",
-        f"node attribute {ADMIN} rack=a",
-    ),
+    commands("order", "constraint order other then app", "resource disable other", "constraint order remove app"),
+    commands("ticket", "constraint ticket add site app loss-policy=stop", "constraint ticket remove site app"),
+    commands("attribute", "constraint location app rule score=1000 rack eq a", f"node attribute {ADMIN} rack=a"),
     commands(
         "utilization",
         f"node utilization {ADMIN} cpu=1",
@@ -276,16 +213,8 @@ DELIBERATE = (
         (Harm.RESTARTED,),
         ("swap-parameters", "rename-with-exclusive-discovery"),
     ),
-    Difference(
-        "defaults does not affect stops",
-        (Harm.FENCED, Harm.LEFT_DOWN),
-        ("ignored-stop-by-default",),
-    ),
-    Difference(
-        "Pacemaker starts the service a second time",
-        (Harm.LEFT_DOWN,),
-        ("rename-in-node-maintenance",),
-    ),
+    Difference("defaults does not affect stops", (Harm.FENCED, Harm.LEFT_DOWN), ("ignored-stop-by-default",)),
+    Difference("Pacemaker starts the service a second time", (Harm.LEFT_DOWN,), ("rename-in-node-maintenance",)),
     Difference(
         "When a parameter is corrected, Rota retries a failed start at once",
         (Harm.RESTARTED,),
@@ -300,9 +229,5 @@ DELIBERATE = (
 
 
 def all_scenarios() -> list[Scenario]:
-    generated = [
-        generate.build(case, kind)
-        for kind, cases in generate.cases_by_kind().items()
-        for case in cases
-    ]
+    generated = [generate.build(case, kind) for kind, cases in generate.cases_by_kind().items() for case in cases]
     return [*NAMED, *node_kinds.scenarios(), *generated]

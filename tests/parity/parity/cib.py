@@ -8,29 +8,16 @@ from .scenario import GATEWAY, HOME, NODES, Clone, Configure, Group, Primitive, 
 def render(baseline: str, step: Configure) -> str:
     """Adds the step to a cluster's baseline configuration."""
     root = fromstring(baseline)
-    section(root, "resources").extend(
-        [resource_element(resource) for resource in step.resources]
-    )
+    section(root, "resources").extend([resource_element(resource) for resource in step.resources])
     for number, constraint in enumerate(step.constraints):
         tag, _, words = constraint.partition(" ")
-        SubElement(
-            section(root, "constraints"),
-            tag,
-            parse_pairs(words),
-            id=f"constraint-{number}",
-        )
-    add_pairs(
-        section(section(root, "crm_config"), "cluster_property_set"), step.properties
-    )
-    add_pairs(
-        section(section(root, "op_defaults"), "meta_attributes"), step.op_defaults
-    )
+        SubElement(section(root, "constraints"), tag, parse_pairs(words), id=f"constraint-{number}")
+    add_pairs(section(section(root, "crm_config"), "cluster_property_set"), step.properties)
+    add_pairs(section(section(root, "op_defaults"), "meta_attributes"), step.op_defaults)
     return tostring(root, "unicode")
 
 
-def make_baseline(
-    initial: str, devices: list[Primitive], carrier: Primitive | None, properties: str
-) -> str:
+def make_baseline(initial: str, devices: list[Primitive], carrier: Primitive | None, properties: str) -> str:
     """Adds fencing to a new cluster's configuration, and scores that leave no placement to a tie-break.
 
     `carrier` is the resource that makes HOME a remote or guest node.
@@ -39,49 +26,29 @@ def make_baseline(
     root[:] = [child for child in root if not child.tag.endswith("_defaults")]
     add_set(section(root, "op_defaults"), "meta_attributes", "timeout=60s")
     if root.find("crm_config/cluster_property_set") is None:
-        SubElement(
-            section(root, "crm_config"),
-            "cluster_property_set",
-            id="cib-bootstrap-options",
-        )
+        SubElement(section(root, "crm_config"), "cluster_property_set", id="cib-bootstrap-options")
     locations = []
     services = f"!^(fence-|{HOME}$|{carrier.id}$)" if carrier else "!^fence-"
     if carrier:
         SubElement(section(root, "nodes"), "node", id=HOME, uname=HOME, type="remote")
         locations.append(f"id=carrier node={GATEWAY} rsc={carrier.id} score=100")
-        locations.append(
-            f"id=reserved node={GATEWAY} rsc-pattern={services} score=-INFINITY resource-discovery=never"
-        )
+        locations.append(f"id=reserved node={GATEWAY} rsc-pattern={services} score=-INFINITY resource-discovery=never")
     for node in section(root, "nodes"):
         if (name := node.attrib["uname"]) in NODES:
             score = 100 * (1 + NODES.index(name))
-            add_set(
-                node,
-                "instance_attributes",
-                f"master-app={score} master-renamed={score}",
-            )
-            locations.append(
-                f"id=service-{name} node={name} rsc-pattern={services} score={score}"
-            )
-            locations.append(
-                f"id=device-{name} node={name} rsc-pattern=^fence- score={1000 - score}"
-            )
-    section(root, "constraints").extend(
-        [Element("rsc_location", parse_pairs(words)) for words in locations]
-    )
+            add_set(node, "instance_attributes", f"master-app={score} master-renamed={score}")
+            locations.append(f"id=service-{name} node={name} rsc-pattern={services} score={score}")
+            locations.append(f"id=device-{name} node={name} rsc-pattern=^fence- score={1000 - score}")
+    section(root, "constraints").extend([Element("rsc_location", parse_pairs(words)) for words in locations])
     resources = (*devices, carrier) if carrier else tuple(devices)
-    return render(
-        tostring(root, "unicode"), Configure(resources, properties=properties)
-    )
+    return render(tostring(root, "unicode"), Configure(resources, properties=properties))
 
 
 def resource_element(resource: Resource) -> Element:
     match resource:
         case Primitive():
             standard, *provider, kind = resource.agent.split(":")
-            element = Element(
-                "primitive", {"id": resource.id, "class": standard, "type": kind}
-            )
+            element = Element("primitive", {"id": resource.id, "class": standard, "type": kind})
             if provider:
                 element.set("provider", provider[0])
             add_set(element, "instance_attributes", resource.params)
@@ -116,6 +83,4 @@ def add_set(parent: Element, tag: str, words: str) -> None:
 
 def add_pairs(parent: Element, words: str) -> None:
     for name, value in parse_pairs(words).items():
-        SubElement(
-            parent, "nvpair", id=f"{parent.attrib['id']}-{name}", name=name, value=value
-        )
+        SubElement(parent, "nvpair", id=f"{parent.attrib['id']}-{name}", name=name, value=value)

@@ -16,9 +16,7 @@ from .services import CONTROL, EVENTS, SHARED, STATE
 
 AGENT_PATH = "/usr/lib/ocf/resource.d/parity/recorder"
 UNIT_PATH = "/etc/systemd/system/recorder.service"
-INSTALL_AGENT = (
-    f"install -D {SHARED}/agent {AGENT_PATH}; cp {SHARED}/recorder.service {UNIT_PATH}"
-)
+INSTALL_AGENT = f"install -D {SHARED}/agent {AGENT_PATH}; cp {SHARED}/recorder.service {UNIT_PATH}"
 POLL_S = 0.3
 #: How long a monitor with an interval of 1 or 2 s may take to run.
 MONITOR_S = 4
@@ -38,9 +36,7 @@ class LabError(RuntimeError):
     """The scenario could not be run, so it has no outcome."""
 
 
-def poll(
-    condition: Callable[[], object], limit_s: float, every_s: float = POLL_S
-) -> bool:
+def poll(condition: Callable[[], object], limit_s: float, every_s: float = POLL_S) -> bool:
     deadline = time.monotonic() + limit_s
     while not condition():
         if time.monotonic() > deadline:
@@ -49,9 +45,7 @@ def poll(
     return True
 
 
-def require(
-    what: str, condition: Callable[[], object], every_s: float = POLL_S
-) -> None:
+def require(what: str, condition: Callable[[], object], every_s: float = POLL_S) -> None:
     if not poll(condition, 120, every_s):
         raise LabError(f"timed out waiting for {what}")
 
@@ -68,9 +62,7 @@ class Cluster(ABC):
     def __init__(self, kind: Kind) -> None:
         self.kind = kind
         self.hosts = NODES if kind == Kind.MEMBER else (*NODES, GATEWAY)
-        self.voters = [
-            node for node in self.hosts if kind == Kind.MEMBER or node != HOME
-        ]
+        self.voters = [node for node in self.hosts if kind == Kind.MEMBER or node != HOME]
         services.mount()
         self.share_programs()
         self.lab = lab.Lab(lab.built()[1], "systemd", hosts=len(self.hosts))
@@ -100,35 +92,21 @@ class Cluster(ABC):
     def is_idle(self) -> bool:
         """Whether the DC has no transition in progress or due."""
 
-    def spawn(
-        self, command: str, node: str = ADMIN, limit_s: int = 120
-    ) -> "subprocess.Popen[str]":
+    def spawn(self, command: str, node: str = ADMIN, limit_s: int = 120) -> "subprocess.Popen[str]":
         line = f"PATH={SHARED}/tools:$PATH exec timeout -k 1 {limit_s} sh -ec {shlex.quote(command)}"
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         child: subprocess.Popen[str] = self.lab.start(node, line, text=True, **pipes)
         return child
 
-    def run(
-        self,
-        command: str,
-        node: str = ADMIN,
-        stdin: str = "",
-        check: bool = True,
-        limit_s: int = 120,
-    ) -> str:
+    def run(self, command: str, node: str = ADMIN, stdin: str = "", check: bool = True, limit_s: int = 120) -> str:
         child = self.spawn(command, node, limit_s)
         output, errors = child.communicate(stdin)
         if check and child.returncode != 0:
-            raise LabError(
-                f"'{command}' failed on {node} with exit code {child.returncode}: {output}{errors}"
-            )
+            raise LabError(f"'{command}' failed on {node} with exit code {child.returncode}: {output}{errors}")
         return output
 
     def status(self) -> Element:
-        return fromstring(
-            self.run("crm_mon --inactive --output-as=xml", check=False)
-            or "<unavailable/>"
-        )
+        return fromstring(self.run("crm_mon --inactive --output-as=xml", check=False) or "<unavailable/>")
 
     def configuration(self) -> str:
         return self.run("cibadmin --query --scope configuration")
@@ -154,27 +132,15 @@ class Cluster(ABC):
     def form(self) -> None:
         for node in self.hosts:
             self.prepare_host(node)
-            self.run(
-                f"{INSTALL_AGENT}; cp {SHARED}/machine $(dirname {AGENT_PATH})", node
-            )
+            self.run(f"{INSTALL_AGENT}; cp {SHARED}/machine $(dirname {AGENT_PATH})", node)
         for node in self.voters:
             self.join(node)
         self.wait_for_members()
         agent, _, options = self.fence_agent.partition(" ")
         hosts = [node for node in self.hosts if not self.is_guest(node)]
-        params = {
-            node: f"ip={bmc_address(node)} pcmk_host_list={node} {stacks.BMC} {options}"
-            for node in hosts
-        }
-        devices = [
-            Primitive(
-                f"fence-{node}", params[node], operations=(), agent=f"stonith:{agent}"
-            )
-            for node in hosts
-        ]
-        self.baseline = cib.make_baseline(
-            self.configuration(), devices, CARRIERS.get(self.kind), self.properties
-        )
+        params = {node: f"ip={bmc_address(node)} pcmk_host_list={node} {stacks.BMC} {options}" for node in hosts}
+        devices = [Primitive(f"fence-{node}", params[node], operations=(), agent=f"stonith:{agent}") for node in hosts]
+        self.baseline = cib.make_baseline(self.configuration(), devices, CARRIERS.get(self.kind), self.properties)
         if self.kind != Kind.MEMBER:
             self.join_remote()
             self.wait_for_members()
@@ -184,52 +150,29 @@ class Cluster(ABC):
         services.remove(f"state/*@{node}")
         self.started.discard(node)
         self.lab.power_on(node)
-        require(
-            f"{node} to boot",
-            lambda: self.run("ls /run/dbus/system_bus_socket", node, check=False),
-            1,
-        )
+        require(f"{node} to boot", lambda: self.run("ls /run/dbus/system_bus_socket", node, check=False), 1)
         store, mount_point = f"{SHARED}/store/{node}", f"/var/lib/{self.name}"
         lock = f"{SHARED}/power/{node}"
         prepare = f"mkdir -p {store} {mount_point} /run/resource-agents; mount --bind {store} {mount_point}"
-        self.run(
-            f"{prepare}; setsid flock --no-fork {lock} sleep infinity </dev/null >/dev/null 2>&1 &",
-            node,
-        )
+        self.run(f"{prepare}; setsid flock --no-fork {lock} sleep infinity </dev/null >/dev/null 2>&1 &", node)
         if self.is_guest(node):
-            unit = GUEST_UNIT.format(
-                prepare=f"rm -f {STATE}/*@{node}; {prepare}",
-                lock=lock,
-                unit=self.remote_unit,
-            )
-            self.run(
-                "cat >/etc/systemd/system/guest.service; systemctl enable guest",
-                node,
-                unit,
-            )
+            unit = GUEST_UNIT.format(prepare=f"rm -f {STATE}/*@{node}; {prepare}", lock=lock, unit=self.remote_unit)
+            self.run("cat >/etc/systemd/system/guest.service; systemctl enable guest", node, unit)
         require(f"the power lock of {node}", lambda: services.has_power(node))
 
     def units_of(self, node: str) -> str:
         return self.units if node in self.voters else self.remote_unit
 
     def run_on_voters(self, command: str) -> None:
-        for child in [
-            self.spawn(command, node)
-            for node in self.voters
-            if services.has_power(node)
-        ]:
+        for child in [self.spawn(command, node) for node in self.voters if services.has_power(node)]:
             output = "".join(child.communicate())
             if child.returncode != 0:
-                raise LabError(
-                    f"'{command}' failed with exit code {child.returncode}: {output}"
-                )
+                raise LabError(f"'{command}' failed with exit code {child.returncode}: {output}")
 
     def start_voters(self) -> None:
         self.run_on_voters(f"systemctl start {self.units}")
         self.started.update(self.voters)
-        require(
-            "the members to join", lambda: self.shown_members() >= set(self.voters), 1
-        )
+        require("the members to join", lambda: self.shown_members() >= set(self.voters), 1)
         poll(lambda: HOME in self.shown_members(), 15, 1)
 
     def stop_voters(self) -> None:
@@ -245,23 +188,15 @@ class Cluster(ABC):
         self.started.add(node)
 
     def stop_node(self, node: str) -> None:
-        self.run(
-            f"systemctl stop {self.units_of(node)}", node, check=node in self.voters
-        )
+        self.run(f"systemctl stop {self.units_of(node)}", node, check=node in self.voters)
         self.started.remove(node)
 
     def shown_members(self) -> set[str]:
-        online = self.status().iterfind(
-            "nodes/node[@online='true'][@pending='false'][@unclean='false']"
-        )
+        online = self.status().iterfind("nodes/node[@online='true'][@pending='false'][@unclean='false']")
         return {node.attrib["name"] for node in online}
 
     def wait_for_members(self) -> None:
-        require(
-            f"the membership {sorted(self.started)}",
-            lambda: self.shown_members() == self.started,
-            1,
-        )
+        require(f"the membership {sorted(self.started)}", lambda: self.shown_members() == self.started, 1)
 
     def has_noticed_losses(self) -> bool:
         return self.members() == self.started or self.shown_members() <= self.members()
@@ -275,10 +210,7 @@ class Cluster(ABC):
     def set_bmc_blocked(self, blocked: bool) -> None:
         if blocked != self.bmc_blocked:
             for node in self.members() - {HOME}:
-                self.run(
-                    f"ip route {'add' if blocked else 'del'} blackhole {bmc_address(HOME)}",
-                    node,
-                )
+                self.run(f"ip route {'add' if blocked else 'del'} blackhole {bmc_address(HOME)}", node)
             self.bmc_blocked = blocked
 
     def settle(self, samples: int = 2) -> bool:
@@ -287,21 +219,12 @@ class Cluster(ABC):
         previous, idle_samples = (EVENTS.stat().st_size, self.members()), 0
         while idle_samples < samples:
             quiet_s = time.monotonic() - active_at
-            if (
-                quiet_s > STALL_S
-                or time.monotonic() - began > SETTLE_S
-                or ADMIN not in self.members()
-            ):
+            if quiet_s > STALL_S or time.monotonic() - began > SETTLE_S or ADMIN not in self.members():
                 return False
             time.sleep(POLL_S if quiet_s < 3 or idle_samples else 1)
             busy = services.is_locked("busy")
             monitor_due = quiet_s < MONITOR_S and services.has_pending_monitor_fault()
-            idle = (
-                not busy
-                and not monitor_due
-                and EVENTS.stat().st_size == previous[0]
-                and self.is_idle()
-            )
+            idle = not busy and not monitor_due and EVENTS.stat().st_size == previous[0] and self.is_idle()
             current = (EVENTS.stat().st_size, self.members())
             if busy or current != previous:
                 previous, active_at, idle = current, time.monotonic(), False
@@ -320,11 +243,7 @@ class Cluster(ABC):
         if absent := set(self.hosts) - self.started - set(offline):
             for node in sorted(absent):
                 self.start_node(node)
-            require(
-                "the members to join",
-                lambda: self.shown_members() >= self.started & set(self.voters),
-                1,
-            )
+            require("the members to join", lambda: self.shown_members() >= self.started & set(self.voters), 1)
         if HOME not in self.shown_members():
             # Pacemaker retries a failed connection only after a cleanup.
             self.settle(samples=1)
@@ -337,17 +256,11 @@ class Cluster(ABC):
             self.settle(samples=1)
         self.replace_configuration(self.baseline)
         self.settle(samples=1)
-        for node in {
-            instance.node
-            for instance in services.instances()
-            if instance.service != MACHINE
-        }:
+        for node in {instance.node for instance in services.instances() if instance.service != MACHINE}:
             self.run("systemctl stop recorder", node)
         for path in set(STATE.iterdir()) - set(STATE.glob(f"{MACHINE}@*")):
             path.unlink(missing_ok=True)
-        history = fromstring(self.run("cibadmin --query --scope status")).iter(
-            "lrm_resource"
-        )
+        history = fromstring(self.run("cibadmin --query --scope status")).iter("lrm_resource")
         if not (all(map(is_in_baseline, history)) and self.is_clean()):
             self.run("crm_resource --refresh")
         for node in self.started & set(offline):
@@ -355,17 +268,13 @@ class Cluster(ABC):
             self.stop_node(node)
             self.wait_for_members()
         if not (self.settle(samples=1) and poll(self.is_clean, 5, 1)):
-            raise LabError(
-                f"failed to reset the cluster:\n{self.run('crm_mon -1rf', check=False)}"
-            )
+            raise LabError(f"failed to reset the cluster:\n{self.run('crm_mon -1rf', check=False)}")
         services.remove("control/*", "monitors/*")
         EVENTS.write_text("")
 
     def is_clean(self) -> bool:
         status = self.status()
-        usable = status.iterfind(
-            "nodes/node[@online='true'][@standby='false'][@maintenance='false']"
-        )
+        usable = status.iterfind("nodes/node[@online='true'][@standby='false'][@maintenance='false']")
         return (
             {node.get("name") for node in usable} == self.started == self.members()
             and all(map(is_in_baseline, status.iterfind("resources//resource")))
@@ -375,10 +284,7 @@ class Cluster(ABC):
 
 
 def is_in_baseline(resource: Element) -> bool:
-    return resource.attrib["id"].startswith("fence-") or resource.attrib["id"] in (
-        HOME,
-        MACHINE,
-    )
+    return resource.attrib["id"].startswith("fence-") or resource.attrib["id"] in (HOME, MACHINE)
 
 
 def address(node: str) -> str:

@@ -33,20 +33,11 @@ class Execution:
             self.position = position
             services.note(str(step))
             self.perform(step)
-            if isinstance(step, steps.Observe) and not (
-                self.cluster.is_operable() or self.cluster.is_stopped()
-            ):
+            if isinstance(step, steps.Observe) and not (self.cluster.is_operable() or self.cluster.is_stopped()):
                 break
-        events = [
-            event
-            for number, event in enumerate(services.events())
-            if number not in self.manual_events
-        ]
+        events = [event for number, event in enumerate(services.events()) if number not in self.manual_events]
         return Outcome(
-            tuple(self.checkpoints),
-            judge.count_restarts(events),
-            judge.find_peaks(events),
-            self.failed_steps,
+            tuple(self.checkpoints), judge.count_restarts(events), judge.find_peaks(events), self.failed_steps
         )
 
     def perform(self, step: steps.Step) -> None:
@@ -60,16 +51,11 @@ class Execution:
             case steps.Procedure():
                 self.carry_out(step)
             case steps.Fault(operation, effect, service):
-                (CONTROL / f"fault.{service}.{operation}.{HOME}").write_text(
-                    f"{effect}\n"
-                )
+                (CONTROL / f"fault.{service}.{operation}.{HOME}").write_text(f"{effect}\n")
             case steps.Hold(operation, trigger, service):
                 (CONTROL / f"hold.{service}.{operation}").touch()
                 self.perform(trigger)
-                require(
-                    f"the {operation} of {service}",
-                    lambda: any(one.kind == "held" for one in services.events()),
-                )
+                require(f"the {operation} of {service}", lambda: any(one.kind == "held" for one in services.events()))
                 # Lets the transition's other actions begin.
                 time.sleep(1)
             case steps.StartByHand(service):
@@ -88,21 +74,13 @@ class Execution:
             case steps.StartNode(node):
                 self.cluster.start_node(node)
                 self.powered_off.discard(node)
-                poll(
-                    lambda: node in self.cluster.shown_members(),
-                    30 if node in self.cluster.voters else 3,
-                    1,
-                )
+                poll(lambda: node in self.cluster.shown_members(), 30 if node in self.cluster.voters else 3, 1)
             case steps.Disturb(command, seconds):
-                self.cluster.run(
-                    command.format(unit=self.cluster.units_of(HOME)), HOME, check=False
-                )
+                self.cluster.run(command.format(unit=self.cluster.units_of(HOME)), HOME, check=False)
                 poll(lambda: not services.has_power(HOME), seconds)
             case steps.CutPower(with_bmc, node):
                 self.cluster.set_bmc_blocked(with_bmc)
-                for host in [node] + [HOME] * (
-                    Instance(MACHINE, node) in services.instances()
-                ):
+                for host in [node] + [HOME] * (Instance(MACHINE, node) in services.instances()):
                     self.powered_off.add(host)
                     self.cluster.lab.power_off(host)
             case steps.Sleep(seconds):
@@ -123,13 +101,7 @@ class Execution:
         before = self.cluster.configuration() if step.waits and is_holding() else None
         child = self.cluster.spawn(step.command, limit_s=COMMAND_S)
         if before:
-            poll(
-                lambda: (
-                    child.poll() is not None or self.cluster.configuration() != before
-                ),
-                15,
-                1,
-            )
+            poll(lambda: child.poll() is not None or self.cluster.configuration() != before, 15, 1)
             release_hold()
         services.note("".join(child.communicate()))
         if child.returncode != 0:
@@ -140,27 +112,15 @@ class Execution:
 
     def read_services(self, configuration: str) -> None:
         for primitive in fromstring(configuration).iter("primitive"):
-            name, service = (
-                primitive.attrib["id"],
-                primitive.find("instance_attributes/nvpair[@name='service']"),
-            )
+            name, service = (primitive.attrib["id"], primitive.find("instance_attributes/nvpair[@name='service']"))
             if primitive.get("class") == "systemd":
                 self.service_ids[name], self.uses_systemd = "app", True
             elif primitive.get("class") == "ocf" and name != HOME:
-                self.service_ids[name] = (
-                    name if service is None else service.attrib["value"]
-                )
+                self.service_ids[name] = name if service is None else service.attrib["value"]
 
     def start_by_hand(self, service: str) -> None:
-        occupied = {
-            instance.node
-            for instance in services.instances()
-            if instance.service == service
-        }
-        node, first = (
-            min(self.cluster.members() - occupied - {GATEWAY}, default=ADMIN),
-            len(services.events()),
-        )
+        occupied = {instance.node for instance in services.instances() if instance.service == service}
+        node, first = (min(self.cluster.members() - occupied - {GATEWAY}, default=ADMIN), len(services.events()))
         if self.uses_systemd:
             self.cluster.run("systemctl start recorder", node, check=False)
             self.manual_events.update(range(first, len(services.events())))
@@ -168,27 +128,16 @@ class Execution:
             (STATE / f"{service}@{node}").touch()
 
     def kill(self, step: steps.Kill) -> None:
-        nodes = [
-            instance.node
-            for instance in services.instances()
-            if instance.service == step.service
-        ]
+        nodes = [instance.node for instance in services.instances() if instance.service == step.service]
         if not nodes:
             return
         node, first = max(nodes), len(services.events())
-        services.remove(
-            f"state/{step.service}@*{node}", f"control/broken.{step.service}.{node}"
-        )
+        services.remove(f"state/{step.service}@*{node}", f"control/broken.{step.service}.{node}")
         if self.uses_systemd:
             self.cluster.run("systemctl kill --signal=KILL recorder", node)
             time.sleep(MONITOR_S)
         elif step.monitored:
-            poll(
-                lambda: any(
-                    one[:2] == (node, step.service) for one in services.events()[first:]
-                ),
-                MONITOR_S,
-            )
+            poll(lambda: any(one[:2] == (node, step.service) for one in services.events()[first:]), MONITOR_S)
 
     def repair(self) -> None:
         was_broken = any(CONTROL.glob("broken.*"))
@@ -205,9 +154,7 @@ class Execution:
             release_hold()
             stuck = not cluster.settle()
             if not stuck and cluster.is_operable() and not cluster.has_noticed_losses():
-                stuck = not (
-                    poll(cluster.has_noticed_losses, 20, 1) and cluster.settle()
-                )
+                stuck = not (poll(cluster.has_noticed_losses, 20, 1) and cluster.settle())
         misreported = self.find_misreported()
         if misreported and settle and not stuck:
             # The status may lag by a monitor's interval.
@@ -217,35 +164,20 @@ class Execution:
         if cluster.is_operable() and (stuck or misreported):
             services.note(cluster.run("crm_mon -1rf", check=False))
         expected_on = (cluster.started | self.stopped_nodes) - self.powered_off
-        fenced = " ".join(
-            sorted(node for node in expected_on if not services.has_power(node))
-        )
-        active, stuck = (
-            " ".join(map(str, self.active_instances())),
-            stuck and cluster.is_operable(),
-        )
-        self.checkpoints.append(
-            Checkpoint(
-                active, fenced, " ".join(misreported), stuck, cluster.is_stopped()
-            )
-        )
+        fenced = " ".join(sorted(node for node in expected_on if not services.has_power(node)))
+        active, stuck = (" ".join(map(str, self.active_instances())), stuck and cluster.is_operable())
+        self.checkpoints.append(Checkpoint(active, fenced, " ".join(misreported), stuck, cluster.is_stopped()))
         services.note(f"{len(self.checkpoints)}: {self.checkpoints[-1]}")
 
     def active_instances(self) -> list[Instance]:
         nodes = sorted(self.cluster.members()) if "vip" in self.service_ids else []
-        holders = [
-            node
-            for node in nodes
-            if self.cluster.run(f"ip address show to {VIRTUAL_IP}", node)
-        ]
+        holders = [node for node in nodes if self.cluster.run(f"ip address show to {VIRTUAL_IP}", node)]
         return services.instances() + [Instance("vip", node) for node in holders]
 
     def find_misreported(self) -> list[str]:
         if not self.cluster.is_operable():
             return []
-        return judge.find_misreported(
-            self.cluster.status(), self.service_ids, self.active_instances()
-        )
+        return judge.find_misreported(self.cluster.status(), self.service_ids, self.active_instances())
 
 
 def is_holding() -> bool:

@@ -36,21 +36,14 @@ class Difference(NamedTuple):
     patterns: tuple[str, ...]
 
     def covers(self, scenario: Scenario, finding: Finding) -> bool:
-        return finding.harm in self.harms and any(
-            fnmatchcase(scenario.name, pattern) for pattern in self.patterns
-        )
+        return finding.harm in self.harms and any(fnmatchcase(scenario.name, pattern) for pattern in self.patterns)
 
 
 def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[Finding]:
     for role, peak in rota.peaks.items():
         if peak > (scenario.max_active if role == "app" else 1):
-            yield Finding(
-                Harm.TOO_MANY,
-                f"{peak} of {role} (Pacemaker: {pacemaker.peaks.get(role, 1)})",
-            )
-    if scenario.forbids_fencing and (
-        MACHINE in rota.restarts or any(one.fenced for one in rota.checkpoints)
-    ):
+            yield Finding(Harm.TOO_MANY, f"{peak} of {role} (Pacemaker: {pacemaker.peaks.get(role, 1)})")
+    if scenario.forbids_fencing and (MACHINE in rota.restarts or any(one.fenced for one in rota.checkpoints)):
         yield Finding(Harm.FENCED, "a healthy node")
     shared = list(zip(rota.checkpoints, pacemaker.checkpoints, strict=False))
     for number, (ours, theirs) in enumerate(shared, 1):
@@ -61,20 +54,12 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
     # Totals are not comparable if Pacemaker lost its majority and so ran fewer steps.
     if len(rota.checkpoints) > len(pacemaker.checkpoints):
         return
-    fenced_more = set(pacemaker.checkpoints[-1].fenced.split()) - set(
-        rota.checkpoints[-1].fenced.split()
-    )
+    fenced_more = set(pacemaker.checkpoints[-1].fenced.split()) - set(rota.checkpoints[-1].fenced.split())
     for role, count in rota.restarts.items():
         # A restart is no worse than an outage or fencing.
-        had_outage = any(
-            count_roles(ours)[role] > count_roles(theirs)[role]
-            for ours, theirs in shared
-        )
+        had_outage = any(count_roles(ours)[role] > count_roles(theirs)[role] for ours, theirs in shared)
         if count > pacemaker.restarts.get(role, 0) and not (had_outage or fenced_more):
-            yield Finding(
-                Harm.RESTARTED,
-                f"{role} {count} times (Pacemaker: {pacemaker.restarts.get(role, 0)})",
-            )
+            yield Finding(Harm.RESTARTED, f"{role} {count} times (Pacemaker: {pacemaker.restarts.get(role, 0)})")
     for position in sorted(set(rota.failed_steps) - set(pacemaker.failed_steps)):
         yield Finding(Harm.COMMAND_FAILED, str(scenario.steps[position]))
 
@@ -83,28 +68,18 @@ def compare_checkpoints(rota: Checkpoint, pacemaker: Checkpoint) -> Iterator[Fin
     differences = {
         Harm.FENCED: set(rota.fenced.split()) - set(pacemaker.fenced.split()),
         Harm.LEFT_DOWN: set(count_roles(pacemaker) - count_roles(rota)),
-        Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker))
-        if rota.stopped
-        else set(),
+        Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker)) if rota.stopped else set(),
         # Where both are wrong, the scenario hides the truth, for example with a false exit code.
-        Harm.MISREPORTED: set(rota.misreported.split())
-        - set(pacemaker.misreported.split()),
+        Harm.MISREPORTED: set(rota.misreported.split()) - set(pacemaker.misreported.split()),
     }
-    yield from (
-        Finding(harm, ", ".join(sorted(names)))
-        for harm, names in differences.items()
-        if names
-    )
+    yield from (Finding(harm, ", ".join(sorted(names))) for harm, names in differences.items() if names)
     if rota.stuck and not pacemaker.stuck:
         yield Finding(Harm.STUCK, "the cluster")
 
 
 def count_roles(checkpoint: Checkpoint) -> Counter[str]:
     active = [Instance.parse(word) for word in checkpoint.active.split()]
-    return Counter(
-        [one.service for one in active]
-        + [f"{one.service}*" for one in active if one.promoted]
-    )
+    return Counter([one.service for one in active] + [f"{one.service}*" for one in active if one.promoted])
 
 
 def role_of(event: Event) -> str:
@@ -118,50 +93,29 @@ def count_restarts(events: list[Event]) -> dict[str, int]:
         role = role_of(event)
         if event.kind in ("stopped", "demoted"):
             interrupted[role] += 1
-        elif (
-            event.kind in ("started", "promoted") and interrupted[role] > restarts[role]
-        ):
+        elif event.kind in ("started", "promoted") and interrupted[role] > restarts[role]:
             restarts[role] += 1
     return dict(sorted(restarts.items()))
 
 
 def find_peaks(events: list[Event]) -> dict[str, int]:
-    activations = (
-        event for event in events if event.kind in ("started", "promoted", "migrated")
-    )
+    activations = (event for event in events if event.kind in ("started", "promoted", "migrated"))
     counts = sorted((role_of(event), int(event.details[0])) for event in activations)
     return {role: count for role, count in counts if count > 1}
 
 
-def find_misreported(
-    status: Element, service_ids: dict[str, str], active: list[Instance]
-) -> list[str]:
+def find_misreported(status: Element, service_ids: dict[str, str], active: list[Instance]) -> list[str]:
     """Compares crm_mon's XML with the active instances. It makes no claim about failed ones or unclean nodes."""
-    unclean = {
-        node.get("name") for node in status.iterfind("nodes/node[@unclean='true']")
-    }
+    unclean = {node.get("name") for node in status.iterfind("nodes/node[@unclean='true']")}
     shown, failed = set(), set()
     for resource in status.iterfind("resources//resource"):
         name = resource.attrib["id"].partition(":")[0]
         if name not in service_ids:
             continue
         for node in resource.iterfind("node"):
-            instance = Instance(
-                service_ids[name],
-                node.attrib["name"],
-                resource.get("role") in ("Promoted", "Master"),
-            )
+            instance = Instance(service_ids[name], node.attrib["name"], resource.get("role") in ("Promoted", "Master"))
             shown.add(instance)
-            if "true" in (
-                resource.get("failed"),
-                resource.get("failure_ignored"),
-            ) or resource.get("pending"):
+            if "true" in (resource.get("failed"), resource.get("failure_ignored")) or resource.get("pending"):
                 failed.add((instance.service, instance.node))
     wrong = shown ^ set(active)
-    return sorted(
-        {
-            service
-            for service, node, _ in wrong
-            if node not in unclean and (service, node) not in failed
-        }
-    )
+    return sorted({service for service, node, _ in wrong if node not in unclean and (service, node) not in failed})

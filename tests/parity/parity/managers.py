@@ -42,28 +42,15 @@ class Rota(Cluster):
     def share_programs(self) -> None:
         subprocess.run(["mount", "--bind", lab.built()[0], SHARED / "bin"], check=True)
         for names in [], ["pcs"]:
-            install = [
-                f"{SHARED}/bin/rota",
-                "compat",
-                "install",
-                f"{SHARED}/tools",
-                *names,
-            ]
+            install = [f"{SHARED}/bin/rota", "compat", "install", f"{SHARED}/tools", *names]
             subprocess.run(install, check=True, stdout=subprocess.DEVNULL)
 
     def join(self, node: str) -> None:
         unit = (SOURCE_DIR / "packaging/rotad.service").read_text()
         self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rotad /usr/sbin", node)
         self.run("cat >/etc/systemd/system/rotad.service", node, unit)
-        action = (
-            "init lab"
-            if node == ADMIN
-            else "join " + self.run("rota cluster token").split()[-1]
-        )
-        self.run(
-            f"rota cluster {action} --no-start --node {node} --link {address(node)}",
-            node,
-        )
+        action = "init lab" if node == ADMIN else "join " + self.run("rota cluster token").split()[-1]
+        self.run(f"rota cluster {action} --no-start --node {node} --link {address(node)}", node)
         self.start_node(node)
         self.wait_for_members()
         if node == ADMIN:
@@ -74,10 +61,7 @@ class Rota(Cluster):
         unit = (SOURCE_DIR / "packaging/rota-remoted.service").read_text()
         self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rota-remoted /usr/sbin", HOME)
         self.run("cat >/etc/systemd/system/rota-remoted.service", HOME, unit)
-        self.run(
-            self.run(f"rota cluster token --remote {HOME}").strip() + " --no-start",
-            HOME,
-        )
+        self.run(self.run(f"rota cluster token --remote {HOME}").strip() + " --no-start", HOME)
         self.start_node(HOME)
 
     def carry_out(self, procedure: Procedure) -> None:
@@ -89,9 +73,7 @@ class Rota(Cluster):
             case Procedure.START:
                 self.start_voters()
             case Procedure.BACKUP:
-                self.run(
-                    f"umask 077; echo a-passphrase >{SHARED}/passphrase; rota config backup {archive}"
-                )
+                self.run(f"umask 077; echo a-passphrase >{SHARED}/passphrase; rota config backup {archive}")
             case Procedure.RESTORE:
                 self.run(f"rota config restore {archive}")
             case Procedure.ROTATE_KEYS:
@@ -106,9 +88,7 @@ class Rota(Cluster):
                 assert_never(procedure)
 
     def is_idle(self) -> bool:
-        return self.run("rota wait --timeout 2; echo idle", check=False).endswith(
-            "idle\n"
-        )
+        return self.run("rota wait --timeout 2; echo idle", check=False).endswith("idle\n")
 
 
 class Pacemaker(Cluster):
@@ -124,10 +104,7 @@ class Pacemaker(Cluster):
         """The hosts inherit the machine's packages. pacemaker-remote conflicts with them, so it is unpacked."""
         if self.kind != Kind.MEMBER:
             package = Path(os.environ["ROTA_PACEMAKER_REMOTE"])
-            for name in (
-                "usr/sbin/pacemaker-remoted",
-                "lib/systemd/system/pacemaker_remote.service",
-            ):
+            for name in ("usr/sbin/pacemaker-remoted", "lib/systemd/system/pacemaker_remote.service"):
                 shutil.copy(package / name, SHARED / "bin")
 
     def join(self, node: str) -> None:
@@ -135,35 +112,21 @@ class Pacemaker(Cluster):
             f"node {{\nname: {name}\nnodeid: {number}\nring0_addr: {address(name)}\n}}\n"
             for number, name in enumerate(self.voters, 1)
         )
-        self.run(
-            "cat >/etc/corosync/corosync.conf",
-            node,
-            f"{COROSYNC}nodelist {{\n{nodes}}}\n",
-        )
+        self.run("cat >/etc/corosync/corosync.conf", node, f"{COROSYNC}nodelist {{\n{nodes}}}\n")
         self.run("echo PCMK_logfile=none >/etc/default/pacemaker", node)
-        self.run(
-            "cd /var/lib/pacemaker; install -d -o hacluster -g haclient . cib pengine cores",
-            node,
-        )
+        self.run("cd /var/lib/pacemaker; install -d -o hacluster -g haclient . cib pengine cores", node)
         self.start_node(node)
 
     def join_remote(self) -> None:
         self.replace_key()
-        self.run(
-            f"cd {SHARED}/bin; cp pacemaker-remoted /usr/sbin; cp *.service /etc/systemd/system",
-            HOME,
-        )
+        self.run(f"cd {SHARED}/bin; cp pacemaker-remoted /usr/sbin; cp *.service /etc/systemd/system", HOME)
         self.start_node(HOME)
         self.replace_configuration(self.baseline)
 
     def replace_key(self) -> None:
         key = os.urandom(128).hex()
         for node in self.hosts:
-            self.run(
-                "install -D -m 640 -o hacluster -g haclient /dev/stdin /etc/pacemaker/authkey",
-                node,
-                key,
-            )
+            self.run("install -D -m 640 -o hacluster -g haclient /dev/stdin /etc/pacemaker/authkey", node, key)
 
     def carry_out(self, procedure: Procedure) -> None:
         """The lab runs no pcsd, so this does on each host what pcsd would do."""
@@ -181,11 +144,7 @@ class Pacemaker(Cluster):
                 self.replace_key()
             case Procedure.REMOVE:
                 guest = f"meta {MACHINE} remote-node= remote-addr= --force"
-                self.run(
-                    f"pcs resource {guest}"
-                    if self.is_guest(HOME)
-                    else f"pcs resource delete {HOME}"
-                )
+                self.run(f"pcs resource {guest}" if self.is_guest(HOME) else f"pcs resource delete {HOME}")
             case Procedure.DESTROY:
                 self.carry_out(Procedure.STOP)
                 self.run_on_voters("pcs cluster destroy")
@@ -193,18 +152,12 @@ class Pacemaker(Cluster):
                 assert_never(procedure)
 
     def is_idle(self) -> bool:
-        state = (
-            self.query_controller(f"--status {self.dc}", "state")
-            if self.dc in self.members()
-            else ""
-        )
+        state = self.query_controller(f"--status {self.dc}", "state") if self.dc in self.members() else ""
         if state in ("", "S_NOT_DC"):
             self.dc = self.query_controller("--dc_lookup", "node_name")
         return state == "S_IDLE"
 
     def query_controller(self, option: str, attribute: str) -> str:
-        reply = self.run(
-            f"exec crmadmin {option} --output-as=xml", check=False, limit_s=5
-        )
+        reply = self.run(f"exec crmadmin {option} --output-as=xml", check=False, limit_s=5)
         found = fromstring(reply or "<unavailable/>").find(f"*[@{attribute}]")
         return "" if found is None else found.attrib[attribute]

@@ -43,27 +43,14 @@ def shared_steps(carrier: str) -> dict[str, tuple[Step, ...]]:
     """`carrier` is the connection resource or the virtual machine."""
     return {
         "cluster-restart": (Procedure.STOP, Procedure.START),
-        "cluster-restart-in-maintenance": in_maintenance_mode(
-            Procedure.STOP, Procedure.START
-        ),
-        "restore": (
-            Procedure.BACKUP,
-            *pcs(f"resource ban app {HOME}"),
-            Procedure.RESTORE,
-        ),
+        "cluster-restart-in-maintenance": in_maintenance_mode(Procedure.STOP, Procedure.START),
+        "restore": (Procedure.BACKUP, *pcs(f"resource ban app {HOME}"), Procedure.RESTORE),
         "key-rotation": (Procedure.ROTATE_KEYS, Kill()),
         "removal": (Procedure.REMOVE,),
         "destroy": (Procedure.DESTROY,),
-        "refresh": (
-            Run("crm_resource --refresh"),
-            Run(f"crm_resource --refresh --resource {carrier}"),
-        ),
+        "refresh": (Run("crm_resource --refresh"), Run(f"crm_resource --refresh --resource {carrier}")),
         "daemon-restart": (Disturb("systemctl restart {unit}"), Observe(), CLEANUP),
-        "daemon-crash": (
-            Disturb("systemctl kill --kill-who=main --signal=KILL {unit}"),
-            Observe(),
-            CLEANUP,
-        ),
+        "daemon-crash": (Disturb("systemctl kill --kill-who=main --signal=KILL {unit}"), Observe(), CLEANUP),
         "update-in-maintenance": in_maintenance_mode(*PACKAGE_UPDATE, CLEANUP),
         "host-shutdown": (Disturb("systemctl --no-block poweroff", 30), Sleep(3)),
         "power-cut": (CutPower(), Sleep(3)),
@@ -95,42 +82,21 @@ REMOTE_STEPS: dict[str, tuple[Step, ...]] = {
     "stop-after-members-in-maintenance": in_maintenance_mode(
         Procedure.STOP, StopNode(), Observe(), StartNode(), Procedure.START
     ),
-    "power-cut-while-cluster-is-stopped": (
-        Procedure.STOP,
-        CutPower(),
-        Procedure.START,
-        Sleep(DETECTION_S),
-    ),
-    "power-cut-in-maintenance": in_maintenance_mode(
-        CutPower(), Sleep(DETECTION_S), Observe()
-    ),
+    "power-cut-while-cluster-is-stopped": (Procedure.STOP, CutPower(), Procedure.START, Sleep(DETECTION_S)),
+    "power-cut-in-maintenance": in_maintenance_mode(CutPower(), Sleep(DETECTION_S), Observe()),
     "return-after-fencing": (*pcs(f"stonith fence {HOME}"), StartNode(), CLEANUP),
     "daemon-stop": (StopNode(), Observe(), StartNode(), CLEANUP),
     "isolation": (Disturb("ip link set ring0 down", 30),),
-    "short-interruption": (
-        Disturb("ip link set ring0 down; sleep 2; ip link set ring0 up", DETECTION_S),
-    ),
+    "short-interruption": (Disturb("ip link set ring0 down; sleep 2; ip link set ring0 up", DETECTION_S),),
 }
 #: pacemaker-remoted 2.1.5 exits without waiting for its resources to move, and is fenced. Later releases wait.
-GRACEFUL = (
-    "daemon-restart",
-    "daemon-stop",
-    "update-in-maintenance",
-    "update-in-node-maintenance",
-)
+GRACEFUL = ("daemon-restart", "daemon-stop", "update-in-maintenance", "update-in-node-maintenance")
 
 
 def scenarios() -> list[Scenario]:
-    steps = {
-        Kind.REMOTE: shared_steps(HOME) | REMOTE_STEPS,
-        Kind.GUEST: shared_steps(MACHINE),
-    }
+    steps = {Kind.REMOTE: shared_steps(HOME) | REMOTE_STEPS, Kind.GUEST: shared_steps(MACHINE)}
     return [
-        replace(
-            named(f"{kind}/{name}", Configure((APP,)), *rest),
-            kind=kind,
-            forbids_fencing=name in GRACEFUL,
-        )
+        replace(named(f"{kind}/{name}", Configure((APP,)), *rest), kind=kind, forbids_fencing=name in GRACEFUL)
         for kind in steps
         for name, rest in steps[kind].items()
     ]

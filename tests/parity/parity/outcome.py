@@ -47,49 +47,25 @@ class Records:
     def __getitem__(self, scenario: Scenario) -> Outcome:
         row = self.rows[scenario.digest()]
         checkpoints = tuple(Checkpoint(**fields) for fields in row["checkpoints"])
-        return Outcome(
-            checkpoints,
-            row.get("restarts", {}),
-            row.get("peaks", {}),
-            row.get("failed_steps", []),
-        )
+        return Outcome(checkpoints, row.get("restarts", {}), row.get("peaks", {}), row.get("failed_steps", []))
 
     def __setitem__(self, scenario: Scenario, outcome: Outcome) -> None:
-        self.rows[scenario.digest()] = {
-            "name": scenario.name,
-            "digest": scenario.digest(),
-            **compact(outcome),
-        }
+        self.rows[scenario.digest()] = {"name": scenario.name, "digest": scenario.digest(), **compact(outcome)}
         self.save()
 
     def stale_names(self, scenarios: list[Scenario]) -> list[str]:
         """The scenarios without a current record, and the records without a scenario."""
         current = {(scenario.name, scenario.digest()) for scenario in scenarios}
-        return sorted(
-            {
-                name
-                for name, _ in current
-                ^ {(row["name"], key) for key, row in self.rows.items()}
-            }
-        )
+        return sorted({name for name, _ in current ^ {(row["name"], key) for key, row in self.rows.items()}})
 
     def retain(self, scenarios: list[Scenario]) -> None:
-        self.rows = {
-            key: self.rows[key]
-            for key in map(Scenario.digest, scenarios)
-            if key in self.rows
-        }
+        self.rows = {key: self.rows[key] for key in map(Scenario.digest, scenarios) if key in self.rows}
         self.save()
 
     def save(self) -> None:
         temporary = self.path.with_suffix(".tmp")
         temporary.write_text(
-            "".join(
-                sorted(
-                    json.dumps(row, separators=(",", ":")) + "\n"
-                    for row in self.rows.values()
-                )
-            )
+            "".join(sorted(json.dumps(row, separators=(",", ":")) + "\n" for row in self.rows.values()))
         )
         temporary.replace(self.path)
 

@@ -37,9 +37,7 @@ class Worker:
                 self.cluster.reset(scenario.offline)
                 return self.cluster
             except LabError as error:
-                print(
-                    f"replacing the cluster after {self.previous}: {error}", flush=True
-                )
+                print(f"replacing the cluster after {self.previous}: {error}", flush=True)
                 self.discard_cluster()
         self.cluster = self.stack(scenario.kind)
         self.cluster.form()
@@ -55,14 +53,9 @@ class Worker:
         finally:
             shutil.copy(EVENTS, f"{stem}.events")
             began = EVENTS.read_text().partition(" ")[0]
-            journal = cluster.run(
-                f"journalctl --output short-unix --since @{began}", ADMIN, check=False
-            )
+            journal = cluster.run(f"journalctl --output short-unix --since @{began}", ADMIN, check=False)
             Path(f"{stem}.journal").write_text(journal)
-            if (
-                Procedure.REMOVE in scenario.steps
-                or Procedure.DESTROY in scenario.steps
-            ):
+            if Procedure.REMOVE in scenario.steps or Procedure.DESTROY in scenario.steps:
                 self.discard_cluster()
 
     def drain(self, pending: deque[Scenario], results: SimpleQueue[Result]) -> None:
@@ -75,30 +68,16 @@ class Worker:
             try:
                 results.put((scenario, self.run(scenario)))
             except Exception as error:
-                results.put(
-                    (
-                        scenario,
-                        str(error)
-                        if isinstance(error, LabError)
-                        else traceback.format_exc(),
-                    )
-                )
+                results.put((scenario, str(error) if isinstance(error, LabError) else traceback.format_exc()))
                 self.discard_cluster()
 
 
-def run_all(
-    stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path
-) -> Iterator[Result]:
+def run_all(stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path) -> Iterator[Result]:
     """Yields a result for each scenario as it finishes. The labs end with this process, even if it is killed."""
-    pending = deque(
-        sorted(scenarios, key=lambda scenario: (scenario.kind, scenario.offline))
-    )
+    pending = deque(sorted(scenarios, key=lambda scenario: (scenario.kind, scenario.offline)))
     results: SimpleQueue[Result] = SimpleQueue()
     workers = [Worker(stack, logs) for _ in range(jobs)]
-    threads = [
-        threading.Thread(target=worker.drain, args=(pending, results), daemon=True)
-        for worker in workers
-    ]
+    threads = [threading.Thread(target=worker.drain, args=(pending, results), daemon=True) for worker in workers]
     for thread in threads:
         thread.start()
     for _ in scenarios:

@@ -177,18 +177,7 @@ class Observe:
     settle: bool = True
 
 
-Injection = (
-    Fault
-    | StartByHand
-    | Kill
-    | RemoveAgent
-    | Uninstall
-    | Repair
-    | StopNode
-    | StartNode
-    | Disturb
-    | CutPower
-)
+Injection = Fault | StartByHand | Kill | RemoveAgent | Uninstall | Repair | StopNode | StartNode | Disturb | CutPower
 Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection
 
 
@@ -206,31 +195,19 @@ class Scenario:
 
     def digest(self) -> str:
         """The key of the stored outcome. Adding a field with a default does not change it."""
-        return hashlib.sha256(
-            json.dumps(self, default=explicit_fields, sort_keys=True).encode()
-        ).hexdigest()[:16]
+        return hashlib.sha256(json.dumps(self, default=explicit_fields, sort_keys=True).encode()).hexdigest()[:16]
 
 
-def named(
-    name: str, *steps: Step, max_active: int = 1, offline: tuple[str, ...] = ()
-) -> Scenario:
+def named(name: str, *steps: Step, max_active: int = 1, offline: tuple[str, ...] = ()) -> Scenario:
     """Adds a checkpoint after each Configure, Run and Procedure, and at the end."""
     expanded: list[Step] = []
     for step in steps:
-        expanded += (
-            [step, Observe()]
-            if isinstance(step, Configure | Run | Procedure)
-            else [step]
-        )
+        expanded += [step, Observe()] if isinstance(step, Configure | Run | Procedure) else [step]
     if expanded[-1] != Observe():
         expanded.append(Observe())
     return Scenario(name, tuple(expanded), max_active, offline)
 
 
 def explicit_fields(item: Any) -> dict[str, object]:
-    values = {
-        it.name: value
-        for it in fields(item)
-        if it.compare and (value := getattr(item, it.name)) != it.default
-    }
+    values = {it.name: value for it in fields(item) if it.compare and (value := getattr(item, it.name)) != it.default}
     return {type(item).__name__: values}

@@ -50,9 +50,7 @@ def mount() -> None:
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
         raise OSError(ctypes.get_errno(), "failed to create a mount namespace")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
-    subprocess.run(
-        ["mount", "-t", "tmpfs", "-o", "mode=755", "parity", SHARED], check=True
-    )
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "parity", SHARED], check=True)
     for name in "state", "power", "control", "monitors", "bin":
         (SHARED / name).mkdir()
     for name in "agent", "machine", "recorder.service":
@@ -70,10 +68,7 @@ def is_locked(name: str) -> bool:
     with (SHARED / name).open("a") as file:
         try:
             # Agents test the power locks too, and must not mistake this lock for the host's.
-            fcntl.flock(
-                file,
-                (fcntl.LOCK_EX if name == "busy" else fcntl.LOCK_SH) | fcntl.LOCK_NB,
-            )
+            fcntl.flock(file, (fcntl.LOCK_EX if name == "busy" else fcntl.LOCK_SH) | fcntl.LOCK_NB)
         except BlockingIOError:
             return True
     return False
@@ -96,23 +91,15 @@ def instances() -> list[Instance]:
 
 
 def has_pending_monitor_fault() -> bool:
-    return any(
-        (CONTROL / f"fault.{service}.monitor.{node}").exists()
-        for service, node, _ in instances()
-    )
+    return any((CONTROL / f"fault.{service}.monitor.{node}").exists() for service, node, _ in instances())
 
 
 def events() -> list[Event]:
     lines = (line.split(" ") for line in EVENTS.read_text().splitlines())
-    return [
-        Event(node, service, kind, details)
-        for _, node, service, kind, *details in lines
-    ]
+    return [Event(node, service, kind, details) for _, node, service, kind, *details in lines]
 
 
 def note(text: str) -> None:
     """Adds the runner's own lines to the event log."""
     with EVENTS.open("a") as file:
-        file.writelines(
-            f"{time.time():.6f} - - # {line}\n" for line in text.splitlines()
-        )
+        file.writelines(f"{time.time():.6f} - - # {line}\n" for line in text.splitlines())
