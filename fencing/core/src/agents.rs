@@ -50,6 +50,10 @@ pub fn is_evacuation_agent(agent: &str) -> bool {
     matches!(agent, "fence_compute" | "fence_evacuate")
 }
 
+/// The parameter with which the fencer tells the executor of an evacuation agent that the target is already fenced. The
+/// fencers of earlier releases do not wait for that, so their requests must be refused.
+pub const FENCING_CONFIRMED: &str = "pcmk_fencing_confirmed";
+
 /// Whether an agent waits for a message from the host's crash kernel. That confirms fencing, because nothing else runs
 /// there and the host reboots after the dump.
 pub fn is_kdump_agent(agent: &str) -> bool {

@@ -37,7 +37,7 @@ pub fn device_addresses(devices: &[Device]) -> Option<BTreeSet<Text>> {
         let given = device.params.iter().find(|(name, _)| name == "ip" || name == "ipaddr");
         given.map(|(_, address)| address.clone())
     };
-    devices.iter().filter(|device| !device.is_heuristic()).map(address_of).collect()
+    devices.iter().filter(|device| !device.is_auxiliary()).map(address_of).collect()
 }
 
 /// Determines which host is isolated from the ARP replies of each round. `baseline_age` is the age of the last check

@@ -180,9 +180,19 @@ impl Device {
         agents::is_heuristic(&self.agent)
     }
 
+    /// Whether the device has a host's instances evacuated, once the other devices of its level have fenced the host.
+    pub fn is_evacuator(&self) -> bool {
+        agents::is_evacuation_agent(&self.agent)
+    }
+
+    /// Whether the device fences nothing itself, and acts only before or after the other devices of a level.
+    pub fn is_auxiliary(&self) -> bool {
+        self.is_heuristic() || self.is_evacuator()
+    }
+
     /// Whether the device can fence this node.
     pub fn can_fence(&self, node: &NodeName) -> bool {
-        !self.is_heuristic() && self.targets.plug(node).is_some()
+        !self.is_auxiliary() && self.targets.plug(node).is_some()
     }
 
     /// The number of attempts per pass through the fencing levels, when `nodes` nodes can use the device.
@@ -208,12 +218,12 @@ impl Device {
 
     /// Whether the device's status is the node's power state. A fabric-fenced node keeps running.
     pub fn reports_power_state(&self) -> bool {
-        !self.unfences && !self.is_heuristic() && !agents::is_kdump_agent(&self.agent)
+        !self.unfences && !self.is_auxiliary() && !agents::is_kdump_agent(&self.agent)
     }
 
     /// Whether a fencing reboot ends with an "on" action on this device.
     pub fn powers_on_in_reboot(&self) -> bool {
-        let lacks_power_on = self.is_heuristic() || agents::is_kdump_agent(&self.agent);
+        let lacks_power_on = self.is_auxiliary() || agents::is_kdump_agent(&self.agent);
         !(lacks_power_on || self.unfences || self.stays_off)
     }
 

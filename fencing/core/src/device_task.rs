@@ -60,6 +60,14 @@ impl JobContext<'_> {
         self.device(id).is_some_and(Device::is_heuristic)
     }
 
+    pub(crate) fn is_evacuator(&self, id: &DeviceId) -> bool {
+        self.device(id).is_some_and(Device::is_evacuator)
+    }
+
+    pub(crate) fn is_auxiliary(&self, id: &DeviceId) -> bool {
+        self.device(id).is_some_and(Device::is_auxiliary)
+    }
+
     /// Whether a reboot through this level leaves the host off.
     pub(crate) fn stays_off_after(&self, level: &[DeviceId]) -> bool {
         let devices: Vec<&Device> = level.iter().filter_map(|id| self.device(id)).collect();

@@ -3,6 +3,7 @@
 
 mod completion;
 mod disputed_power_off;
+mod evacuation;
 mod phase;
 mod power_on;
 mod power_supplies;
@@ -77,6 +78,8 @@ pub struct FencingJob {
     disputed_level: Option<DisputedLevel>,
     /// The level whose redundant power supplies are being switched off a second time, if any.
     second_pass_level: Option<usize>,
+    /// Whether the level being tried has fenced the target, and only its evacuation devices remain.
+    is_evacuating: bool,
     attempt_log: AttemptLog,
     state: State,
 }
@@ -97,6 +100,7 @@ impl FencingJob {
             powered_off_by: BTreeMap::new(),
             disputed_level: None,
             second_pass_level: None,
+            is_evacuating: false,
             attempt_log: AttemptLog::new(target),
             state: State::Exhausted { retry_at: now },
         }
@@ -218,7 +222,9 @@ impl FencingJob {
         let Some(devices) = self.levels.get(level) else {
             return self.enter_exhausted(now, context, effects);
         };
-        let tasks = devices.iter().map(|d| DeviceTask::new(d.clone(), Action::Off)).collect();
+        let devices = devices.iter().filter(|id| !context.is_evacuator(id));
+        let tasks = devices.map(|id| DeviceTask::new(id.clone(), Action::Off)).collect();
+        self.is_evacuating = false;
         self.state = State::Trying { level, tasks };
         self.drive_power_off(now, context, effects);
     }
@@ -294,6 +300,9 @@ impl FencingJob {
         if is_disputed {
             return;
         }
+        if self.is_evacuating {
+            return self.drive_evacuation(now, context, effects);
+        }
         let State::Trying { level, tasks } = &mut self.state else { return };
         // Run heuristics first, then all other devices at once, because power supplies must be off together.
         let (heuristics, others): (Vec<&mut DeviceTask>, Vec<&mut DeviceTask>) =
@@ -305,7 +314,7 @@ impl FencingJob {
             }
             task.advance(now, &mut self.attempt_log, context, effects);
         }
-        if tasks.iter().any(DeviceTask::has_failed) {
+        if tasks.is_empty() || tasks.iter().any(DeviceTask::has_failed) {
             let next = *level + 1;
             self.enter_next_level(next, now, context, effects);
         }
@@ -336,12 +345,12 @@ impl FencingJob {
     ) {
         let Some(attempt) = self.attempt_log.outstanding.get(&id).cloned() else { return };
         let Attempt { device, agent, executor, round, request_number, action } = attempt;
-        if context.is_heuristic(&device) {
+        if context.is_auxiliary(&device) {
             // An older release on the executor reports a heuristic's success as a confirmed power-off.
             return self.handle_reply(id, &Reply::Works, now, context, effects);
         }
         self.attempt_log.outstanding.remove(&id);
-        let proves = |device: &&DeviceId| !context.is_heuristic(device);
+        let proves = |device: &&DeviceId| !context.is_auxiliary(device);
         // A level's power supplies must be off together, so their results count only in the same pass through the
         // levels. The result of a single-device level always counts.
         let alone = self.levels.iter().any(|level| level.iter().filter(proves).eq([&device]));
@@ -378,8 +387,8 @@ impl FencingJob {
         };
         let on_is_goal = tasks.first().is_some_and(|task| task.has_action(Action::On));
         let Some(task) = tasks.iter_mut().find(|task| task.awaits_attempt(id)) else { return };
-        let is_permission = *reply == Reply::Works && context.is_heuristic(&task.device);
-        if is_permission || (on_is_goal && *reply == Reply::On) {
+        let has_succeeded = *reply == Reply::Works && context.is_auxiliary(&task.device);
+        if has_succeeded || (on_is_goal && *reply == Reply::On) {
             task.mark_done(context);
         } else {
             task.handle_failed_attempt(reply, &mut self.attempt_log, context);

@@ -9,8 +9,7 @@ use crate::device_task::JobContext;
 /// those that another node has verified come first.
 pub(crate) fn levels_for_target(target: &NodeName, context: &JobContext<'_>) -> Vec<Vec<DeviceId>> {
     if let Some(mut levels) = context.topology.levels_of(target) {
-        // A level with only heuristics cannot fence.
-        levels.retain(|level| !level.iter().all(|device| context.is_heuristic(device)));
+        levels.retain(|level| !level.iter().all(|device| context.is_auxiliary(device)));
         return levels;
     }
     let mut eligible: Vec<_> =

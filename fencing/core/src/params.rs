@@ -114,8 +114,8 @@ impl Device {
         if hosts.host_check.as_deref() == Some("dynamic-list") {
             device.aliases.clone_from(&hosts.plugs);
         }
-        if device.is_heuristic() && hosts.host_check.is_none() && hosts.plugs.is_empty() {
-            // A heuristic applies to every node whose level includes it.
+        if device.is_auxiliary() && hosts.host_check.is_none() && hosts.plugs.is_empty() {
+            // The device applies to every node whose level includes it.
             hosts.host_check = Some("none".into());
         }
         match hosts.into_targets() {

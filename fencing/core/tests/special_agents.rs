@@ -144,3 +144,45 @@ fn off_retries_sets_the_number_of_attempts() {
         assert_eq!(again.count() + 1, asked);
     }
 }
+
+/// A BMC for n3, and TripleO's evacuation device, which has no host list.
+fn harness_with_evacuator(levels: &[&[&str]]) -> FencerHarness {
+    let devices = vec![device_with_agent("fence_compute", "nova", &[]), device("bmc", "n3")];
+    let mut topology = Topology::new();
+    for (level, devices) in (1..).zip(levels) {
+        topology.add("n3".into(), level, devices.iter().map(|id| DeviceId::from(*id)));
+    }
+    FencerHarness::new(devices, topology, vec![node(1, &[])])
+}
+
+#[test]
+fn evacuation_follows_the_power_off_and_precedes_the_confirmation() {
+    for level in [["bmc", "nova"], ["nova", "bmc"]] {
+        let mut w = harness_with_evacuator(&[&level]);
+        assert_eq!(w.submit(request("n3", FenceGoal::Reboot, 7)), ["run 1 on n1: bmc off n3"]);
+        assert_eq!(w.reply(1, off_reply()), ["run 2 on n1: nova off n3"]);
+        let proven = w.reply(2, Reply::Works);
+        assert_eq!(proven[0], "PROVEN n3 boot 7: bmc (fence_test) by node 1: off twice");
+        assert_eq!(proven[2..], ["run 3 on n1: bmc on n3"]);
+    }
+}
+
+#[test]
+fn a_host_that_is_not_fenced_is_never_evacuated() {
+    let topologies: [&[&[&str]]; 3] = [&[&["bmc", "nova"]], &[&["nova"], &["bmc"]], &[]];
+    for levels in topologies {
+        let mut w = harness_with_evacuator(levels);
+        assert_eq!(w.submit(request("n3", FenceGoal::Off, 7)), ["run 1 on n1: bmc off n3"]);
+        let effects = w.reply(1, Reply::Refused { why: "wrong password".into() });
+        assert!(effects[0].starts_with("exhausted n3"), "{effects:?}");
+    }
+}
+
+#[test]
+fn a_failed_evacuation_fails_only_its_own_level() {
+    let mut w = harness_with_evacuator(&[&["bmc", "nova"], &["bmc"]]);
+    w.submit(request("n3", FenceGoal::Off, 7));
+    w.reply(1, off_reply());
+    assert_eq!(w.reply(2, Reply::Refused { why: "HTTP 503".into() }), ["run 3 on n1: bmc off n3"]);
+    assert!(w.reply(3, off_reply())[0].starts_with("PROVEN n3"));
+}

@@ -144,9 +144,12 @@ impl ExternalAgent<'_> {
     async fn power_off(&self) -> Reply {
         let agent = &self.call.agent;
         if agents::is_evacuation_agent(agent) {
+            if self.call.params.get(agents::FENCING_CONFIRMED).is_some() {
+                return self.run_expecting_success("off", |_| Reply::Works).await;
+            }
             let why = format!(
-                "{agent} powers nothing off, and evacuates a host's instances even if it is still running: call it \
-                 from a fencing alert instead"
+                "{agent} powers nothing off, so it runs only after another device of its fencing level has fenced the \
+                 host"
             );
             return Reply::Refused { why: why.into() };
         }

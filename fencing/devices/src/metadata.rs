@@ -142,6 +142,7 @@ pub fn is_trusted(metadata: &Metadata) -> bool {
     metadata.supports_action("status")
         || agents::is_kdump_agent(&metadata.name)
         || agents::is_heuristic(&metadata.name)
+        || agents::is_evacuation_agent(&metadata.name)
 }
 
 /// Whether "on" is unfencing, done when a node joins.

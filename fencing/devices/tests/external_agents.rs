@@ -116,6 +116,9 @@ async fn agent_without_status_cannot_confirm_off() {
     let unknown = off("fence_blind", Params::default()).await;
     assert!(expect_refused(&unknown).contains("no 'status' action"), "{unknown}");
     assert_eq!(off("fence_heuristics_ping", Params::default()).await, Reply::Works);
+    expect_refused(&off("fence_compute", Params::default()).await);
+    let fenced = Params::from([(rota_fencing::agents::FENCING_CONFIRMED, "true")]);
+    assert_eq!(off("fence_compute", fenced).await, Reply::Works);
     // The crash kernel provides the confirmation.
     expect_verified_off(&off("fence_kdump", Params::default()).await);
     let named = Params::from([("pcmk_status_action", "power")]);

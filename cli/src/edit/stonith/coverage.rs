@@ -13,6 +13,11 @@ pub(in super::super) fn report_fencing_coverage(session: &mut EditSession<'_>, i
     let zone = rota_settings::system_zone();
     let devices = rota_fencing::config::devices(&session.config, session.context.now, &zone);
     let Some(device) = devices.iter().find(|device| device.id.0 == *id) else { return };
+    if device.is_evacuator() {
+        return session.add_message(format!(
+            "'{id}' powers nothing off, and runs only after a power device: rota stonith level add 1 NODE DEVICE,{id}"
+        ));
+    }
     if nodes.is_empty() || device.is_heuristic() {
         return;
     }

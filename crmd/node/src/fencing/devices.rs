@@ -69,9 +69,12 @@ impl DeviceRunner {
         else {
             return;
         };
-        let Some(device) = configured_devices(cx).into_iter().find(|it| it.id == device) else {
+        let Some(mut device) = configured_devices(cx).into_iter().find(|it| it.id == device) else {
             return;
         };
+        if device.is_evacuator() {
+            device.params.push((rota_fencing::agents::FENCING_CONFIRMED.into(), "true".into()));
+        }
         let request = FenceDeviceRequest {
             attempt,
             token,

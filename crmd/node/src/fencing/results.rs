@@ -53,7 +53,7 @@ pub(crate) fn uncommitted_proof(
         levels.unwrap_or_else(|| proofs.iter().map(|it| vec![it.device.clone()]).collect());
     let configured = configured_devices(cx);
     let switches_power =
-        |id: &&DeviceId| !configured.iter().any(|it| it.id == **id && it.is_heuristic());
+        |id: &&DeviceId| !configured.iter().any(|it| it.id == **id && it.is_auxiliary());
     let proof_of = |id: &DeviceId| proofs.iter().find(|it| it.device == *id).cloned();
     levels.iter().find_map(|level| {
         let devices: Vec<_> =

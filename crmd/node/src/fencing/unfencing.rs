@@ -7,10 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_executor::action_request::FencingToken;
-use rota_fencing::{Action, AttemptId, Device, DeviceId, FenceGoal, HistoryEntry, Outcome, Reply};
+use rota_fencing::{
+    Action, AttemptId, Device, DeviceId, FenceGoal, HistoryEntry, Outcome, Reply, Topology,
+};
 use rota_ids::{Moment, NodeName};
 use rota_replica::LogStore;
 
+use super::configured;
 use super::devices::{DeviceRunner, configured_devices};
 use super::targets::logged_incarnation;
 use crate::cib;
@@ -78,9 +81,8 @@ impl Unfencing {
             return;
         }
         let Some(node) = cx.state.node_named(&target).map(|member| member.id) else { return };
-        let mut devices = configured_devices(cx);
-        devices.retain(|device| device.unfences && device.can_fence(&target));
-        if devices.is_empty() {
+        let topology = configured::topology(&cx.state);
+        let Some(devices) = unfencing_devices(configured_devices(cx), &topology, &target) else {
             let error = format!(
                 "no unfencing device is configured for {target}: add the node to the pcmk_host_list of one"
             );
@@ -88,12 +90,15 @@ impl Unfencing {
                 record_outcome(&target, outcome, cx);
             }
             return;
-        }
+        };
         let Some(device) = job.next_device(&devices).cloned() else {
             // Schedule a retry, in case the proposal that marks the node as unfenced is lost.
             job.retry_at = Some(now + UNFENCE_RETRY_DELAY);
             cx.propose_for(purpose, Entry::Change(cib::mark_unfenced(node, cx.now.wall)));
-            return record_outcome(&target, Outcome::TurnedOn, cx);
+            if !devices.is_empty() {
+                record_outcome(&target, Outcome::TurnedOn, cx);
+            }
+            return;
         };
         self.attempt_count += 1;
         // Bit 62 keeps the ID distinct from those of the fencer and of local power-ons.
@@ -115,6 +120,20 @@ impl Unfencing {
         let executor = if cx.state.remote(node).is_some() { cx.config.me } else { node };
         runner.run_on(executor, Box::new(request), cx);
     }
+}
+
+/// The devices that unfence `target`; `None` if it lacks one. An evacuation device concerns only the nodes that have it
+/// in a fencing level, so it does not make the other nodes need a device.
+fn unfencing_devices(
+    mut devices: Vec<Device>,
+    topology: &Topology,
+    target: &NodeName,
+) -> Option<Vec<Device>> {
+    devices.retain(|device| device.unfences);
+    let needs_none = !devices.is_empty() && devices.iter().all(Device::is_evacuator);
+    let in_levels = topology.levels_of(target).unwrap_or_default().concat();
+    devices.retain(|it| it.can_fence(target) || it.is_evacuator() && in_levels.contains(&it.id));
+    (needs_none || !devices.is_empty()).then_some(devices)
 }
 
 impl UnfenceJob {
@@ -159,6 +178,19 @@ fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context<impl Log
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_evacuation_device_unfences_only_the_nodes_that_have_it_in_a_level() {
+        let mut topology = Topology::new();
+        topology.add("compute".into(), 1, ["bmc".into(), "x".into()]);
+        let count = |agent: &str, node: &str| {
+            unfencing_devices(vec![Device::new("x", agent)], &topology, &node.into())
+                .map(|it| it.len())
+        };
+        assert_eq!(count("fence_compute", "compute"), Some(1));
+        assert_eq!(count("fence_compute", "controller"), Some(0));
+        assert_eq!(count("fence_scsi", "controller"), None);
+    }
 
     #[test]
     fn each_device_is_retried_until_it_has_unfenced_the_node() {

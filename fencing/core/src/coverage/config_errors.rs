@@ -36,7 +36,7 @@ fn explain_unused_level<'a>(
             targets.plug(target).is_none().then(|| format!("{id} is not configured for {target}"))
         }
     });
-    let switches = level.iter().filter_map(device).any(|device| !device.is_heuristic());
+    let switches = level.iter().filter_map(device).any(|device| !device.is_auxiliary());
     let why =
         why.or_else(|| (!switches).then(|| "none of the level's devices can fence".to_owned()))?;
     let ids: Vec<&str> = level.iter().map(|id| id.0.as_str()).collect();

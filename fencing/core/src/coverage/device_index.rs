@@ -21,7 +21,7 @@ impl<'a> DeviceIndex<'a> {
         let by_id = devices.iter().rev().map(|device| (&device.id, device)).collect();
         let mut index =
             Self { devices, by_id, by_host: BTreeMap::new(), by_address: BTreeMap::new() };
-        for (at, device) in devices.iter().enumerate().filter(|(_, it)| !it.is_heuristic()) {
+        for (at, device) in devices.iter().enumerate().filter(|(_, it)| !it.is_auxiliary()) {
             let mut add = |host| index.by_host.entry(host).or_default().push(at);
             match &device.targets {
                 Targets::Static(hosts) | Targets::Listed(Some(hosts)) => {

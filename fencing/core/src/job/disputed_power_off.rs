@@ -29,7 +29,7 @@ impl FencingJob {
     ) {
         if !self.is_level_disputed(level, context) {
             self.disputed_level = None;
-            return self.enter_confirmed(level, now, context, effects);
+            return self.enter_evacuating(level, now, context, effects);
         }
         let known = self.disputed_level.filter(|dispute| dispute.level == level);
         let mut dispute =
@@ -60,7 +60,8 @@ impl FencingJob {
         let leaves_on = |id: &DeviceId| {
             context.device(id).is_some_and(|d| d.unfences || agents::is_kdump_agent(&d.agent))
         };
-        let mut devices = self.levels.get(level).into_iter().flatten();
+        let mut devices =
+            self.levels.get(level).into_iter().flatten().filter(|id| !context.is_auxiliary(id));
         context.heard.contains(&self.attempt_log.target) && !devices.any(leaves_on)
     }
 
