@@ -173,7 +173,10 @@ fn verify_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserEr
         session.context.now,
         &zone,
     ));
-    let warnings: Vec<String> = warnings.chain(super::lint::lint_config(&session.config)).collect();
+    let warnings: Vec<String> = warnings
+        .chain(super::lint::lint_config(&session.config))
+        .chain(super::deployment_checks::unusable_settings(&session.config))
+        .collect();
     if let Some(warning) = no_fencing_warning(session.context.cib, session.context.now) {
         session.add_message(format!("warning: {warning}"));
     }

@@ -10,6 +10,7 @@ use rota_cib::{Config, Text};
 
 use super::REDACTED;
 use super::agents::AgentSpec;
+use super::deployment_checks::unusable_settings;
 use super::nvsets::first_value;
 use super::resource::agent_spec;
 use super::session::EditSession;
@@ -50,6 +51,7 @@ fn value_names(config: &Config, is_redacted: bool) -> BTreeSet<String> {
 
 /// Checks the session's edit. Problems that the configuration already had are ignored.
 pub(super) fn check(session: &mut EditSession<'_>) -> Result<(), UserError> {
+    let problems = |config| [problems(config), unusable_settings(config)].concat();
     let mut found = problems(&session.config);
     if !found.is_empty() {
         let known = problems(&session.context.cib.config);

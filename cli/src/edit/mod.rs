@@ -12,6 +12,7 @@ pub mod cleanup_guard;
 mod command;
 mod complete;
 mod constraint;
+pub(crate) mod deployment_checks;
 pub(crate) mod desired;
 mod effective_meta;
 mod export;

@@ -15,6 +15,7 @@ use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
 use crate::document::{limits, schema};
+use crate::edit::deployment_checks::unusable_settings;
 use crate::edit::{Context, REDACTED, describe_change, disable_fencing_refusal, lint};
 use crate::error::Error;
 use crate::host::files::write_private;
@@ -225,7 +226,14 @@ pub(super) fn check_replacement(current: &Cib, config: &Config, force: bool) -> 
     check_resources_remain(config, &current.config, force)?;
     check_fencing_preserved(current, config, force)?;
     limits::check_size_limits(&current.config, config)?;
-    if force { Ok(()) } else { schema::check_schema(&current.config, config) }
+    if force {
+        return Ok(());
+    }
+    let known = unusable_settings(&current.config);
+    if let Some(problem) = unusable_settings(config).into_iter().find(|it| !known.contains(it)) {
+        return Err(crate::error::UserError::needs_force(problem).into());
+    }
+    schema::check_schema(&current.config, config)
 }
 
 /// Prints the difference and the actions that a push would cause.
