@@ -172,3 +172,28 @@ fn output_to_and_output_as_are_honoured() {
         "{output}"
     );
 }
+
+#[test]
+fn node_attributes_show_lost_and_degraded_connectivity() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    let ping = "id='p' class='ocf' provider='pacemaker' type='ping'";
+    for (score, remark) in [(0, "Connectivity is lost"), (5, "degraded (Expected=10)"), (10, "10")]
+    {
+        let xml = format!(
+            "<cib><configuration><nodes><node id='1' uname='n1'/></nodes><resources><primitive {ping}>
+               <instance_attributes id='i'><nvpair id='h' name='host_list' value='a b'/>
+               <nvpair id='m' name='multiplier' value='5'/></instance_attributes></primitive></resources></configuration>
+             <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>
+               <transient_attributes id='1'><instance_attributes id='s'><nvpair id='v' name='pingd' value='{score}'/>
+               </instance_attributes></transient_attributes><lrm id='1'><lrm_resources><lrm_resource {ping}>
+               <lrm_rsc_op id='p_last_0' operation_key='p_start_0' operation='start' call-id='1' rc-code='0'
+                 op-status='0' interval='0' transition-magic='0:0;1:1:0:x'/>
+             </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+        );
+        std::fs::write(&cib, xml).unwrap();
+        let output = run_tool(&split_args("crm_mon -1 -A"), &[], &cib, false);
+        let line = output.lines().find(|line| line.contains("pingd")).unwrap();
+        assert!(line.trim_end().ends_with(remark), "{output}");
+    }
+}

@@ -9,7 +9,7 @@ use rota_policy::status_tree::text::{
 };
 use rota_policy::status_tree::{NodeKind, ResourceStatus};
 
-use super::xml::{negative_locations, visible_attributes};
+use super::xml::{expected_connectivity, negative_locations, visible_attributes};
 use super::{MonitorOptions, format_iso8601};
 use crate::host::clock::ctime;
 use crate::status_view::{Instance, Node, StatusView};
@@ -285,7 +285,18 @@ fn attribute_lines(view: &StatusView) -> Vec<String> {
         let found = visible_attributes(view, node);
         if !found.is_empty() {
             lines.push(bullet_line(1, &format!("Node: {}:", node.name)));
-            let each = found.iter().map(|(name, value)| format!("{name:<32}\t: {value:<10}"));
+            let each = found.iter().map(|(name, value)| {
+                let remark =
+                    match (expected_connectivity(view, node, name), value.parse().unwrap_or(0_i64))
+                    {
+                        (Some(_), ..=0) => "\t: Connectivity is lost".to_owned(),
+                        (Some(expected), score) if score < expected => {
+                            format!("\t: Connectivity is degraded (Expected={expected})")
+                        }
+                        _ => String::new(),
+                    };
+                format!("{name:<32}\t: {value:<10}{remark}")
+            });
             lines.extend(each.map(|text| bullet_line(2, &text)));
         }
     }

@@ -28,6 +28,22 @@ pub fn visible_attributes(view: &StatusView, node: &Node) -> Vec<(Text, Text)> {
     found
 }
 
+/// The value of a connectivity attribute when all hosts answer, if a ping resource on the node maintains it.
+pub fn expected_connectivity(view: &StatusView, node: &Node, attribute: &str) -> Option<i64> {
+    let is_ping = |agent: &str| agent.ends_with(":ping") || agent.ends_with(":pingd");
+    let mut pings =
+        view.instances().filter(|it| is_ping(&it.agent) && it.nodes.contains(&node.name));
+    pings.find_map(|instance| {
+        let id = rota_ids::strip_instance_suffix(&instance.id);
+        let sets = &view.cib.config.all_primitives().find(|it| it.id == id)?.parameters;
+        let parameter = |name| sets.iter().find_map(|set| set.get(name)).map(Text::as_str);
+        let hosts = parameter("host_list").unwrap_or_default().split_whitespace().count();
+        let multiplier: i64 = parameter("multiplier").and_then(|it| it.parse().ok()).unwrap_or(1);
+        let expected = multiplier.saturating_mul(hosts.try_into().ok()?);
+        (parameter("name").unwrap_or("pingd") == attribute).then_some(expected)
+    })
+}
+
 pub(super) fn attributes_element(view: &StatusView) -> Option<Element> {
     let mut section = element("node_attributes", &[]);
     for node in view.snapshot.nodes.iter().filter(|node| node.online) {
@@ -37,7 +53,11 @@ pub(super) fn attributes_element(view: &StatusView) -> Option<Element> {
         }
         let mut shown = element("node", &[("name", &node.name)]);
         let each = |(name, value): &(Text, Text)| {
-            element("attribute", &[("name", name), ("value", value)])
+            let mut attribute = element("attribute", &[("name", name), ("value", value)]);
+            if let Some(expected) = expected_connectivity(view, node, name) {
+                attribute.set("expected", &expected.to_string());
+            }
+            attribute
         };
         shown.children = found.iter().map(each).collect();
         section.children.push(shown);

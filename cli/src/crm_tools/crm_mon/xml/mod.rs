@@ -5,7 +5,7 @@ mod attributes_and_bans;
 mod history_sections;
 mod nodes_and_resources;
 
-pub use attributes_and_bans::{negative_locations, visible_attributes};
+pub use attributes_and_bans::{expected_connectivity, negative_locations, visible_attributes};
 pub use history_sections::{fence_event_element, migration_threshold};
 
 use super::super::PACEMAKER_VERSION;
