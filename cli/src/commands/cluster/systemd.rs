@@ -33,9 +33,14 @@ const UNIT_NAME: &str = "rotad.service";
 /// The packaged unit file, which is also installed on hosts without the package.
 const UNIT_FILE_TEXT: &str = include_str!("../../../../packaging/rotad.service");
 
-/// The name and text of the target that the daemon's unit is ordered after.
-const TARGET_UNIT: (&str, &str) =
-    ("rota-units.target", include_str!("../../../../packaging/rota-units.target"));
+const CONTAINER_DROP_IN: &str = include_str!("../../../../packaging/container-scope.conf");
+
+/// The paths and texts of the files that make systemd stop the daemon before the resources.
+const ORDERING_FILES: [(&str, &str); 3] = [
+    ("rota-units.target", include_str!("../../../../packaging/rota-units.target")),
+    ("libpod-.scope.d/rota.conf", CONTAINER_DROP_IN),
+    ("docker-.scope.d/rota.conf", CONTAINER_DROP_IN),
+];
 
 /// The unit directories (systemd.unit(5)). The first is the administrator's.
 const UNIT_DIRECTORIES: [&str; 3] =
@@ -92,9 +97,10 @@ fn enable_unit(config_dir: &ConfigDir) -> Result<(), Error> {
         let program = std::fs::canonicalize(sibling_program("rotad"))
             .map_err(|error| Error::File(format!("could not find the rotad program: {error}")))?;
         let text = UNIT_FILE_TEXT.replace("/usr/sbin/rotad", &program.to_string_lossy());
-        for (name, text) in [(TARGET_UNIT.0, TARGET_UNIT.1), (UNIT_NAME, &text)] {
+        for (name, text) in ORDERING_FILES.into_iter().chain([(UNIT_NAME, text.as_str())]) {
             let path = folder.join(name);
-            std::fs::write(&path, text)
+            std::fs::create_dir_all(path.parent().unwrap_or(folder))
+                .and_then(|()| std::fs::write(&path, text))
                 .map_err(|error| Error::File(format!("{}: {error}", path.display())))?;
         }
     }
