@@ -1,6 +1,7 @@
 //! The gRPC services for remote nodes, and their authentication.
 
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use rota_cib::remote::Kind;
@@ -16,7 +17,9 @@ use rota_wire::admin::admin_server::AdminServer;
 use rota_wire::remote::gateway_server::{Gateway, GatewayServer};
 use rota_wire::remote::{CertifyReply, CertifyRequest, Frame};
 use tokio::sync::Semaphore;
+use tonic::codegen::{Service, http};
 use tonic::metadata::MetadataMap;
+use tonic::server::NamedService;
 use tonic::transport::Server;
 use tonic::transport::server::{Router, TlsConnectInfo};
 use tonic::{Extensions, Request, Response, Status, Streaming};
@@ -28,11 +31,14 @@ use crate::peer::keys::KeyManager;
 use crate::peer::server::{ConnectionHandle, RemoteServices};
 use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
 
-/// The maximum frame size, which must fit a session request with the definitions of all running instances.
-const FRAME_MAX: usize = 1 << 20;
+/// The size limit of a message from a remote node. A session request has the definitions of all running instances.
+const MESSAGE_MAX: usize = 256 << 20;
 
-/// The size limit of an admin request from a remote node, which holds one attribute.
-const REQUEST_MAX: usize = 64 << 10;
+/// The size limit of an admin request from a remote node, which is that of one change.
+const REQUEST_MAX: usize = 16 << 20;
+
+/// The size limit of a request without a certificate, which needs to hold only a certificate signing request.
+const ANONYMOUS_MAX: usize = 64 << 10;
 
 /// How many attribute writes of all remote nodes may wait for their commit.
 const PENDING_MAX: usize = 256;
@@ -81,7 +87,7 @@ impl GatewayServices {
             authenticator: Box::new(endpoint.clone()),
         };
         (
-            GatewayServer::new(endpoint).max_decoding_message_size(FRAME_MAX),
+            GatewayServer::new(endpoint).max_decoding_message_size(MESSAGE_MAX),
             AdminServer::new(admin).max_decoding_message_size(REQUEST_MAX),
         )
     }
@@ -90,7 +96,44 @@ impl GatewayServices {
 impl RemoteServices for GatewayServices {
     fn add_services(&self, router: Router, trusted_generation: u64) -> Router {
         let (gateway, admin) = self.build_servers(AuthMethod::Certificate { trusted_generation });
+        let gateway = SizeLimited {
+            anonymous: gateway.clone().max_decoding_message_size(ANONYMOUS_MAX),
+            certified: gateway,
+        };
+        let admin = SizeLimited {
+            anonymous: admin.clone().max_decoding_message_size(ANONYMOUS_MAX),
+            certified: admin,
+        };
         router.add_service(gateway).add_service(admin)
+    }
+}
+
+/// A service with a lower size limit for callers without a certificate, since requests are read before authorization.
+#[derive(Clone)]
+struct SizeLimited<S> {
+    anonymous: S,
+    certified: S,
+}
+
+impl<S: NamedService> NamedService for SizeLimited<S> {
+    const NAME: &'static str = S::NAME;
+}
+
+impl<B, S: Service<http::Request<B>>> Service<http::Request<B>> for SizeLimited<S> {
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = S::Future;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        ready!(self.anonymous.poll_ready(context))?;
+        self.certified.poll_ready(context)
+    }
+
+    fn call(&mut self, request: http::Request<B>) -> S::Future {
+        match tls_connect_info(request.extensions()).and_then(TlsConnectInfo::peer_certs) {
+            Some(_) => self.certified.call(request),
+            None => self.anonymous.call(request),
+        }
     }
 }
 

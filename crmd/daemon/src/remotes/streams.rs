@@ -9,7 +9,6 @@ use rota_ids::NodeId;
 use rota_node::{Event, StreamEvent, StreamId};
 use rota_wire::remote::Frame;
 use tokio::sync::{mpsc, oneshot};
-use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
@@ -67,7 +66,9 @@ impl RemoteStreams {
         tokio::spawn(async move {
             streams.deliver(stream, StreamEvent::Opened { node, address }).await;
             tokio::select! {
-                () = streams.read(stream, incoming) => {}
+                ended = streams.read(stream, incoming) => if let Err(error) = ended {
+                    tracing::info!(%node, error = error.message(), "the connection of a remote node failed");
+                },
                 () = expired => {}
                 _ = closed => {}
             }
@@ -89,13 +90,14 @@ impl RemoteStreams {
         }
     }
 
-    async fn read(&self, stream: StreamId, mut incoming: Streaming<Frame>) {
-        while let Some(Ok(frame)) = incoming.next().await {
+    async fn read(&self, stream: StreamId, mut incoming: Streaming<Frame>) -> Result<(), Status> {
+        while let Some(frame) = incoming.message().await? {
             // Ignore undecodable frames, which may be message types of a newer release.
             if let Ok(message) = UpstreamMessage::decode(&frame.message) {
                 self.deliver(stream, StreamEvent::Received(message)).await;
             }
         }
+        Ok(())
     }
 
     async fn deliver(&self, stream: StreamId, event: StreamEvent) {

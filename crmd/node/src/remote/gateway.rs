@@ -3,6 +3,8 @@
 //! A stream's session is committed to the Raft log before the remote node gets any instance table row. By then, this
 //! member has applied everything that an earlier gateway can have sent to the node.
 
+mod request_size;
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -137,14 +139,15 @@ impl Gateway {
 
     /// The sessions to commit next. Call [`Self::batch_committed`] once they are in the log.
     pub fn take_batch(&mut self, me: NodeId) -> Vec<RemoteEvent> {
-        let mut events = Vec::new();
+        let (mut events, mut bytes) = (Vec::new(), 0);
         let has_queued = std::mem::take(&mut self.has_queued);
         for (&node, stream) in self.streams.iter_mut().take_while(|_| has_queued) {
             let Stage::Queued(hello) = &stream.stage else { continue };
-            if events.len() == BATCH_MAX {
+            if events.len() == BATCH_MAX || bytes > request_size::BATCH_BYTES {
                 self.has_queued = true;
                 break;
             }
+            bytes += request_size::encoded_size(hello);
             let (address, hello) = (stream.address, hello.clone());
             stream.stage = Stage::Proposed(hello.incarnation, hello.epoch + 1);
             events.push(RemoteEvent::Connected { node, gateway: me, address, hello });
@@ -272,8 +275,9 @@ impl Gateway {
         let Some(stream) = self.streams.get_mut(&node) else { return };
         stream.last_received_at = context.now.moment;
         match (message, &mut stream.stage) {
-            (UpstreamMessage::Hello(hello), Stage::Greeting) => {
-                match session_refusal(remote, &hello, context) {
+            (UpstreamMessage::Hello(mut hello), Stage::Greeting) => {
+                let too_large = request_size::reduce(&mut hello, node, context.state);
+                match session_refusal(remote, &hello, context).or(too_large) {
                     Some(final_message) => self.close(node, final_message, context),
                     // Reject only a lower epoch. A higher one means that this member lags, so the Raft log decides.
                     None if hello.epoch < remote.epoch => {
