@@ -117,6 +117,13 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }}: committed changes were lost; {{ $labels.node }} has the surviving copy."
           description: "rota status"
+      - alert: RotaHostNotEvacuated
+        expr: max by (cluster, node) (rota_masakari_notification_pending{job="rota"} and on (instance) rota_quorum == 1) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }}: {{ $labels.node }} was fenced, but Masakari has not accepted the notification."
+          description: "journalctl -u rota-masakari-notifier"
       - alert: RotaDiskStalled
         expr: max by (cluster, node) (rota_log_stalled{job="rota"}) == 1
         for: 1m

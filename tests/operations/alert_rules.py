@@ -44,6 +44,7 @@ CASES = [
     ({'rota_resource_blocked{resource="db"}': ON}, ["RotaResourceBlocked"]),
     ({'rota_replica_diverged{node="n1"}': ON}, ["RotaReplicaDiverged"]),
     ({'rota_forked_stores{node="n1"}': ON}, ["RotaChangesLost"]),
+    ({'rota_masakari_notification_pending{node="r1"}': ON}, ["RotaHostNotEvacuated"]),
     ({'rota_log_stalled{node="n1"}': ON}, ["RotaDiskStalled"]),
     ({"rota_log_errors_total": RISING}, ["RotaDiskErrors"]),
     ({'rota_operations_total{operation="start",outcome="failed"}': RISING}, ["RotaOperationsFail"]),

@@ -2,6 +2,7 @@
 
 mod build;
 mod degraded;
+mod denials;
 mod disks;
 mod fencing_warnings;
 mod keys;
@@ -20,6 +21,7 @@ pub use crate::compat::report_aliases::*;
 pub use crate::fencing::progress as fencing;
 pub use build::{StatusDraft, status};
 pub use degraded::alert_attribute;
+pub use denials::{DENIALS_ATTRIBUTE, with_denial};
 pub use rota_status::{
     DatagramReport, FailureReport, FencingReport, Health, KeysReport, LinkReport,
     NO_FENCE_DEVICE_WARNING, NodeCondition, NodeReport, PendingFencing, RemoteKind, RemoteReport,

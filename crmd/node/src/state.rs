@@ -26,6 +26,7 @@ pub(crate) mod credentials;
 mod deduplication;
 mod digest;
 mod error;
+pub(crate) mod evacuations;
 mod fencing_cost;
 mod fencing_history;
 pub(crate) mod host_lists;

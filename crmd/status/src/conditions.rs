@@ -1,6 +1,6 @@
 //! Machine-readable forms of the conditions that a status report describes in text.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{NodeName, Text};
 use rota_protocol::extension::FenceCause;
@@ -26,6 +26,9 @@ pub struct Conditions {
     /// The cause of each entry of the fencing history. Too large for gRPC metadata; see [`Self::extend_report`].
     #[serde(skip)]
     pub fencing_causes: Vec<Option<FenceCause>>,
+    /// The fenced incarnation of each host whose fencing Masakari has not accepted. Not in the metadata either.
+    #[serde(skip)]
+    pub unreported_fencings: BTreeMap<NodeName, Text>,
 }
 
 impl Conditions {
@@ -34,7 +37,11 @@ impl Conditions {
 
     /// The report with the additional fields of its JSON form.
     pub fn extend_report<'a>(&'a self, report: &'a crate::StatusReport) -> impl Serialize {
-        ExtendedReport { report, fencing_causes: &self.fencing_causes }
+        ExtendedReport {
+            report,
+            fencing_causes: &self.fencing_causes,
+            unreported_fencings: &self.unreported_fencings,
+        }
     }
 }
 
@@ -43,4 +50,6 @@ struct ExtendedReport<'a> {
     #[serde(flatten)]
     report: &'a crate::StatusReport,
     fencing_causes: &'a [Option<FenceCause>],
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    unreported_fencings: &'a BTreeMap<NodeName, Text>,
 }

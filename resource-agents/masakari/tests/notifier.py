@@ -1,6 +1,7 @@
 """Tests the notifier against a stub API on the loopback interface."""
 
 import http.server
+import json
 import ssl
 import subprocess
 import tempfile
@@ -19,6 +20,9 @@ STORED = b'{"notification": {"notification_uuid": "1"}}'
 class Api(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
+
+    def do_GET(self) -> None:
         status, body = self.server.answer
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
@@ -75,6 +79,27 @@ class Notifier(unittest.TestCase):
         self.tls.load_verify_locations(self.cert)
         assert not self.is_recorded(self.trusted)
         assert self.is_recorded(f"{self.trusted}certfile = {self.cert}\nkeyfile = {self.key}")
+
+    def test_the_access_check_publishes_its_result(self) -> None:
+        url = f"https://127.0.0.1:{self.server.server_port}"
+        direct = f"auth_type = none\nendpoint = {url}/v1"
+        login = f"auth_type = v3password\nauth_url = {url}/v3\nuser_id = u\npassword = wrong"
+        cases = [(direct, 200, "--delete"), (direct, 403, "HTTP 403"), (login, 401, "Unauthorized")]
+        for options, status, published in cases:
+            self.server.answer = status, b"{}"
+            self.config.write_text(f"[api]\n{self.trusted}{options}")
+            with mock.patch.object(notifier, "rota") as rota:
+                notifier.check_access(notifier.connect(self.config))
+            assert rota.call_args.args[-1] == published
+
+
+class Selection(unittest.TestCase):
+    def test_an_earlier_fencing_is_not_reported_while_the_host_is_down_and_unfenced(self) -> None:
+        states = ["online", "unclean", "offline", "standby"]
+        remotes = [{"name": state, "state": state, "kind": "remote"} for state in states]
+        status = {"quorum": True, "remotes": remotes, "unreported_fencings": dict.fromkeys(states, "a.1")}
+        with mock.patch.object(notifier, "rota", side_effect=[json.dumps(status), ""]):
+            assert notifier.unreported() == {"online": "a.1"}
 
 
 if __name__ == "__main__":

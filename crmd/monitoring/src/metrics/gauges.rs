@@ -31,6 +31,7 @@ pub fn build_gauges(
     add_link_gauges(&mut gauges, &report.links);
     if let Some(snapshot) = snapshot {
         add_replica_gauges(&mut gauges, snapshot);
+        add_evacuation_gauges(&mut gauges, snapshot);
     }
     if let Some(health) = health {
         add_health_gauges(&mut gauges, health);
@@ -141,6 +142,15 @@ fn add_replica_gauges(gauges: &mut GaugeRegistry, snapshot: &StatusSnapshot) {
         "forked_stores",
         help,
         by_node(|status| saturating_i64(status.forked_stores.len())),
+    );
+}
+
+fn add_evacuation_gauges(gauges: &mut GaugeRegistry, snapshot: &StatusSnapshot) {
+    let hosts = snapshot.state.unreported_fencings().into_keys();
+    gauges.add_family(
+        "masakari_notification_pending",
+        "1 if a host was fenced, and Masakari has not accepted the notification",
+        hosts.map(|host| (vec![("node", host.to_string())], 1)),
     );
 }
 

@@ -11,8 +11,8 @@ use rota_status::{Conditions, split_remedy};
 use super::warning::Warning;
 use super::{
     DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    SchedulerContext, StatusReport, degraded, disks, fencing_warnings, keys, masakari, quorum,
-    remotes, replicas, watchdogs,
+    SchedulerContext, StatusReport, degraded, denials, disks, fencing_warnings, keys, masakari,
+    quorum, remotes, replicas, watchdogs,
 };
 use crate::cib;
 use crate::state::ClusterState;
@@ -71,6 +71,7 @@ impl StatusDraft {
         };
         let mut conditions = Conditions::default();
         conditions.fencing_causes = state.fencing.causes().map(|it| it.cloned()).collect();
+        conditions.unreported_fencings = state.unreported_fencings();
         conditions.fencing_limited = state.fencing_costs.configured_resources(cib);
         conditions.failed_fencing_indices = state
             .fencing
@@ -121,7 +122,8 @@ fn collect_warnings(
     let ignored = rota_cib::validate::unsupported::unsupported_features(&state.cib.config);
     warnings.extend(ignored.into_iter().map(|finding| Warning::IgnoredSetting { finding }));
     warnings.extend(remotes::warnings(state, &report.remotes));
-    warnings.extend(masakari::unreported_hosts_warning(state, &report.remotes));
+    warnings.extend(masakari::warnings(state));
+    warnings.extend(denials::warnings(state, now));
     warnings.extend(remotes::unfinalized_upgrade_warning(state));
     let spoiling = rota_cib::validate::duplicate_findings(&state.cib.config);
     warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));

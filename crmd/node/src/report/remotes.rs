@@ -64,10 +64,7 @@ pub(super) fn remote_reports(
             joined: remote.key.is_some() || matches!(remote.kind, Kind::Replica(_)),
             version: remote.version.clone(),
             networks: remote.networks.clone(),
-            fenced: match state.node_state(id) {
-                NodeState::Fenced(incarnation) => Some(incarnation.to_string().into()),
-                _ => None,
-            },
+            fenced: state.fenced_incarnation(remote),
             fencing_withheld: fencing_withheld_reason(remote, state)
                 .map(|response| response.reason().into()),
         }

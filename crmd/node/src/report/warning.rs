@@ -5,10 +5,11 @@ use rota_fencing::DeviceId;
 use rota_ids::{NodeName, Text};
 use rota_status::{Conditions, NO_FENCE_DEVICE_WARNING};
 
-use super::masakari::NOTIFIER_UNIT;
+use super::DENIALS_ATTRIBUTE;
 use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::fencing::{AwaitedPeer, WaitReason};
 use crate::log_event::NodeList;
+use crate::state::evacuations::NOTIFIER_UNIT;
 
 /// A problem that follows from the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]
@@ -112,6 +113,17 @@ pub(super) enum Warning {
         NodeList(.hosts).format_truncated(8)
     )]
     MasakariNotNotified { hosts: Vec<NodeName> },
+    #[error(
+        "the notifier on {node} cannot access Masakari ({error}), so a fenced host would not be evacuated. See \
+         'journalctl -u {NOTIFIER_UNIT}' there"
+    )]
+    MasakariInaccessible { node: NodeName, error: Text },
+    #[error(
+        "requests from remote node {} were denied: {requests}. If an agent needs them, run its resource on \
+         members. To dismiss this warning: attrd_updater -D -n '{DENIALS_ATTRIBUTE}' -N NODE",
+        NodeList(.nodes).format_truncated(8)
+    )]
+    RemoteRequestsDenied { nodes: Vec<NodeName>, requests: String },
     #[error(
         "no fence device is configured for {}, or its device is disabled, so resources could not be recovered \
          from there. Run 'rota stonith enable', add the node to a device's pcmk_host_list, or run 'rota stonith \

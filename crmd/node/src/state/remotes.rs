@@ -11,6 +11,7 @@ use rota_executor::remote::Hello;
 use rota_ids::{NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+use super::evacuations::HostFencing;
 use super::{ApplyError, RemoteError};
 use crate::protocol::entry::Member;
 use crate::protocol::remote::{Digest, LossResponse, RemoteLoss};
@@ -61,12 +62,14 @@ pub(super) struct RemoteNodes {
     /// The number of remote node IDs allocated. IDs are never reused, so removing a node revokes its certificate.
     #[serde(rename = "count")]
     allocated_ids: u32,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fencings: BTreeMap<NodeId, HostFencing>,
 }
 
 impl RemoteNodes {
     /// A copy with the nodes and their keys but no session state. Nodes that have ever connected get `epoch`.
     pub fn without_sessions(&self, epoch: u64) -> Self {
-        let mut copy = self.clone();
+        let mut copy = Self { fencings: BTreeMap::new(), ..self.clone() };
         for remote in copy.by_id.values_mut() {
             remote.epoch = if remote.epoch > 0 { epoch } else { 0 };
             (remote.token, remote.gateway, remote.loss) = (None, None, None);
@@ -127,6 +130,7 @@ impl RemoteNodes {
 
     pub fn remove(&mut self, node: NodeId) {
         let Some(remote) = self.by_id.remove(&node) else { return };
+        self.fencings.remove(&node);
         self.ids.remove(&remote.node.name);
         self.guests_by_resource.retain(|_, guest| *guest != node);
         debug_assert_eq!(self.ids.len(), self.by_id.len());

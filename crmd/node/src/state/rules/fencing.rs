@@ -17,7 +17,7 @@ use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::notifications::Notifications;
 use crate::state::roster::Directory;
-use crate::state::{ApplyError, ClusterState, StateChange};
+use crate::state::{ApplyError, ClusterState, StateChange, evacuations};
 
 pub(super) fn record_job(
     state: &mut ClusterState,
@@ -129,6 +129,7 @@ pub(super) fn apply_verdict(
         Lifecycle::new(state).apply(node, NodeEvent::Fenced(incarnation), at);
         Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
         membership::mark_down(state, node, target, at)?;
+        evacuations::record_fencing(state, node);
     } else {
         Lifecycle::new(state).apply(node, NodeEvent::Fenced(incarnation), at);
     }
@@ -161,6 +162,7 @@ fn apply_fencing_without_incarnation(
     }
     if state.incarnation_of(node).is_none() && !state.is_lost(node) {
         change_cib_all(state, cib::mark_node_down(node, target), at)?;
+        evacuations::record_fencing(state, node);
         state_changes
             .push(StateChange::Ended { node: target.clone(), proof: verdict.proof.clone() });
     }
