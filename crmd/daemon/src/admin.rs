@@ -7,6 +7,7 @@ mod commit;
 mod fence;
 mod health;
 mod history;
+mod node_ids;
 pub mod restore;
 pub mod restricted;
 pub mod server;

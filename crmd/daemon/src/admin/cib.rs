@@ -2,20 +2,16 @@
 
 use std::sync::Arc;
 
+use rota_cib::Cib;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::{CibReply, CibRequest};
 use tonic::Status;
 
+use super::node_ids::ShownIds;
 use crate::access::UserAccess;
 
-/// Builds a reply with the requested part of the CIB, filtered by ACLs. `local_node` is this node's name. This function
-/// blocks.
-pub fn build_cib_reply(
-    snapshot: &StatusSnapshot,
-    request: &CibRequest,
-    access: &UserAccess,
-    local_node: String,
-) -> Result<CibReply, Status> {
+/// The CIB as this node knows it, with the operation history if that is requested.
+pub fn current_cib(snapshot: &StatusSnapshot, request: &CibRequest) -> Cib {
     let mut cib = if request.without_history {
         snapshot.state.cib.without_history()
     } else {
@@ -23,7 +19,20 @@ pub fn build_cib_reply(
     };
     cib.header.have_quorum = Some(snapshot.quorum);
     cib.header.dc_uuid = snapshot.leader.map(|id| id.to_string().into());
+    cib
+}
+
+/// Builds a reply with the requested part of the CIB, filtered by ACLs. `local_node` is this node's name. This function
+/// blocks.
+pub fn encode_reply(
+    cib: Cib,
+    request: &CibRequest,
+    access: &UserAccess,
+    local_node: String,
+) -> Result<CibReply, Status> {
+    let names = ShownIds::new(&cib.config.nodes);
     let mut visible = Arc::unwrap_or_clone(access.readable_cib(Arc::new(cib))?);
+    names.apply(&mut visible);
     let element_ids: Vec<_> = request.about.iter().map(Into::into).collect();
     if !element_ids.is_empty()
         && let Some(excerpt) = visible.config.excerpt(&element_ids)

@@ -12,6 +12,7 @@ use tokio::sync::mpsc::{Sender, channel};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
+use super::node_ids::ShownIds;
 use crate::access::UserAccess;
 
 /// The gRPC stream of history records that is sent to a client.
@@ -28,6 +29,7 @@ pub async fn stream_history(
     history: &OnceLock<HistoryStore>,
     request: HistoryRequest,
     access: &UserAccess,
+    ids: ShownIds,
 ) -> Result<RecordStream, Status> {
     let deadline = Instant::now() + OPEN_TIMEOUT;
     while history.get().is_none() && Instant::now() < deadline {
@@ -47,7 +49,8 @@ pub async fn stream_history(
     let found =
         read.map_err(|error| Status::internal(error.to_string()))?.map_err(Status::unavailable)?;
     let (records, reader) = channel(READ_AHEAD);
-    let records = HistorySubscriber { records, may_read_passwords: access.may_read_passwords() };
+    let mut records =
+        HistorySubscriber { records, ids, may_read_passwords: access.may_read_passwords() };
     tokio::spawn(async move {
         let mut last = None;
         for (position, record) in found {
@@ -76,26 +79,29 @@ pub async fn stream_history(
 
 struct HistorySubscriber {
     records: Sender<Result<HistoryRecord, Status>>,
+    ids: ShownIds,
     may_read_passwords: bool,
 }
 
 impl HistorySubscriber {
     /// Sends a history record, redacted if necessary. Returns false if the client has disconnected.
-    async fn send(&self, position: RecordPosition, record: Vec<u8>) -> bool {
+    async fn send(&mut self, position: RecordPosition, record: Vec<u8>) -> bool {
         let RecordPosition { entry, part } = position;
-        let record = if self.may_read_passwords { Some(record) } else { redact(&record) };
-        // Skip a record that could not be decoded for redaction, because it may contain a password.
-        let Some(record) = record else { return true };
+        let Some(record) = self.for_client(record) else { return true };
         self.records.send(Ok(HistoryRecord { entry, part, record })).await.is_ok()
     }
-}
 
-/// The record without passwords of fence devices.
-fn redact(record: &[u8]) -> Option<Vec<u8>> {
-    let mut record = Record::decode(record)?;
-    if let HistoryEvent::Configured(configured) = &mut record.what {
-        redaction::redact_edits(&mut configured.edits);
-        redaction::redact_edits(&mut configured.back);
+    fn for_client(&mut self, encoded: Vec<u8>) -> Option<Vec<u8>> {
+        // A record that cannot be decoded may contain a password.
+        let Some(mut record) = Record::decode(&encoded) else {
+            return self.may_read_passwords.then_some(encoded);
+        };
+        let HistoryEvent::Configured(change) = &mut record.what else { return Some(encoded) };
+        self.ids.apply_to_history([&mut change.edits, &mut change.back]);
+        if !self.may_read_passwords {
+            redaction::redact_edits(&mut change.edits);
+            redaction::redact_edits(&mut change.back);
+        }
+        record.encode()
     }
-    record.encode()
 }

@@ -1,5 +1,6 @@
 //! The part of the admin service that the agents on remote nodes need.
 
+mod permissions;
 mod scope;
 
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use rota_host::clock::now;
 use rota_node::ClientRequest;
 use rota_node::entry::DampenedWrite;
 use rota_node::report::{self, StatusReport};
-use rota_node::state::RemoteNode;
+use rota_node::state::{ClusterState, RemoteNode};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_status::Conditions;
 use rota_wire::admin as wire;
@@ -18,16 +19,20 @@ use rota_wire::admin::admin_server::Admin;
 use tokio::sync::Semaphore;
 use tonic::{Extensions, Request, Response, Status};
 
-use self::scope::RemoteScope;
+use self::permissions::{Denial, Permissions};
+use self::scope::readable_cib;
 use super::commit::{self, CommitWait, ReplyFormat};
 use super::server::decode_error;
-use super::{attributes, cib, history, status};
+use super::{attributes, cib, history, node_ids, status};
 use crate::access::UserAccess;
 use crate::inputs::InputSender;
 use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
 
 /// The longest attribute dampening that a remote node may set, since it also delays other nodes' values.
 const DELAY_MAX: Duration = Duration::from_secs(300);
+
+const RESTRICTION: &str =
+    "a remote node may only read its own resources and record their state; run this on a member";
 
 type Reply<T> = Result<Response<T>, Status>;
 
@@ -38,7 +43,7 @@ pub trait Authenticate: Send + Sync {
     async fn identify_caller(&self, request: &Extensions) -> Result<RemoteNode, Status>;
 }
 
-/// The admin service for remote nodes, which may read filtered state and set their own attributes.
+/// The admin service for remote nodes, which may read filtered state and write what their agents need.
 pub struct RestrictedAdmin {
     /// The event loop's input queue.
     pub inputs: InputSender,
@@ -54,13 +59,13 @@ impl RestrictedAdmin {
     async fn authorize<T>(
         &self,
         request: Request<T>,
-    ) -> Result<(RemoteScope, StatusSnapshot, T), Status> {
+    ) -> Result<(RemoteNode, StatusSnapshot, T), Status> {
         let (_, extensions, request) = request.into_parts();
         let caller = self.authenticator.identify_caller(&extensions).await?;
         self.gate.wait_until_open().await;
         let snapshot =
             self.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
-        Ok((RemoteScope::for_remote(caller, &snapshot.state), snapshot, request))
+        Ok((caller, snapshot, request))
     }
 
     async fn submit(
@@ -72,27 +77,39 @@ impl RestrictedAdmin {
         let _no_reload = self.gate.begin_write()?;
         Ok(format.encode(commit::submit(&self.inputs, request.into(), CommitWait::Limited).await?))
     }
+
+    /// Refuses a request, and records that for the cluster status.
+    async fn deny<T>(&self, caller: &RemoteNode, state: &ClusterState, denial: Denial) -> Reply<T> {
+        let node = caller.node.name.clone();
+        if let Some(value) = report::with_denial(state, &node, &denial.to_string(), now().wall) {
+            tracing::warn!(%node, denials = %value, "denied a request of a remote node");
+            let (name, value) = (report::DENIALS_ATTRIBUTE.into(), NewValue::Set(value));
+            // The request is denied even if the record cannot be committed.
+            let _ =
+                self.submit(ReplyFormat::Typed, ClientRequest::Private { node, name, value }).await;
+        }
+        Err(Status::permission_denied(format!("not allowed to {denial}: {RESTRICTION}")))
+    }
 }
 
 fn permission_denied<T>() -> Reply<T> {
-    Err(Status::permission_denied(
-        "a remote node may only read its own resources and set its own attributes; run this on a member",
-    ))
+    Err(Status::permission_denied(RESTRICTION))
 }
 
 #[tonic::async_trait]
 impl Admin for RestrictedAdmin {
     async fn status(&self, request: Request<wire::StatusRequest>) -> Reply<wire::StatusReply> {
-        let (scope, mut snapshot, _) = self.authorize(request).await?;
+        let (caller, mut snapshot, _) = self.authorize(request).await?;
         run_blocking(move || {
-            snapshot.state.cib = Arc::new(scope.readable_cib(&snapshot.state));
+            snapshot.state.cib =
+                Arc::new(readable_cib(&caller, &snapshot.state, &snapshot.state.cib));
             let report = StatusReport {
                 fencing_history: Vec::new(),
                 fencing_now: Vec::new(),
                 pending: Vec::new(),
                 warnings: Vec::new(),
                 troubles: Vec::new(),
-                ..report::status(&snapshot, scope.name(), now().wall)
+                ..report::status(&snapshot, &caller.node.name, now().wall)
             };
             status::encode_reply(&report, &Conditions::default())
                 .map_err(|error| Status::internal(error.to_string()))
@@ -101,31 +118,30 @@ impl Admin for RestrictedAdmin {
     }
 
     async fn cib(&self, request: Request<wire::CibRequest>) -> Reply<wire::CibReply> {
-        let (scope, mut snapshot, request) = self.authorize(request).await?;
-        // Omit history without quorum: the member's uncommitted results would be added after filtering.
-        let request = wire::CibRequest {
-            without_history: request.without_history || !snapshot.quorum,
-            ..request
-        };
+        let (caller, snapshot, request) = self.authorize(request).await?;
         run_blocking(move || {
-            snapshot.state.cib = Arc::new(scope.readable_cib(&snapshot.state));
-            cib::build_cib_reply(
-                &snapshot,
-                &request,
-                &UserAccess::ANONYMOUS,
-                scope.name().to_string(),
-            )
-            .map(Response::new)
+            let cib =
+                readable_cib(&caller, &snapshot.state, &cib::current_cib(&snapshot, &request));
+            let name = caller.node.name.to_string();
+            cib::encode_reply(cib, &request, &UserAccess::ANONYMOUS, name).map(Response::new)
         })
         .await
     }
 
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
         let format = ReplyFormat::for_request(&request);
-        let (scope, snapshot, request) = self.authorize(request).await?;
+        let (caller, snapshot, request) = self.authorize(request).await?;
         let mut change = Change::decode(&request.change).map_err(decode_error)?;
-        if !scope.may_change(&mut change, &snapshot.state) {
-            return permission_denied();
+        let state = &snapshot.state;
+        node_ids::to_stored(&mut change, state);
+        if let Err(denial) = Permissions::new(&caller, state).check_change(&mut change) {
+            return self.deny(&caller, state, denial).await;
+        }
+        if let Change::Configure(request) = &mut change {
+            // The edits were authorized against this version, and must not revert a later change.
+            let checked = state.cib.header.version;
+            request.base = Some(request.base.map_or(checked, |base| base.min(checked)));
+            request.author.origin = caller.node.name.0;
         }
         UserAccess::ANONYMOUS.authorize_change(&self.inputs, &mut change).await?;
         self.submit(format, ClientRequest::Change(change)).await
@@ -136,11 +152,13 @@ impl Admin for RestrictedAdmin {
         request: Request<wire::SetPrivateRequest>,
     ) -> Reply<wire::ChangeReply> {
         let format = ReplyFormat::for_request(&request);
-        let (scope, snapshot, wire::SetPrivateRequest { node, name, value }) =
+        let (caller, snapshot, wire::SetPrivateRequest { node, name, value }) =
             self.authorize(request).await?;
         let (node, value) = (node.as_str().into(), NewValue::decode(&value).map_err(decode_error)?);
-        if !scope.may_set_attribute(&node, &name, &snapshot.state) {
-            return permission_denied();
+        if let Err(denial) =
+            Permissions::new(&caller, &snapshot.state).check_attribute(&node, &name)
+        {
+            return self.deny(&caller, &snapshot.state, denial).await;
         }
         self.submit(format, ClientRequest::Private { node, name: name.into(), value }).await
     }
@@ -150,15 +168,19 @@ impl Admin for RestrictedAdmin {
         request: Request<wire::SetDelayedRequest>,
     ) -> Reply<wire::ChangeReply> {
         let format = ReplyFormat::for_request(&request);
-        let (scope, snapshot, request) = self.authorize(request).await?;
+        let (caller, snapshot, request) = self.authorize(request).await?;
         let (node, delay) = (request.node.as_str().into(), Duration::from_millis(request.delay_ms));
         let delays_promotions = request.name.starts_with("master-") && !delay.is_zero();
-        if !scope.may_set_attribute(&node, &request.name, &snapshot.state)
-            || delay > DELAY_MAX
+        let state = &snapshot.state;
+        if delay > DELAY_MAX
             || delays_promotions
             || ["standby", "maintenance"].contains(&request.name.as_str())
         {
-            return permission_denied();
+            return self.deny(&caller, state, Denial::Dampening(request.name.into())).await;
+        }
+        if let Err(denial) = Permissions::new(&caller, state).check_attribute(&node, &request.name)
+        {
+            return self.deny(&caller, state, denial).await;
         }
         let write = Some((node, NewValue::decode(&request.value).map_err(decode_error)?));
         self.submit(
@@ -174,13 +196,18 @@ impl Admin for RestrictedAdmin {
     }
 
     async fn private(&self, request: Request<wire::PrivateRequest>) -> Reply<wire::PrivateReply> {
-        let (scope, snapshot, _) = self.authorize(request).await?;
-        let mut reply = attributes::private_attributes_reply(&snapshot.state);
-        reply.attributes.retain(|it| {
-            scope.may_set_attribute(&it.node.as_str().into(), &it.name, &snapshot.state)
-        });
-        reply.waiting.retain(|it| !rota_cib::secret::is_secret(&it.name));
-        Ok(Response::new(reply))
+        let (caller, snapshot, _) = self.authorize(request).await?;
+        run_blocking(move || {
+            let mut reply = attributes::private_attributes_reply(&snapshot.state);
+            let permissions = Permissions::new(&caller, &snapshot.state);
+            reply.attributes.retain(|it| {
+                it.node == caller.node.name.as_str()
+                    || permissions.check_attribute(&it.node.as_str().into(), &it.name).is_ok()
+            });
+            reply.waiting.retain(|it| !rota_cib::secret::is_secret(&it.name));
+            Ok(Response::new(reply))
+        })
+        .await
     }
 
     type HistoryStream = history::RecordStream;
@@ -193,8 +220,9 @@ impl Admin for RestrictedAdmin {
         permission_denied()
     }
 
-    async fn fence(&self, _: Request<wire::FenceRequest>) -> Reply<wire::FenceReply> {
-        permission_denied()
+    async fn fence(&self, request: Request<wire::FenceRequest>) -> Reply<wire::FenceReply> {
+        let (caller, snapshot, request) = self.authorize(request).await?;
+        self.deny(&caller, &snapshot.state, Denial::Fence(request.node.into())).await
     }
 
     async fn try_devices(

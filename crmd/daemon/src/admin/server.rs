@@ -43,7 +43,7 @@ use crate::admin::fence::{self, FenceWaiter};
 use crate::admin::restore::RestoreService;
 use crate::admin::status::{self, StatusReporter};
 use crate::admin::web::WebServer;
-use crate::admin::{attributes, cib, cluster, history};
+use crate::admin::{attributes, cib, cluster, history, node_ids};
 use crate::fencing::reachability::DeviceChecker;
 use crate::inputs::{InputSender, NodeReply};
 use crate::peer::keys::KeyManager;
@@ -208,9 +208,11 @@ impl Admin for AdminService {
         let (request, local_node) = (request.into_inner(), self.settings.node.clone());
         let snapshot =
             self.inputs().query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
-        run_blocking(move || cib::build_cib_reply(&snapshot, &request, &access, local_node))
-            .await
-            .map(Response::new)
+        run_blocking(move || {
+            cib::encode_reply(cib::current_cib(&snapshot, &request), &request, &access, local_node)
+        })
+        .await
+        .map(Response::new)
     }
 
     async fn change(
@@ -222,6 +224,11 @@ impl Admin for AdminService {
         let wait = CommitWait::from_request(&request);
         let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
         user.set_change_author(&mut change, &self.settings.node);
+        let translated = self.inputs().query(move |node| {
+            node_ids::to_stored(&mut change, node.state());
+            change
+        });
+        let mut change = translated.await.ok_or_else(shutting_down_error)?;
         access.authorize_change(self.inputs(), &mut change).await?;
         Ok(format.encode(self.submit(user.request(ClientRequest::Change(change)), wait).await?))
     }
@@ -431,7 +438,10 @@ impl Admin for AdminService {
         request: Request<HistoryRequest>,
     ) -> Result<Response<Self::HistoryStream>, Status> {
         let (_, access) = self.authorize(&request, RequiredPermission::ReadAll).await?;
-        history::stream_history(&self.handlers.web.history(), request.into_inner(), &access)
+        let ids =
+            self.inputs().query(|node| node_ids::ShownIds::new(&node.state().cib.config.nodes));
+        let ids = ids.await.ok_or_else(shutting_down_error)?;
+        history::stream_history(&self.handlers.web.history(), request.into_inner(), &access, ids)
             .await
             .map(Response::new)
     }
