@@ -48,7 +48,8 @@ const CONFIG_FILES: [&str; 18] = [
 
 /// The daemon's files in its state and run directories. A damaged Raft log is kept beside the current log, as
 /// `log.damaged-1`.
-const STATE_FILES: [&str; 19] = [
+const STATE_FILES: [&str; 20] = [
+    "bundle-launcher",
     rota_settings::formats::FILE,
     "log",
     "level",

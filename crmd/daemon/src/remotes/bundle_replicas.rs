@@ -10,7 +10,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 use rota_cib::remote::Kind;
-use rota_cib::resource::Resource;
+use rota_cib::resource::{Bundle, Resource};
 use rota_host::bundle_replica::{HOST_VARIABLE, NAME_VARIABLE, PROGRAMS_DIR, SOCKET, SOCKET_DIR};
 use rota_ids::{NodeId, NodeName};
 use rota_node::state::ClusterState;
@@ -18,6 +18,7 @@ use rota_settings::Settings;
 use rota_transition::ResourceOp;
 use tokio_stream::wrappers::UnixListenerStream;
 
+use super::bundle_programs::BundlePrograms;
 use super::service::GatewayServices;
 
 const PACEMAKER_COMMAND: &str = "/usr/sbin/pacemaker-remoted";
@@ -28,7 +29,7 @@ pub struct BundleReplicas {
     local_node: (NodeId, String),
     /// The parent of the per-replica socket directories. Containers mount a directory, so its socket can be replaced.
     sockets_dir: PathBuf,
-    programs_dir: PathBuf,
+    programs: BundlePrograms,
     services: GatewayServices,
     served_replicas: Mutex<BTreeSet<NodeName>>,
 }
@@ -36,11 +37,10 @@ pub struct BundleReplicas {
 impl BundleReplicas {
     /// Creates the component without opening any replica sockets yet.
     pub fn new(settings: &Settings, services: GatewayServices) -> Self {
-        let own = std::env::current_exe().unwrap_or_default();
         Self {
             local_node: (settings.node_id, settings.node.clone()),
             sockets_dir: settings.run_dir.join("replicas"),
-            programs_dir: own.parent().map(Path::to_owned).unwrap_or_default(),
+            programs: BundlePrograms::prepare(&settings.state_dir),
             services,
             served_replicas: Mutex::default(),
         }
@@ -84,12 +84,10 @@ impl BundleReplicas {
             "-e {NAME_VARIABLE}={name} -e {HOST_VARIABLE}={host} -v {}:{SOCKET_DIR}",
             socket.display()
         );
-        let programs =
-            ["rota-remoted", "rota", "rota-keeper"].map(|it| (it, format!("{PROGRAMS_DIR}/{it}")));
-        let agent = builtin_agent_name(name, state)
-            .map(|it| ("rota-agent", format!("/usr/lib/ocf/resource.d/rota/{it}")));
-        programs.into_iter().chain(agent).fold(own, |options, (program, target)| {
-            format!("{options} -v {}:{target}:ro", self.programs_dir.join(program).display())
+        let aliases = bundle_of(name, state).map(program_aliases).unwrap_or_default();
+        let aliases = aliases.into_iter().map(|(it, path)| (self.programs.entry_point(it), path));
+        self.programs.mounts().into_iter().chain(aliases).fold(own, |options, (source, target)| {
+            format!("{options} -v {}:{target}:ro", source.display())
         })
     }
 
@@ -127,15 +125,32 @@ impl BundleReplicas {
     }
 }
 
-/// The name of the agent in a replica, if Rota provides it.
-fn builtin_agent_name<'s>(replica: &NodeName, state: &'s ClusterState) -> Option<&'s str> {
+fn bundle_of<'s>(replica: &NodeName, state: &'s ClusterState) -> Option<&'s Bundle> {
     let (bundle, _) = replica.as_str().rsplit_once('-')?;
-    let Resource::Bundle(bundle) = state.cib.config.top_level_resource(bundle)? else {
-        return None;
-    };
-    let primitive =
-        bundle.primitive.as_ref().filter(|it| it.provider.as_deref() == Some("rota"))?;
-    primitive.agent.as_deref()
+    match state.cib.config.top_level_resource(bundle)? {
+        Resource::Bundle(bundle) => Some(bundle),
+        _ => None,
+    }
+}
+
+/// Further paths under which a container calls one of Rota's programs.
+fn program_aliases(bundle: &Bundle) -> Vec<(&'static str, String)> {
+    let builtin = bundle.primitive.as_ref().filter(|it| it.provider.as_deref() == Some("rota"));
+    let agent = builtin.and_then(|it| it.agent.as_deref());
+    let mut aliases = Vec::from_iter(
+        agent.map(|it| ("rota-agent", format!("/usr/lib/ocf/resource.d/rota/{it}"))),
+    );
+    // A start script such as TripleO's kolla_start ends by executing Pacemaker's daemon. A mount point cannot be
+    // created in a directory that is itself mounted from the host.
+    let has_script = bundle.container.iter().any(|(name, _)| name == "run-command");
+    let mounts_sbin = bundle.storage.iter().flatten().any(|(name, value)| {
+        name == "target-dir" && Path::new(PACEMAKER_COMMAND).starts_with(value.as_str())
+    });
+    if has_script && !mounts_sbin {
+        let names = [PACEMAKER_COMMAND, "/usr/sbin/pacemaker_remoted"];
+        aliases.extend(names.map(|path| ("rota-remoted", path.to_owned())));
+    }
+    aliases
 }
 
 fn without_control_port(options: &str) -> String {
