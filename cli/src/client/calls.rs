@@ -33,6 +33,11 @@ pub(super) struct ActingUser(pub Option<String>);
 impl Interceptor for ActingUser {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         request.metadata_mut().insert(RefusalKind::METADATA_KEY, MetadataValue::from_static("1"));
+        if std::env::var("OCF_RESKEY_CRM_meta_interval").is_ok_and(|it| it != "0") {
+            request
+                .metadata_mut()
+                .insert(rota_settings::MONITOR_KEY, MetadataValue::from_static("1"));
+        }
         if let Some(user) = &self.0 {
             request.metadata_mut().insert_bin(
                 rota_access::ACTING_USER_KEY,

@@ -188,6 +188,7 @@ impl Daemon {
             socket::listen(&run_dir.join("rota.sock"), None)?,
             link.clone(),
             gateway.subscribe(),
+            run_dir.clone(),
         ));
         Ok(Self {
             node,

@@ -28,7 +28,7 @@ use crate::identity::Identity;
 const CONNECT_STAGGER: Duration = Duration::from_millis(200);
 
 /// The maximum gRPC message size. It must fit the state of all resource instances on one node.
-const MESSAGE_MAX: usize = 64 << 20;
+pub const MESSAGE_MAX: usize = 256 << 20;
 
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -113,6 +113,11 @@ fn is_tls_rejection(error: &io::Error) -> bool {
 }
 
 async fn gateway_client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel>> {
+    Ok(GatewayClient::new(grpc_channel(connection).await?).max_decoding_message_size(MESSAGE_MAX))
+}
+
+/// A gRPC channel that never reconnects.
+pub async fn grpc_channel(connection: Box<dyn Connection>) -> Result<Channel> {
     let mut connection = Some(TokioIo::new(connection));
     let once = tower::service_fn(move |_| {
         std::future::ready(
@@ -121,8 +126,7 @@ async fn gateway_client(connection: Box<dyn Connection>) -> Result<GatewayClient
                 .ok_or_else(|| anyhow!("the connection to the cluster member was closed")),
         )
     });
-    let channel = Endpoint::from_static("http://gateway").connect_with_connector(once).await?;
-    Ok(GatewayClient::new(channel).max_decoding_message_size(MESSAGE_MAX))
+    Ok(Endpoint::from_static("http://gateway").connect_with_connector(once).await?)
 }
 
 async fn connect_tls(

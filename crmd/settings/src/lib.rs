@@ -41,3 +41,6 @@ pub use time_zone::system_zone;
 /// Request metadata with which a client asks that its change keeps waiting while a two-node cluster fences its
 /// lost node.
 pub const AWAIT_FENCING_KEY: &str = "rota-await-fencing";
+
+/// Request metadata that marks the calls of a recurring monitor, for which a remote node hardly waits for a gateway.
+pub const MONITOR_KEY: &str = "rota-monitor";
