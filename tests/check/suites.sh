@@ -30,7 +30,8 @@ tutorial          full           lab: the commands of docs/first-cluster.md
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
 fleet             full           lab: 100 remote nodes lose their gateway
-bundles           full           lab: HAProxy and Galera in podman containers
+bundles           full           lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
+remote-databases  full           lab: Redis and Galera on remote nodes, through a controller outage and a power cut
 rolling           full           lab: a rolling reboot with Galera under a writer; one host does not return
 nine              full           lab: nine nodes
 siege             full           lab: floods of connections and requests
@@ -242,6 +243,11 @@ suite_fleet() { lab_module many_remote_nodes; }
 suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_module bundles; }
 suite_nine() { lab_module nine_nodes; }
 suite_siege() { lab_module unauthorised_clients; }
+
+suite_remote_databases() {
+    require_packages redis-server mariadb-server galera-4 rsync
+    lab_module remote_databases
+}
 
 suite_rolling() {
     require_packages mariadb-server galera-4 rsync openssh-server openssh-client

@@ -76,7 +76,12 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// As [`Cluster::bootstrap`].
     pub fn bootstrap_release(lab: &'a Lab, programs: &Path) -> Result<Self> {
-        Self::create(Self { lab, bin_dir: programs.to_owned() }, BootstrapOptions::default())
+        Self::create(Self::attach_release(lab, programs), BootstrapOptions::default())
+    }
+
+    /// Uses the programs of another release on a cluster that exists already.
+    pub fn attach_release(lab: &'a Lab, programs: &Path) -> Self {
+        Self { lab, bin_dir: programs.to_owned() }
     }
 
     /// Uses the programs under test on a cluster that exists already.

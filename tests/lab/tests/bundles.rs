@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use rota_lab::{Cluster, Host, Lab, wait_until};
+use rota_lab::{Cluster, Host, Init, Lab, wait_until};
 
 use crate::common::should_skip;
+use crate::debian_package::{build_package, install_cluster};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(240);
 
-/// Makes podman work in a lab host, at each boot. The image has little more than `/etc`; programs are mounted from the host.
+/// Makes podman work in a lab host, at each boot.
 const PODMAN_SETUP_SCRIPT: &str = r#"mkdir -p /etc/containers /var/image && cd /var/image && mkdir -p etc tmp run root var/log var/lib/mysql usr/lib
 cat >/etc/containers/containers.conf <<END
 [containers]
@@ -23,8 +24,10 @@ pull_policy = "never"
 END
 printf '[storage]\ndriver = "vfs"\ngraphroot = "/var/lib/containers/storage"\nrunroot = "/run/containers"\n' >/etc/containers/storage.conf
 cgroups='mount -t cgroup2 -o ro none /sys/fs/cgroup'
-sed -i "1a $cgroups" /etc/rota-lab/boot && $cgroups
-for name in bin sbin lib lib64; do ln -s usr/$name $name; done
+sed -i "1a $cgroups" /etc/rota-lab/boot && $cgroups"#;
+
+/// The image has little more than `/etc`; programs are mounted from the host.
+const DATABASE_IMAGE_SCRIPT: &str = r#"for name in bin sbin lib lib64; do ln -s usr/$name $name; done
 cp /usr/lib/galera/libgalera_smm.so usr/lib/; ln -s ../run var/run; chmod 1777 tmp
 for name in passwd group shadow nsswitch.conf alternatives pam.d security login.defs; do cp -a /etc/$name etc/; done
 cat >etc/haproxy.cfg <<END
@@ -72,9 +75,9 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
     let lab = Lab::start(3).unwrap();
     let cluster = Cluster::bootstrap(&lab).unwrap();
     cluster.configure().unwrap();
-    lab.hosts()
-        .iter()
-        .for_each(|host| drop(host.sh(&format!("set -e\n{PODMAN_SETUP_SCRIPT}")).unwrap()));
+    lab.hosts().iter().for_each(|host| {
+        drop(host.sh(&format!("set -e\n{PODMAN_SETUP_SCRIPT}\n{DATABASE_IMAGE_SCRIPT}")).unwrap())
+    });
     let via = lab.host("node1").unwrap();
     let run = |line: &str| cluster.run(via, line).unwrap();
     let mounts: String = BIND_MOUNT_DIRS
@@ -155,4 +158,79 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
         assert!(acknowledged.iter().all(|id| rows.contains(id)), "{}: {rows:?}", host.name());
     }
     println!("{} acknowledged rows, none lost", acknowledged.len());
+}
+
+/// An image with a start script like TripleO's, and an agent that calls a tool. It has only the libraries that its shell
+/// needs, without the symbol version that RHEL 9 lacks.
+const BARE_IMAGE_SCRIPT: &str = r#"mkdir -p bin usr/sbin usr/lib/ocf/resource.d/test
+for library in $(ldd /bin/sh | grep -o '/[^ ]*'); do
+    cp --parents $library . && LC_ALL=C sed -i 's/GLIBC_2\.35/GLIBC_0.35/g' .$library
+done
+touch usr/sbin/pacemaker-remoted
+ln -s pacemaker-remoted usr/sbin/pacemaker_remoted
+cp /bin/sh /bin/true /bin/rm bin/
+echo 'exec /usr/sbin/pacemaker_remoted' >start
+cat >usr/lib/ocf/resource.d/test/app <<'END'
+#!/bin/sh
+case $1 in
+start) attrd_updater -n greeting -U hello && : >/run/app ;;
+stop) rm -f /run/app ;;
+monitor) [ -e /run/app ] || exit 7 ;;
+esac
+END
+chmod 755 usr/lib/ocf/resource.d/test/app
+tar -c . | podman import -q - localhost/bare"#;
+
+#[test]
+fn a_replica_runs_in_an_older_image_and_may_start_pacemakers_daemon() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start(1).unwrap();
+    let (cluster, host) = (Cluster::bootstrap(&lab).unwrap(), &lab.hosts()[0]);
+    host.sh(&format!("set -e\n{PODMAN_SETUP_SCRIPT}\n{BARE_IMAGE_SCRIPT}")).unwrap();
+    let started = host.sh(&format!(
+        "set -e; PATH={}:$PATH; rota property set stonith-enabled=false
+         rota resource bundle create box container podman image=localhost/bare network=host \
+             run-command='/bin/sh /start' network control-port=3123 --disabled
+         rota resource create app ocf:test:app bundle box --force
+         rota resource enable box --wait=120
+         rota compat attrd_updater -Q -N box-0 -n greeting | grep hello
+         podman exec box-podman-0 /usr/lib/rota/rota-agent list | grep vip",
+        cluster.program_path("")
+    ));
+    assert!(
+        started.is_ok(),
+        "{started:?}\n{:?}\n{:?}",
+        cluster.run(host, "status"),
+        host.sh("podman logs -l 2>&1")
+    );
+}
+
+/// A slowly stopping resource, and a process in each kind of scope that a container engine creates. The engines
+/// themselves cannot manage cgroups in a lab host.
+const SCOPES_SCRIPT: &str = r#"set -e
+printf '[Service]\nExecStart=sleep 1d\nExecStop=sh -c "sleep 3; echo client >>/var/order"\n' >/etc/systemd/system/client.service
+systemctl daemon-reload
+rota resource create client systemd:client --wait=120
+for scope in libpod-1f libpod-conmon-1f docker-1f; do
+    setsid sh -c 'trap "echo container >>/var/order; exit" TERM; sleep 1d & wait' </dev/null >/dev/null 2>&1 &
+    busctl call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager StartTransientUnit \
+        'ssa(sv)a(sa(sv))' $scope.scope fail 3 DefaultDependencies b false PIDs au 1 $! Slice s machine.slice 0
+done"#;
+
+#[test]
+fn at_shutdown_containers_outlive_the_clusters_resources() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start_with_init(1, Init::Systemd).unwrap();
+    install_cluster(&lab, &build_package(lab.dir()));
+    let host = &lab.hosts()[0];
+    host.sh(SCOPES_SCRIPT).unwrap();
+    host.reboot(WAIT_TIMEOUT).unwrap();
+    assert_eq!(
+        host.sh("xargs </var/order").unwrap().trim(),
+        "client container container container"
+    );
 }

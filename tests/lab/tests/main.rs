@@ -21,6 +21,8 @@ mod namespaces;
 mod nine_nodes;
 mod partition;
 mod recover;
+mod remote_agents;
+mod remote_databases;
 mod remotes;
 mod rolling_reboot;
 mod timing;

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::{TryRecvError, channel};
 use std::time::Duration;
 
-use rota_lab::{Cluster, Host, Init, Lab, wait_until};
+use rota_lab::{BootstrapOptions, Cluster, Host, Init, Lab, wait_until};
 use rota_node::level::LATEST;
 use serde_json::Value;
 
@@ -302,4 +302,74 @@ fn package_upgrade_from_deba5c04_succeeds_under_systemd() {
     wait_until("the probes are done", WAIT_TIMEOUT, || Ok(debian_package::is_healthy(&hosts[0])))
         .unwrap();
     assert_eq!((lab.boot_counts(), starts()), (before.0, String::new()));
+}
+
+/// Runs a service on a remote node of another release than the members, through the loss of its gateway and its power.
+fn assert_mixed_remote_works(is_remote_old: bool) {
+    let Some(old) = release_dir("f44fe766").map(|it| it.join("bin")) else { return };
+    let (lab, old_daemon) = (Lab::start(4).unwrap(), old.join("rotad"));
+    let daemon = (!is_remote_old).then_some(&*old_daemon);
+    let members = Cluster::bootstrap_with(
+        &lab,
+        BootstrapOptions { daemon, remotes: 1, ..Default::default() },
+    )
+    .unwrap();
+    let programs = if is_remote_old { &Cluster::attach_release(&lab, &old) } else { &members };
+    let remote = lab.host("node4").unwrap();
+    let run = |line: &str| members.run(members.first_powered_host().unwrap(), line).unwrap();
+    let status = || members.status(&lab.hosts()[0]).unwrap_or_default()["remotes"][0].clone();
+    let wait = |description: &str, predicate: &dyn Fn() -> bool| {
+        let result = wait_until(description, WAIT_TIMEOUT * 2, || Ok(predicate()));
+        assert!(result.is_ok(), "{description}\n{}{}", run("status"), run("events --limit 40"));
+    };
+    run("cluster timing 3s");
+    members.configure().unwrap();
+    run("property set remote-timeout=10s");
+    programs.add_remote(remote, "10.10.0.14").unwrap();
+    assert_eq!(status()["version"].as_str().unwrap().starts_with("0.2.0"), is_remote_old);
+    run("constraint location front prefers node4=200");
+    let service = || remote.sh("pgrep -f '[r]ota-lab-tool names 7778'").ok();
+    let assert_serves = |step: &str| {
+        wait(step, &|| {
+            service().is_some() && programs.status(remote).is_ok_and(|it| it["quorum"] == true)
+        });
+        members.wait_online(&lab.hosts()[0], 3).unwrap();
+        run("wait --timeout 60");
+        programs.run(remote, &format!("compat attrd_updater -n step -U {step}")).unwrap();
+        wait(step, &|| run("compat cibadmin -Q").contains(&format!("value=\"{step}\"")));
+        assert!(programs.run(remote, "compat crm_mon -1").unwrap().contains("Started node4"));
+        (service(), remote.boot_count())
+    };
+    let before = assert_serves("joined");
+
+    let incarnation = status()["life"].clone();
+    remote.sh("kill -HUP $(pgrep -f 'rota-remoted.* [r]un$')").unwrap();
+    wait("the daemon restarts", &|| status()["life"] != incarnation);
+    assert_eq!(assert_serves("restarted"), before);
+
+    for (host, step) in [
+        (lab.host(status()["gateway"].as_str().unwrap()).unwrap(), "gateway-lost"),
+        (remote, "fenced"),
+    ] {
+        let boots = host.boot_count();
+        host.power_off().unwrap();
+        wait("the host is fenced", &|| host.boot_count() > boots);
+        assert_eq!(assert_serves(step) == before, host.name() != remote.name(), "{step}");
+    }
+
+    remote.sh("kill $(pgrep -f 'rota-remoted [s]upervise')").unwrap();
+    members.wait_state("node4", "offline").unwrap();
+    run("wait --timeout 60");
+    assert_eq!((service(), remote.boot_count()), (None, before.1 + 1));
+    assert!(run("resource status svc").contains("Started node"));
+}
+
+#[test]
+fn a_remote_node_of_f44fe766_works_with_new_members() {
+    assert_mixed_remote_works(true);
+}
+
+#[test]
+fn a_new_remote_node_works_with_members_of_f44fe766() {
+    assert_mixed_remote_works(false);
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP};
 
 pub mod fixture;
+pub mod remote_site;
 pub mod skip;
 
 pub use skip::should_skip;
