@@ -29,7 +29,7 @@ ansible           full           lab: the Ansible role, and purging the package
 tutorial          full           lab: the commands of docs/first-cluster.md
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
-fleet             full           lab: 100 remote nodes lose their gateway
+fleet             full           lab: 100 remote nodes lose their gateway; one has 1.2 MB of parameters
 bundles           full           lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
 remote-databases  full           lab: Redis and Galera on remote nodes, through a controller outage and a power cut
 rolling           full           lab: a rolling reboot with Galera under a writer; one host does not return

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_lab::{BootstrapOptions, Cluster, Lab, wait_until};
 
+use crate::common::remote_site::RemoteSite;
 use crate::common::should_skip;
 
 const NODES: usize = 100;
@@ -80,4 +81,23 @@ fn all_remote_nodes_reconnect_without_restarting_their_resources() {
     println!("all reconnected after {:.1} s", from.elapsed().as_secs_f64());
     run("wait --timeout 300");
     assert_eq!(started(), before);
+}
+
+#[test]
+fn a_remote_node_with_large_parameters_reconnects() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start(2).unwrap();
+    let site = RemoteSite::new(&lab);
+    site.run("node standby node1");
+    let value = "x".repeat(100_000);
+    for n in 0..12 {
+        site.run(&format!("resource create d{n} ocf:heartbeat:Dummy fake={value} --wait=120"));
+    }
+    let status = || site.cluster.status(site.member).unwrap()["remotes"][0].clone();
+    let (before, boots) = (status(), lab.boot_counts());
+    lab.hosts()[1].sh("kill -HUP $(pgrep -f 'rota-remoted.* [r]un$')").unwrap();
+    site.wait_for("the new daemon connects", || status()["life"] != before["life"]);
+    assert_eq!((status()["state"].as_str(), lab.boot_counts()), (Some("online"), boots));
 }

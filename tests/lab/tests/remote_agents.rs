@@ -23,8 +23,8 @@ fn agents_coordinate_and_their_monitors_outlast_the_members() {
     tool("crm_attribute -t crm_config -s ovn -n OVN_REPL_INFO -v node2").unwrap();
     tool("crm_resource -r db -z -p cpu -v 4").unwrap();
     assert!(!site.run("status").contains("denied"));
-    tool("crm_attribute -N node1 -l reboot -n master-db -v 1").unwrap_err();
-    assert!(site.run("status").contains("denied: set the attribute master-db of node1"));
+    tool("crm_attribute -N node3 -l reboot -n standby -v on").unwrap_err();
+    assert!(site.run("status").contains("denied: set the attribute standby of node3"));
     site.run("compat attrd_updater -D -n #rota-denied -N node2");
     assert!(!site.run("status").contains("denied"));
 
@@ -44,7 +44,7 @@ fn agents_coordinate_and_their_monitors_outlast_the_members() {
 }
 
 #[test]
-fn a_remote_node_has_its_name_as_id_and_reconnects_with_large_parameters() {
+fn a_remote_node_has_its_name_as_id_in_the_cib_and_the_history() {
     if should_skip() {
         return;
     }
@@ -60,20 +60,7 @@ fn a_remote_node_has_its_name_as_id_and_reconnects_with_large_parameters() {
     assert!(nodes().contains("rack"));
     site.run(&format!("history undo {change} --yes"));
     assert!(!nodes().contains("rack") && nodes().matches("uname=").count() == 2, "{}", nodes());
-
-    site.run("node standby node1");
-    let parameters: String = (0..6).map(|n| format!(" p{n}={}", "x".repeat(100_000))).collect();
-    for id in ["a", "b"] {
-        site.run(&format!(
-            "resource create {id} ocf:heartbeat:Dummy{parameters} --force --wait=120"
-        ));
-    }
-    let status = || site.cluster.status(site.member).unwrap()["remotes"][0].clone();
-    let (before, boots) = (status(), lab.boot_counts());
-    assert_eq!(before["id"], 1_000_001);
-    lab.hosts()[1].sh("kill -HUP $(pgrep -f 'rota-remoted.* [r]un$')").unwrap();
-    site.wait_for("the new daemon connects", || status()["life"] != before["life"]);
-    assert_eq!((status()["state"].as_str(), lab.boot_counts()), (Some("online"), boots));
+    assert_eq!(site.cluster.status(site.member).unwrap()["remotes"][0]["id"], 1_000_001);
 }
 
 /// Replaces `fence_compute` on one host with a script that logs its power actions.
