@@ -55,7 +55,7 @@ wsrep_node_address = $(hostname -i)
 wsrep_sst_method = rsync
 END
 rm -rf /var/lib/mysql; install -d -o mysql -g mysql /var/lib/mysql /var/log/mysql
-echo 'create database t; create table t.ids (id int primary key);' >/run/schema.sql
+printf '%s\n' 'create database t;' 'create table t.ids (id int primary key);' >/run/schema.sql
 mariadb-install-db --user=mysql --wsrep-on=OFF --skip-test-db --extra-file=/run/schema.sql",
     definition: "ocf:heartbeat:galera wsrep_cluster_address=gcomm://node2,node3,node4 config=/etc/mysql/my.cnf \
         socket=/run/mysqld/mysqld.sock pid=/run/mysqld/mysqld.pid log=/var/log/mysql/log enable_creation=false \

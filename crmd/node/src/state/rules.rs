@@ -31,10 +31,8 @@ pub(crate) fn apply(
     match entry {
         Entry::Found { .. } => return Err(ApplyError::ClusterExists),
         Entry::Rejected { why } => return Err(ApplyError::Rejected(why.clone())),
-        Entry::Change(_) => changes::apply_write(state, entry, at, state_changes)?,
-        Entry::Private { node, name, value } => {
-            changes::apply_write(state, entry, at, state_changes)?;
-            super::evacuations::record_delivery(state, node, name, value);
+        Entry::Change(_) | Entry::Private { .. } => {
+            changes::apply_write(state, entry, at, state_changes)?
         }
         Entry::Dampened(request) => changes::dampen(state, request, at, state_changes)?,
         Entry::Released { name } => changes::flush_dampened(state, name, at, state_changes)?,

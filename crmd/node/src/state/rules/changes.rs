@@ -26,6 +26,9 @@ pub(super) fn apply_write(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
+    if let Entry::Private { node, name, value } = entry {
+        crate::state::evacuations::record_delivery(state, node, name, value);
+    }
     let change = Attributes::new(state).apply(entry, at)?;
     change.map_or(Ok(()), |change| apply_client_change(state, &change, at, state_changes))
 }
