@@ -357,6 +357,7 @@ suite_verbs() {
 suite_clients() {
     require_root
     require_packages pacemaker corosync
+    require_pacemaker_remote
     build_release
     run_all "tests/clients/walk "{pcs,crm,rota,rota-as-pcs} tests/clients/{crm_mon,takeover}
 }

@@ -42,6 +42,7 @@ pub fn adapt_pacemaker_config(
         Severity::Warning => format!("warning: {found}"),
     }));
     messages.extend(super::deployment_checks::import_notes(&imported));
+    messages.extend(super::lint::connection_warnings(&imported).map(|it| format!("warning: {it}")));
     for pair in imported.properties.iter().flat_map(|set| &set.pairs) {
         let (name, value) =
             (pair.name.as_deref().unwrap_or_default(), pair.value.as_deref().unwrap_or_default());

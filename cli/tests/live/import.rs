@@ -69,6 +69,8 @@ fn import_reports_differences_and_prevents_double_starts() {
     );
 
     cluster.run_ok(import);
+    let why = cluster.run_ok("resource why far");
+    assert!(why.contains("the remote node far is unreachable"), "{why}");
     cluster.run_ok("property set batch-limit=7");
     cluster.assert_fails(import, "has a configuration already");
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use rota_ids::{NodeName, WallTime};
+use rota_ids::{NodeName, OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluate::{ResolvedValues, RuleContext, resolve};
@@ -81,6 +81,8 @@ pub struct Definition {
     pub is_disabled: bool,
     /// Whether the node's connection resource is unmanaged or in maintenance.
     pub is_unmanaged: bool,
+    /// The timeout of the connection's monitor: the node may be unreachable for at least this long. Zero if unset.
+    pub monitor_timeout: Duration,
 }
 
 impl Definition {
@@ -95,6 +97,7 @@ impl Definition {
             reconnect_interval: Duration::ZERO,
             is_disabled: false,
             is_unmanaged: false,
+            monitor_timeout: Duration::ZERO,
         }
     }
 
@@ -229,6 +232,7 @@ fn parse_host<'c>(
         port: parse_port(&params, "port")?,
         is_disabled: role.is_some_and(|role| role.eq_ignore_ascii_case("stopped")),
         is_unmanaged: flag("is-managed") == Some(false) || flag("maintenance") == Some(true),
+        monitor_timeout: monitor_timeout(primitive, context).unwrap_or_default(),
         ..Definition::new(&primitive.id, Kind::Host)
     };
     if let Some(value) = params.get("reconnect_interval") {
@@ -250,6 +254,16 @@ fn parse_host<'c>(
     host.fence_when_lost =
         parse_fence_when_lost(params.get("fence_when_lost").map_or("", |it| it), &host)?;
     Ok(host)
+}
+
+fn monitor_timeout<'c>(primitive: &'c Primitive, context: &RuleContext<'c>) -> Option<Duration> {
+    let monitors =
+        primitive.operations.ops.iter().filter(|it| it.kind() == OpKind::Monitor && it.recurs());
+    let timeouts = monitors.filter_map(|op| {
+        let own = op.attributes.iter().find(|(name, _)| name == "timeout").map(|(_, value)| value);
+        parse_duration(own.or(resolve(&op.meta, None, context).get("timeout"))?)
+    });
+    timeouts.min()
 }
 
 fn split_list(list: &str) -> impl Iterator<Item = &str> {
@@ -352,6 +366,11 @@ impl crate::status::NodeState {
     /// a member's. Pacemaker infers it from the history of the connection resource.
     pub fn is_enrolled_remote(&self) -> bool {
         self.other.iter().any(|(name, value)| name == ENROLLED_ATTRIBUTE && value == "true")
+    }
+
+    /// Whether the node is expected to be up, and so may be running resources.
+    pub fn is_expected_up(&self) -> bool {
+        self.expected.as_deref() == Some("member")
     }
 
     /// The member that a remote or guest node is connected to.

@@ -6,10 +6,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use anyhow::Result;
+use rota_executor::remote::GatewayNotice;
 use rota_ids::Moment;
 use rota_membership::Report;
 use rota_node::event_loop::{self, BATCH_MAX, Environment};
-use rota_node::{Effect, Event, Node, Now, ObserverEvent, RequestId};
+use rota_node::{Effect, Event, Node, Now, ObserverEvent, RequestId, StreamId};
 use rota_protocol::extension::Extension;
 use rota_protocol::refusal::Refusal;
 use rota_replica::limits::TICK_MS;
@@ -153,6 +154,10 @@ impl Environment for EventLoop {
 
     fn observe_extended(&mut self, event: ObserverEvent, extension: Extension) {
         self.effects.observer.submit_extended(event, Some(extension));
+    }
+
+    fn notify_remote(&mut self, stream: StreamId, notice: GatewayNotice) {
+        self.effects.remote_streams.notify(stream, &notice);
     }
 
     fn carry_out(&mut self, effect: Effect) {

@@ -8,6 +8,7 @@ mod dialer;
 mod message;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, OpKind, Text};
 use rota_instance::{Op, ProbeCause};
@@ -21,18 +22,23 @@ use crate::executor::{ExecutionPermit, Executor, Output};
 use crate::persistent_state::PersistentState;
 use dialer::{DialDecision, Dialer};
 pub use message::{
-    DownstreamMessage, Gateway, GatewayDirectory, Hello, IDLE_TIMEOUT, PING_INTERVAL,
-    UpstreamMessage,
+    DownstreamMessage, Gateway, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT,
+    PING_INTERVAL, UnmanagedResources, UpstreamMessage,
 };
 
 /// The timeout of a stop that no DC has scheduled.
 const LOCAL_STOP_TIMEOUT_MS: u32 = 60_000;
+
+/// A node that is shutting down stops its managed resources itself after this time without a gateway.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a remote node keeps across a restart of its daemon, until the host reboots.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RemoteSavedState {
     executor: PersistentState,
     reprobe: Option<ProbeCause>,
+    #[serde(default)]
+    unmanaged: UnmanagedResources,
 }
 
 /// An effect that `rota-remoted` must perform. Effects must be performed in the order they are returned.
@@ -99,6 +105,11 @@ pub struct RemoteNode {
     is_attached: bool,
     is_fenced: bool,
     shutdown_mode: ShutdownMode,
+    /// During a graceful shutdown, since when the node has had no session.
+    detached_since: Option<Moment>,
+    unmanaged: UnmanagedResources,
+    /// Whether the cluster's session count differs from this node's, as after a recovery from an older state.
+    has_epoch_changed: bool,
     version: Text,
     is_dirty: bool,
     effects: Vec<RemoteEffect>,
@@ -113,7 +124,7 @@ impl RemoteNode {
         version: Text,
     ) -> Self {
         let was_lost = saved.is_none() && incarnation.start.0 > 1;
-        let RemoteSavedState { executor, reprobe } = saved.unwrap_or_default();
+        let RemoteSavedState { executor, reprobe, unmanaged } = saved.unwrap_or_default();
         let last_run = RunId(u64::from(incarnation.start.0) << 32);
         Self {
             incarnation,
@@ -125,6 +136,9 @@ impl RemoteNode {
             is_attached: false,
             is_fenced: false,
             shutdown_mode: ShutdownMode::NotRequested,
+            detached_since: None,
+            unmanaged,
+            has_epoch_changed: false,
             version,
             is_dirty: true,
             effects: Vec::new(),
@@ -154,7 +168,7 @@ impl RemoteNode {
         match message {
             DownstreamMessage::Ping => self.effects.push(RemoteEffect::Send(UpstreamMessage::Pong)),
             DownstreamMessage::Epoch(epoch) => {
-                self.epoch = epoch;
+                self.has_epoch_changed |= std::mem::replace(&mut self.epoch, epoch) != epoch;
                 self.send_hello();
             }
             DownstreamMessage::Accepted { epoch, current: (term, view), sequence, rows } => {
@@ -184,14 +198,22 @@ impl RemoteNode {
             }
             DownstreamMessage::Left => {
                 self.is_registered = false;
+                self.request_refresh();
                 self.on_refused(now, RemoteLogEvent::Left);
             }
             DownstreamMessage::Fenced => {
                 (self.is_registered, self.is_fenced) = (false, true);
-                self.stop_resources(now);
+                self.stop_resources(now, &UnmanagedResources::None);
                 self.on_refused(now, RemoteLogEvent::Fenced);
             }
         }
+    }
+
+    /// Handles a notice from the gateway member.
+    pub fn on_notice(&mut self, notice: GatewayNotice) {
+        let GatewayNotice::Unmanaged(unmanaged) = notice;
+        self.is_dirty |= self.unmanaged != unmanaged;
+        self.unmanaged = unmanaged;
     }
 
     /// Processes the result of an agent call.
@@ -215,12 +237,22 @@ impl RemoteNode {
 
     /// Stops all resources without the cluster, and then exits. For a container that is being removed.
     pub fn stop(&mut self, now: Now) {
+        self.stop_locally(now, &UnmanagedResources::None);
+    }
+
+    fn stop_locally(&mut self, now: Now, kept: &UnmanagedResources) {
         if std::mem::replace(&mut self.shutdown_mode, ShutdownMode::StopLocally)
             != ShutdownMode::StopLocally
         {
             self.is_registered = false;
-            self.stop_resources(now);
+            self.request_refresh();
+            self.stop_resources(now, kept);
         }
+    }
+
+    /// Has all resources probed at the next start, because an administrator may change them until then.
+    const fn request_refresh(&mut self) {
+        (self.reprobe, self.is_dirty) = (Some(ProbeCause::Refresh), true);
     }
 
     /// Whether a gateway has accepted the present stream.
@@ -236,6 +268,12 @@ impl RemoteNode {
 
     /// Handles timeouts, starts ready operations, and returns the effects accumulated since the previous call.
     pub fn advance(&mut self, now: Now) -> Vec<RemoteEffect> {
+        if self.is_attached || self.shutdown_mode != ShutdownMode::Graceful {
+            self.detached_since = None;
+        } else if now.moment.since(*self.detached_since.get_or_insert(now.moment)) >= LEAVE_TIMEOUT
+        {
+            self.stop_locally(now, &self.unmanaged.clone());
+        }
         if self.dialer.has_timed_out(now.moment) {
             self.effects.push(RemoteEffect::Disconnect);
             self.on_disconnected(now);
@@ -262,6 +300,7 @@ impl RemoteNode {
             let saved = RemoteSavedState {
                 executor: self.executor.persistent_state().clone(),
                 reprobe: self.reprobe,
+                unmanaged: self.unmanaged.clone(),
             };
             self.effects.insert(0, RemoteEffect::Save(Box::new(saved)));
         }
@@ -280,7 +319,7 @@ impl RemoteNode {
     }
 
     fn send_hello(&mut self) {
-        let running = if self.is_registered || self.is_fenced {
+        let running = if self.is_registered && !self.has_epoch_changed || self.is_fenced {
             Default::default()
         } else {
             self.executor.persistent_state().running.clone()
@@ -293,7 +332,8 @@ impl RemoteNode {
     fn attach(&mut self, epoch: u64) {
         self.is_dirty |= self.reprobe.take().is_some();
         self.is_registered = self.shutdown_mode != ShutdownMode::StopLocally;
-        (self.epoch, self.is_attached) = (epoch, true);
+        (self.epoch, self.is_attached, self.has_epoch_changed) = (epoch, true, false);
+        self.on_notice(GatewayNotice::Unmanaged(UnmanagedResources::None));
         self.effects.extend(
             self.dialer.on_accepted().map(|it| RemoteEffect::Log(RemoteLogEvent::Attached(it))),
         );
@@ -316,10 +356,11 @@ impl RemoteNode {
         self.dialer.on_refused(now.moment);
     }
 
-    fn stop_resources(&mut self, now: Now) {
+    fn stop_resources(&mut self, now: Now, kept: &UnmanagedResources) {
         let stopping = self.executor.unlogged_requests().filter_map(|order| order.operation());
         let stopping: BTreeSet<Text> = stopping.map(|op| op.resource.clone()).collect();
-        let running = self.executor.persistent_state().running.keys();
+        let running =
+            self.executor.persistent_state().running.keys().filter(|it| !kept.contains(it));
         for resource in running.filter(|it| !stopping.contains(*it)).cloned().collect::<Vec<_>>() {
             let stop = ResourceOp {
                 key: OpKey {

@@ -80,7 +80,8 @@ pub(crate) fn for_remote(
             Input::Adopt { node, in_flight: Vec::new() }
         }
         // A guest is fenced by stopping its parent resource, which must not wait for the guest's actions.
-        RemoteChange::Lost(LossResponse::Recover) if is_guest || !cx.is_fencing_enabled() => {
+        RemoteChange::Lost(_) if is_guest => Input::NodeDown(node),
+        RemoteChange::Lost(LossResponse::Recover) if !cx.is_fencing_enabled() => {
             Input::NodeDown(node)
         }
         RemoteChange::Lost(_) => Input::NodeLost(node),

@@ -1,7 +1,9 @@
 //! The event loop. The daemon and the simulator run the same loop with different [`Environment`].
 
+use rota_executor::remote::GatewayNotice;
 use rota_protocol::extension::Extension;
 use rota_protocol::refusal::Refusal;
+use rota_protocol::stream::StreamId;
 use rota_replica::LogStore;
 
 use crate::event::observer::ObserverEvent;
@@ -35,6 +37,9 @@ pub trait Environment {
         self.carry_out(Effect::Tell { request, told: ClientReply::Refused(refusal.message) });
     }
 
+    /// Sends a notice to a remote node. The default drops it, as a remote node of release 0.2.0 does.
+    fn notify_remote(&mut self, _stream: StreamId, _notice: GatewayNotice) {}
+
     /// Notifies the observers of an applied entry that has an extension. The default delivers only the event.
     fn observe_extended(&mut self, event: ObserverEvent, _extension: Extension) {
         self.carry_out(Effect::Log(event));
@@ -64,6 +69,9 @@ pub fn run_round(environment: &mut impl Environment) -> Result<(), Error> {
         if !has_more {
             break;
         }
+    }
+    for (stream, notice) in environment.node().map(Node::take_remote_notices).unwrap_or_default() {
+        environment.notify_remote(stream, notice);
     }
     Ok(())
 }

@@ -30,7 +30,7 @@ pub use crate::compat::planner_aliases::*;
 use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::protocol::level::DEFINITION_LIFECYCLE;
-use crate::state::ClusterState;
+use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
 use failure_times::FailureTimes;
 use ordering::OrderingRelations;
@@ -82,6 +82,9 @@ pub struct SchedulerHistory {
     feature_level: u32,
     /// The probes for whose lack actions were refused since the previous run.
     missing_probes: BTreeSet<(Text, NodeName)>,
+    /// The lost guests that may run resources, with their parents. Only the parent's stop can fence such a guest, so it
+    /// stays defined even if it has been removed.
+    lost_guests: Vec<(NodeName, Text)>,
     /// The limits for the admission check, unless the scheduler failed.
     pub(crate) configured_limits: Option<Arc<ConfiguredLimits>>,
 }
@@ -172,6 +175,10 @@ impl SchedulerJob {
     ) -> Self {
         let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
         let lost = lost.chain(state.lost_remotes().map(|(remote, _)| &remote.node.name));
+        let guests = state.lost_remotes().filter_map(|(RemoteNode { node, kind, .. }, _)| {
+            let parent = kind.parent().filter(|_| !state.services_on(node.id).is_empty())?;
+            Some((node.name.clone(), parent.clone()))
+        });
         Self {
             ticket: run_id,
             cib: Arc::clone(&state.cib),
@@ -187,6 +194,7 @@ impl SchedulerJob {
             lately: SchedulerHistory {
                 instances: state.instances.clone(),
                 feature_level: state.feature_level(),
+                lost_guests: guests.collect(),
                 ..SchedulerHistory::default()
             },
         }
@@ -194,9 +202,16 @@ impl SchedulerJob {
 
     /// Adds the state carried over from earlier scheduler runs to this job.
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
-        let SchedulerHistory { instances, feature_level, missing_probes, .. } = self.lately;
+        let SchedulerHistory { instances, feature_level, missing_probes, lost_guests, .. } =
+            self.lately;
         Self {
-            lately: SchedulerHistory { instances, feature_level, missing_probes, ..history },
+            lately: SchedulerHistory {
+                instances,
+                feature_level,
+                missing_probes,
+                lost_guests,
+                ..history
+            },
             ..self
         }
     }
@@ -332,6 +347,9 @@ impl SchedulerJob {
         cib.header.dc_uuid = Some(self.dc.to_string().into());
         for name in &self.lost {
             cib::clear_shutdown_request(&mut cib, name);
+        }
+        for (guest, parent) in &self.lately.lost_guests {
+            cib::define_guest(&mut cib, guest, parent);
         }
         cib::force_probes(&mut cib);
         let mut expected: Vec<&ExpectedResult> = self.expected.iter().collect();

@@ -5,6 +5,7 @@
 
 mod gateway;
 mod gateway_ranking;
+mod maintenance;
 mod network_checks;
 mod report_validation;
 mod settings;
@@ -13,7 +14,7 @@ mod supervisor;
 use std::time::Duration;
 
 use rota_cib::remote::MANAGEMENT_NETWORK;
-use rota_executor::remote::{DownstreamMessage, IDLE_TIMEOUT, PING_INTERVAL};
+use rota_executor::remote::{DownstreamMessage, GatewayNotice, IDLE_TIMEOUT, PING_INTERVAL};
 use rota_ids::{BootId, Moment, NodeId, NodeName};
 use rota_replica::LogStore;
 
@@ -24,14 +25,27 @@ use crate::event::Effect;
 use crate::protocol::entry::{Entry, ExecutorEvent};
 use crate::protocol::message::Message;
 use crate::protocol::remote::{RemoteEvent, RemoteReachability};
-use crate::protocol::stream::{StreamEvent, StreamId};
+use crate::protocol::stream::{CheckTarget, StreamEvent, StreamId};
 use crate::state::{ClusterState, RemoteChange};
 use crate::table::Key;
 use gateway::Gateway;
 use gateway_ranking::GatewayPreferences;
+use maintenance::Maintenance;
 use network_checks::NetworkChecks;
 use settings::RemoteSettings;
 use supervisor::{Supervisor, SupervisorInput};
+
+/// How often maintenance settings are evaluated without an edit, because rules can depend on the time.
+const MAINTENANCE_RECHECK: Duration = Duration::from_secs(60);
+
+/// What a member knows about remote nodes beyond the cluster state, for the status.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RemoteObservations {
+    /// This member's network checks that do not work.
+    pub blocked_checks: Vec<CheckTarget>,
+    /// The recovered nodes that their `reconnect_interval` keeps out.
+    pub kept_out: Vec<NodeId>,
+}
 
 /// An event for [`Remotes::step`].
 pub(crate) enum Input<'a> {
@@ -79,6 +93,9 @@ pub(crate) struct Remotes {
     is_edited: bool,
     /// Whether the configuration may define remote nodes that are not yet registered in the Raft log.
     needs_enrolment: bool,
+    /// Whether this DC still waits for hosts after its election.
+    awaits_hosts: bool,
+    next_maintenance_check: Moment,
 }
 
 impl Remotes {
@@ -87,9 +104,11 @@ impl Remotes {
         match input {
             Input::Advance => self.advance(is_current, cx),
             Input::Elected => {
-                (self.phase, self.supervisor) = (Phase::Supervising, Supervisor::default())
+                self.supervisor =
+                    Supervisor::new(cx.state.view.members.len() <= 1 && !cx.is_member());
+                (self.phase, self.awaits_hosts) = (Phase::Supervising, true);
             }
-            Input::Deposed => self.phase = Phase::Gateway,
+            Input::Deposed => (self.phase, self.awaits_hosts) = (Phase::Gateway, false),
             // Close the stream without a refusal, which could be wrong because this node's state may be stale.
             Input::Stream(stream, StreamEvent::Opened { .. }) if !is_current => {
                 cx.effects.push(Effect::Remote { stream, message: DownstreamMessage::Close });
@@ -124,9 +143,27 @@ impl Remotes {
         }
     }
 
-    /// Whether remote nodes still await enrolment. The scheduler must wait, or it would treat them as absent.
-    pub const fn needs_enrolment(&self) -> bool {
-        self.needs_enrolment
+    /// Whether remote nodes are about to be enrolled or to connect. The scheduler would treat them as absent.
+    pub const fn delays_scheduling(&self) -> bool {
+        self.needs_enrolment || self.awaits_hosts
+    }
+
+    /// The notices to send after this node's effects.
+    pub fn take_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
+        self.gateway.take_notices()
+    }
+
+    pub fn observations(&self, cx: &Context<impl LogStore>) -> RemoteObservations {
+        let kept_out = cx.state.remotes().filter(|remote| {
+            remote.loss.is_some()
+                && self.configuration.definition_of(remote).is_some_and(|it| {
+                    remote.reconnect_delay_s(it.reconnect_interval, cx.now.wall) > 0
+                })
+        });
+        RemoteObservations {
+            blocked_checks: self.checks.blocked(&cx.state).cloned().collect(),
+            kept_out: kept_out.map(|it| it.node.id).collect(),
+        }
     }
 
     /// Whether a remote node still responds, as far as the DC knows.
@@ -145,7 +182,10 @@ impl Remotes {
         let session = state
             .incarnation_of(node)
             .filter(|_| !self.checks.is_failing(node, MANAGEMENT_NETWORK))?;
-        Some((session.boot, 2 * IDLE_TIMEOUT + PING_INTERVAL * self.configuration.timeout))
+        Some((
+            session.boot,
+            2 * IDLE_TIMEOUT + PING_INTERVAL * self.configuration.timeout_of(state.remote(node)?),
+        ))
     }
 
     fn with_gateway(
@@ -164,6 +204,14 @@ impl Remotes {
             is_fencing_enabled: &|| {
                 rota_policy::is_fencing_enabled(&cx.state.cib, cx.now.wall, &cx.zone)
             },
+            is_cluster_stopping: &|| {
+                cx.state.roster.keys().any(|it| cib::has_shutdown_request(&cx.state.cib, *it))
+                    && rota_policy::lifecycle::is_cluster_stopping(
+                        &cx.state.cib,
+                        cx.now.wall,
+                        &cx.zone,
+                    )
+            },
             effects: &mut cx.effects,
             entries: &mut entries,
         };
@@ -174,6 +222,9 @@ impl Remotes {
     /// Records the results of this member's network checks, and reports them to the DC.
     fn report_checks(&mut self, answered: &[bool], cx: &mut Context<impl LogStore>) {
         self.checks.record_results(answered);
+        if cx.is_quorate() {
+            self.checks.distrust_blocked(&cx.state, &self.configuration);
+        }
         let observation = RemoteReachability {
             configuration: self.checks.version(),
             disconnected: self.gateway.disconnected(cx.config.me, &cx.state),
@@ -190,11 +241,13 @@ impl Remotes {
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
             self.checks.mark_outdated();
+            self.gateway.announce_unmanaged(&cx.state, &self.configuration);
         }
     }
 
     fn advance(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
         self.read_configuration(cx);
+        self.awaits_hosts = self.awaits_hosts && self.supervisor.awaits_hosts(&cx.state);
         if self.needs_enrolment
             && self.phase == Phase::Supervising
             && !cx.proposals.has_pending(ProposalPurpose::Remotes)
@@ -224,6 +277,13 @@ impl Remotes {
     }
 
     fn run_round(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
+        if cx.now.moment >= self.next_maintenance_check
+            || self.configuration.maintenance.is_outdated(&cx.state, cx.now.wall, &cx.zone)
+        {
+            self.next_maintenance_check = cx.now.moment + MAINTENANCE_RECHECK;
+            self.configuration.maintenance = Maintenance::read(&cx.state, cx.now.wall, &cx.zone);
+        }
+        self.gateway.announce_unmanaged(&cx.state, &self.configuration);
         let is_edited = std::mem::take(&mut self.is_edited);
         let is_reordered = self.preferences.refresh(
             (&cx.state, &self.configuration),
@@ -246,13 +306,11 @@ impl Remotes {
     fn supervise(&mut self, cx: &mut Context<impl LogStore>) {
         debug_assert!(cx.is_quorate(), "a node without quorum must not declare remote nodes lost");
         let (state, now, is_fencing_enabled) = (&cx.state, cx.now.wall, cx.is_fencing_enabled());
-        let is_maintenance = cib::is_maintenance_mode(&state.cib, now, &cx.zone);
         let events = self.supervisor.run_round(&SupervisorInput {
             state,
             settings: &self.configuration,
             now,
             is_fencing_enabled,
-            is_maintenance,
         });
         if !events.is_empty() {
             cx.propose_for(ProposalPurpose::Remotes, Entry::Remote(events));

@@ -55,6 +55,7 @@ pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};
 pub use recovery::RemovedNode;
+pub(crate) use remotes::UNSEEN_START;
 pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
 pub use rota_fencing::lifecycle::ManualFenceRequest;
 pub use watchdogs::Watchdogs;

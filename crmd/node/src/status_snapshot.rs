@@ -17,6 +17,7 @@ use crate::fencing::AwaitedPeer;
 use crate::node::Node;
 use crate::protocol::entry::OperationResult;
 use crate::protocol::pending_actions::PendingActions;
+use crate::remote::RemoteObservations;
 use crate::state::ClusterState;
 
 pub use crate::compat::status_snapshot_aliases::*;
@@ -54,6 +55,7 @@ pub struct StatusSnapshot {
     pub(crate) awaited_peer: Option<AwaitedPeer>,
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
+    pub(crate) remotes: RemoteObservations,
 }
 
 impl StatusSnapshot {
@@ -85,6 +87,7 @@ impl StatusSnapshot {
             is_in_fence_race: node.is_in_fence_race(),
             awaited_peer: node.awaited_peer(),
             commit_stall: node.commit_stall().cloned(),
+            remotes: node.remote_observations(),
         }
     }
 

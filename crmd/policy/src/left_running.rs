@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::query::{is_in_maintenance, is_single_instance};
+use rota_cib::query::is_single_instance;
 use rota_cib::resource::Resource;
 use rota_cib::score::Score;
 use rota_cib::status::{ResourceHistory, may_be_promoted};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{Graph, ResourceOp, Task};
+
+use crate::lifecycle::{is_node_in_maintenance, unmanaged_resources};
 
 /// Removes the settings that disable probes. The cluster deletes an uncertain history to have the resource probed, so
 /// `enable-startup-probes=false` would start the resource twice. `resource-discovery=never` is kept only where its
@@ -56,9 +58,13 @@ pub fn protect_left_running(
         .iter()
         .filter(|(_, left_running)| left_running.iter().any(becomes_active))
         .collect();
+    if endangered.is_empty() {
+        return None;
+    }
+    let configured_unmanaged = unmanaged_resources(cib, now, zone);
     let mut unmanaged = BTreeMap::new();
     for (node, left_running) in &endangered {
-        if is_in_maintenance(cib, node) {
+        if is_node_in_maintenance(cib, node, &configured_unmanaged) {
             let reason = Text::from(format!(
                 "{node} left the cluster while it was running there in maintenance mode"
             ));
@@ -71,7 +77,7 @@ pub fn protect_left_running(
             mark_node_unclean(cib, node, left_running);
         }
     }
-    (!endangered.is_empty()).then_some(unmanaged)
+    Some(unmanaged)
 }
 
 /// Whether this operation would duplicate a unique or promoted instance that was left running.

@@ -17,6 +17,7 @@ mod graph;
 mod history;
 mod input;
 pub mod left_running;
+pub mod lifecycle;
 mod limits;
 mod model;
 mod nvset_resolver;

@@ -137,6 +137,10 @@ pub const EXTENSIBLE_ENTRIES: u32 = 33;
 /// failure is cleared, and service identity decides which probes the stop of another resource invalidates.
 pub const DEFINITION_LIFECYCLE: u32 = 33;
 
+/// From this feature level on, a remote node can be enrolled in an unknown state, a guest's session starts its
+/// connection resource, and a cleanup ends `reconnect_interval`.
+pub const REMOTE_LIFECYCLE: u32 = 33;
+
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 

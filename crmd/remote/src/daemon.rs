@@ -16,7 +16,7 @@ use rota_executor::{AgentOutcome, RunId};
 use rota_host::agents::{AgentOptions, Agents};
 use rota_host::clock::now;
 use rota_host::{bundle_replica, incarnation, runtime, socket, systemd};
-use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_ids::{NodeId, NodeName, Text};
 use rota_settings::permissions;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, watch};
@@ -29,9 +29,6 @@ use crate::{network_check, relay};
 
 /// The exit code after SIGHUP. Resources keep running, and the next daemon adopts them.
 const RESTART_EXIT_CODE: u8 = 75;
-
-/// A node that is shutting down stops its resources itself after this time without a gateway.
-const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Failures are logged once per session, up to this many different ones.
 const LOGGED_WARNINGS_MAX: usize = 64;
@@ -49,8 +46,6 @@ struct Daemon {
     /// Publishes the current gateway to the task that relays connections from agents' tools.
     gateway: watch::Sender<Option<Gateway>>,
     run_dir: PathBuf,
-    /// During shutdown, the last time that the node was connected to a gateway.
-    shutdown_last_contact: Option<Moment>,
     logged_warnings: BTreeSet<String>,
 }
 
@@ -197,7 +192,6 @@ impl Daemon {
             session: None,
             gateway,
             run_dir: run_dir.clone(),
-            shutdown_last_contact: None,
             logged_warnings: BTreeSet::new(),
         })
     }
@@ -207,10 +201,7 @@ impl Daemon {
         systemd::notify_stopping();
         match self.link {
             GatewayTransport::Socket(_) => self.node.stop(now()),
-            GatewayTransport::Network(..) => {
-                self.shutdown_last_contact.get_or_insert(now().moment);
-                self.node.begin_shutdown();
-            }
+            GatewayTransport::Network(..) => self.node.begin_shutdown(),
         }
     }
 
@@ -218,6 +209,7 @@ impl Daemon {
         match event {
             session::SessionEvent::Connected => self.node.on_connected(now()),
             session::SessionEvent::Received(message) => self.node.on_message(now(), message),
+            session::SessionEvent::Notice(notice) => self.node.on_notice(notice),
             session::SessionEvent::Ended(error) => {
                 if let Some((session, error)) = self.session.take().zip(error) {
                     self.warn_once(format!(
@@ -232,15 +224,7 @@ impl Daemon {
 
     /// Advances the state machine and executes its effects. Returns `false` when the daemon must exit.
     fn advance(&mut self) -> bool {
-        let now = now();
-        match &mut self.shutdown_last_contact {
-            Some(attached_at) if self.node.is_attached() => *attached_at = now.moment,
-            Some(attached_at) if now.moment.since(*attached_at) >= LEAVE_TIMEOUT => {
-                self.node.stop(now)
-            }
-            _ => {}
-        }
-        for action in self.node.advance(now) {
+        for action in self.node.advance(now()) {
             match action {
                 RemoteEffect::Save(saved) => {
                     runtime::save_executor(&self.run_dir, &saved.encode().unwrap_or_default())

@@ -1,7 +1,7 @@
 //! One stream to one gateway.
 
 use anyhow::Result;
-use rota_executor::remote::{DownstreamMessage, Gateway, UpstreamMessage};
+use rota_executor::remote::{DownstreamMessage, Gateway, GatewayNotice, UpstreamMessage};
 use rota_wire::remote::Frame;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -14,6 +14,7 @@ use crate::link::GatewayTransport;
 pub enum SessionEvent {
     Connected,
     Received(DownstreamMessage),
+    Notice(GatewayNotice),
     /// The stream has ended. Holds the error message if it failed.
     Ended(Option<String>),
 }
@@ -70,8 +71,11 @@ async fn run_session(
     let mut incoming = client.session(UnboundedReceiverStream::new(frames)).await?.into_inner();
     report(SessionEvent::Connected);
     while let Some(frame) = incoming.message().await? {
-        match DownstreamMessage::decode(&frame.message) {
-            Ok(message) => report(SessionEvent::Received(message)),
+        let message = DownstreamMessage::decode(&frame.message).map(SessionEvent::Received);
+        match message.or_else(|error| {
+            GatewayNotice::decode(&frame.message).map(SessionEvent::Notice).or(Err(error))
+        }) {
+            Ok(event) => report(event),
             Err(error) => {
                 tracing::warn!(%error, "ignored a message that could not be decoded; the cluster node that sent it \
                  probably runs a newer Rota release")

@@ -104,6 +104,11 @@ impl SafetyChecker {
         self.acked_writes.push((name, value, applied));
     }
 
+    /// Accepts the loss of the writes so far, which a recovery from an older state entails.
+    pub(crate) fn forget_acked_writes(&mut self) {
+        self.acked_writes.clear();
+    }
+
     /// The number of acknowledged writes.
     pub fn acked_write_count(&self) -> usize {
         self.acked_writes.len()

@@ -1,5 +1,6 @@
 //! Runs the daemon's real main loop ([`event_loop::run_round`]) in virtual time.
 
+use rota_executor::remote::GatewayNotice;
 use rota_node::event_loop::{self, BATCH_MAX, Environment};
 use rota_node::{Effect, Event, Node, Now, SchedulerJob, SchedulerResult};
 
@@ -32,6 +33,10 @@ impl Environment for DaemonEnvironment<'_> {
 
     fn next_event(&mut self) -> Option<Event> {
         self.world.hosts[self.host_index].daemon.as_mut()?.inbox.pop_front()
+    }
+
+    fn notify_remote(&mut self, stream: rota_node::StreamId, notice: GatewayNotice) {
+        self.world.notify_remote(stream, notice);
     }
 
     fn carry_out(&mut self, effect: Effect) {

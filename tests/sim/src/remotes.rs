@@ -3,6 +3,7 @@
 mod chaos;
 mod config;
 mod daemon;
+mod procedures;
 pub mod scale;
 mod streams;
 
@@ -16,6 +17,7 @@ use rota_node::{Event, RunId, StreamId};
 
 pub use self::chaos::run;
 pub use self::config::{FENCE_DEVICE_ID, RemoteFleet};
+pub use self::procedures::MaintenanceScope;
 use self::streams::Stream;
 use crate::agents::HostServices;
 use crate::clock::{MS, SECOND, Time};
@@ -42,6 +44,8 @@ pub struct Remotes {
     pub fenced: usize,
     /// How many starts have run on remote and guest nodes.
     pub starts: usize,
+    /// Whether the fencing of a host without a recent fault is a violation.
+    judges_fencing: bool,
 }
 
 /// A host or virtual machine.
@@ -60,6 +64,10 @@ pub struct RemoteHost {
     pub unreachable: BTreeSet<usize>,
     /// Its software is frozen until then.
     pub paused_until: Time,
+    /// Its firewall drops the network checks.
+    pub drops_checks: bool,
+    /// Its firewall drops the streams to the members.
+    pub drops_streams: bool,
     /// Its BMC does not answer.
     pub is_bmc_dead: bool,
     /// Its daemon is compromised, and reports under this name.
@@ -70,6 +78,8 @@ pub struct RemoteHost {
     gateways: Vec<Gateway>,
     stream: Option<StreamId>,
     wakes_at: Option<Time>,
+    /// Until when a fault justifies its fencing.
+    suspect_until: Time,
 }
 
 impl RemoteHost {
@@ -84,12 +94,15 @@ impl RemoteHost {
             unreachable: BTreeSet::new(),
             paused_until: 0,
             is_bmc_dead: false,
+            drops_checks: false,
+            drops_streams: false,
             poses_as: None,
             daemon: None,
             daemon_starts: 0,
             saved_state: None,
             stream: None,
             wakes_at: None,
+            suspect_until: 0,
         }
     }
 }
@@ -248,6 +261,7 @@ impl World {
         let reply = match order.action {
             Action::Off => {
                 self.remotes.fenced += 1;
+                self.check_fencing_is_justified(remote_index);
                 self.power_off_remote(remote_index);
                 Reply::ProvenOff { how: "seen off".into() }
             }

@@ -24,6 +24,7 @@ mod operator_actions;
 mod random_faults;
 mod recovery_races;
 mod regressions;
+mod remote_lifecycle;
 mod remotes;
 mod resource_options;
 mod role_failures;

@@ -15,7 +15,7 @@ use crate::common::{
     add_constraints, assert_no_violation, assert_within, log_tail, set_isolated, settled_world,
 };
 
-fn cluster_with(fleet: RemoteFleet, fences: bool) -> World {
+pub fn cluster_with(fleet: RemoteFleet, fences: bool) -> World {
     let mut world = settled_world(ClusterSetup {
         fences,
         ..ClusterSetup::from_resources(
@@ -33,18 +33,18 @@ fn cluster_with(fleet: RemoteFleet, fences: bool) -> World {
     world
 }
 
-fn two_hosts() -> RemoteFleet {
+pub fn two_hosts() -> RemoteFleet {
     RemoteFleet { hosts: 2, services: 1, ..RemoteFleet::default() }
 }
 
-fn remote_state(world: &World, name: &str) -> rota_node::state::RemoteNode {
+pub fn remote_state(world: &World, name: &str) -> rota_node::state::RemoteNode {
     let leader = world.hosts[world.leaders()[0].0].daemon.as_ref().unwrap();
     leader.node.state().remote_named(&name.into()).unwrap().clone()
 }
 
 /// Nothing starts on a remote node and none is fenced within a minute.
 #[track_caller]
-fn assert_no_disruption(world: &mut World, fault: impl FnOnce(&mut World)) {
+pub fn assert_no_disruption(world: &mut World, fault: impl FnOnce(&mut World)) {
     let before = (world.remotes.starts, world.remotes.fenced);
     fault(world);
     world.run_for(60 * SECOND);
@@ -52,7 +52,7 @@ fn assert_no_disruption(world: &mut World, fault: impl FnOnce(&mut World)) {
     assert_eq!((world.remotes.starts, world.remotes.fenced), before, "{}", log_tail(world));
 }
 
-fn assert_recovers(world: &mut World) {
+pub fn assert_recovers(world: &mut World) {
     assert_within(world, 15 * SECOND, "svc1 was not recovered", |w| {
         w.active_nodes("svc1").iter().any(|it| it.as_str() != "r1")
     });

@@ -17,9 +17,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::args::Command;
 use crate::args::CommandArgs;
-use crate::client::Client;
+use crate::client::{Client, OpHistory};
 use crate::commands::cib;
-use crate::commands::cluster::members;
+use crate::commands::cluster::{members, remote_nodes};
 use crate::error::Error;
 use crate::host::config_directory;
 use crate::host::input;
@@ -175,17 +175,25 @@ pub fn restore(args: &CommandArgs<'_>) -> Result<(), Error> {
             missing.join(", ")
         )));
     }
-    cib::push_config(&mut client, args, |current| {
-        if is_forced || current.config == wanted.config || cib::is_initial_config(&current.config) {
-            return Ok((wanted.config.clone(), current));
-        }
-        Err(Error::Doubted(format!(
-            "backup {path} (configuration version {}) differs from the cluster's current \
+    let (existing, _) = client.cib_and_local_node(OpHistory::Omit)?;
+    let remotes = remote_nodes::unenrolled(&wanted.config, &existing);
+    remote_nodes::enroll_as_unknown(&mut client, &remotes, |client| {
+        cib::push_config(client, args, |current| {
+            if is_forced
+                || current.config == wanted.config
+                || cib::is_initial_config(&current.config)
+            {
+                return Ok((wanted.config.clone(), current));
+            }
+            Err(Error::Doubted(format!(
+                "backup {path} (configuration version {}) differs from the cluster's current \
              configuration (version {}). Nothing was changed; to replace the current \
              configuration with the backup, use --force",
-            cib::version_label(&wanted),
-            cib::version_label(current)
-        )))
+                cib::version_label(&wanted),
+                cib::version_label(current)
+            )))
+        })
+        .map(drop)
     })?;
     out!("Restored the configuration from {}.", cib::version_label(&wanted));
     restore_timing_and_links(&mut client, &backup, &roster)?;

@@ -7,8 +7,10 @@ mod transient_state;
 use std::collections::BTreeSet;
 
 use rota_cib::value::parse_bool;
-use rota_cib::{Cib, Config};
+use rota_cib::{Cib, Config, Text};
+use rota_protocol::level::REMOTE_LIFECYCLE;
 
+use super::remote_nodes;
 use crate::agents::HostAgents;
 use crate::args::Command;
 use crate::args::CommandArgs;
@@ -64,14 +66,20 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
     let mut client = Client::connect()?;
     let (existing, _) = client.cib_and_local_node(OpHistory::Omit)?;
+    let remotes = remote_nodes::unenrolled(&config, &existing);
+    let is_new_member =
+        |name: &&str| !has_node(&existing.config, name) && remotes.iter().all(|it| it != name);
     let named = config.nodes.iter().map(|node| node.uname.as_str()).chain(corosync.node_names());
-    for name in named.filter(|name| !has_node(&existing.config, name)).collect::<BTreeSet<_>>() {
+    for name in named.filter(is_new_member).collect::<BTreeSet<_>>() {
         out!(
             "{name} has not joined, so it is neither waited for nor fenced. Run there: {}",
             corosync.join_command(name)
         );
     }
-    let check = |current: &Cib| match refusal_reason(&source, &config, &current.config) {
+    let in_use = nodes_in_use(&source, remotes);
+    let is_tracked = client.cluster_settings()?.level >= REMOTE_LIFECYCLE;
+    let awaited = if is_tracked { in_use.as_slice() } else { &[] };
+    let check = |current: &Cib| match refusal_reason(&source, &config, &current.config, awaited) {
         Some(reason) if !args.has_option("--force") => {
             Err(Error::Refused(format!("{reason}. Nothing was changed")))
         }
@@ -80,16 +88,14 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     // Validate, then restore attributes before adding resources: agents read them in the first probe.
     args.wait_timeout()?;
     check(&existing)?;
-    let undo = state.restore(&mut client, &existing)?;
-    if let Err(error) = cib::push_config(&mut client, args, |current| {
-        check(current).map(|()| (config.clone(), current))
-    }) {
-        // Roll back the attributes and tickets, unless the configuration may still commit after a timeout.
-        if !matches!(error, Error::NoDaemon(_) | Error::TimedOut(_)) {
-            undo.iter().try_for_each(|change| client.commit_change(change).map(drop))?;
-        }
-        return Err(error);
-    }
+    remote_nodes::enroll_as_unknown(&mut client, &in_use, |client| {
+        state.restore_and(client, |client| {
+            cib::push_config(client, args, |current| {
+                check(current).map(|()| (config.clone(), current))
+            })
+            .map(drop)
+        })
+    })?;
     out!("{size} were imported.");
     if is_in_maintenance(&config) {
         out!(
@@ -99,8 +105,28 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_requested(&mut client, args)
 }
 
-/// Why the imported configuration `imported` should not replace `existing`, if there is a reason.
-fn refusal_reason(source: &Cib, imported: &Config, existing: &Config) -> Option<String> {
+/// Leaves out the remote nodes that Pacemaker knew to be offline and clean.
+fn nodes_in_use(source: &Cib, mut remotes: Vec<Text>) -> Vec<Text> {
+    let (now, zone) = (crate::host::clock::now(), rota_settings::system_zone());
+    let active = rota_policy::instance_statuses(source, now, &zone)
+        .into_iter()
+        .filter(|it| !it.nodes.is_empty());
+    // A connection has its node's name.
+    let mut used: BTreeSet<Text> =
+        active.flat_map(|it| it.nodes.into_iter().map(|node| node.0).chain([it.id])).collect();
+    used.extend(rota_policy::unclean_nodes(source, now, &zone).into_iter().map(|it| it.0));
+    remotes.retain(|name| source.status.nodes.is_empty() || used.contains(name));
+    remotes
+}
+
+/// Why the imported configuration `imported` should not replace `existing`, if there is a reason. The cluster
+/// will wait for the `awaited` remote nodes.
+fn refusal_reason(
+    source: &Cib,
+    imported: &Config,
+    existing: &Config,
+    awaited: &[Text],
+) -> Option<String> {
     // Detect a repeated import. Ignore the nodes, whose ids differ between Pacemaker and Rota.
     let is_done = Config { nodes: existing.nodes.clone(), ..imported.clone() } == *existing;
     if !is_done && !cib::is_initial_config(existing) {
@@ -117,7 +143,11 @@ fn refusal_reason(source: &Cib, imported: &Config, existing: &Config) -> Option<
             && imported.top_level_resource(rota_ids::strip_instance_suffix(&resource.id)).is_some()
     });
     for resource in &running {
-        if let Some(host) = resource.nodes.iter().find(|host| !has_node(existing, host.as_str())) {
+        if let Some(host) = resource
+            .nodes
+            .iter()
+            .find(|host| !has_node(existing, host.as_str()) && !awaited.contains(&host.0))
+        {
             return Some(format!(
                 "{} runs on {host}, which is not a cluster node: no probe would find it, and it would be started a second \
                  time. Let {host} join first; if the service has been stopped since, use --force",

@@ -18,6 +18,7 @@ mod link_order;
 pub mod members;
 mod orphans;
 pub mod raft_store;
+pub(super) mod remote_nodes;
 pub mod rename;
 pub(super) mod report;
 pub(super) mod rolling;

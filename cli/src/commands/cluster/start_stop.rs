@@ -8,7 +8,7 @@ use rota_ids::NodeId;
 use rota_settings::{ConfigDir, DaemonLiveness, Member};
 use rota_status::{NodeCondition, NodeReport};
 
-use super::{already_stopped, exit_wait, shutdown_claim, ssh, unmanaged};
+use super::{already_stopped, exit_wait, remote_nodes, shutdown_claim, ssh, unmanaged};
 use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::Client;
@@ -189,7 +189,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
             check_quorum(&report.nodes, &[])?;
         }
     }
-    unmanaged::warn_about_unmanaged(&report, is_leaving);
+    warn_about_remaining_resources(&report, is_leaving, can_commit);
     // Nodes that are already offline need no shutdown request.
     let is_up = |name: &String| {
         let node = report.nodes.iter().find(|node| node.name.as_str() == name);
@@ -220,6 +220,20 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     check_none_fenced(&report, &others)?;
     report_daemon_exits(&targets.other_hosts, &others);
     Ok(())
+}
+
+/// Names the resources that keep running. Remote hosts shut down with the last member.
+fn warn_about_remaining_resources(
+    report: &rota_status::StatusReport,
+    is_leaving: impl Fn(&str) -> bool,
+    can_commit: bool,
+) {
+    let is_last = count_remaining_votes(&report.nodes, &is_leaving).0 == 0;
+    let is_remote = |name: &str| report.remotes.iter().any(|it| it.node.name.as_str() == name);
+    unmanaged::warn_about_unmanaged(report, |name| is_leaving(name) || is_last && is_remote(name));
+    if is_last {
+        remote_nodes::warn_about_unreachable(report, can_commit);
+    }
 }
 
 /// Fails if one of `others` has been fenced since `report`.

@@ -8,11 +8,12 @@ pub(super) fn unmanaged_on_nodes(
     report: &StatusReport,
     is_leaving: impl Fn(&str) -> bool,
 ) -> Vec<(&ResourceReport, &NodeName)> {
-    // A fence device leaves nothing running on the node that monitors it.
-    let unmanaged = report
-        .resources
-        .iter()
-        .filter(|resource| !resource.managed && !resource.agent.starts_with("stonith"));
+    // A fence device or connection leaves nothing running on the node that monitors it.
+    let unmanaged = report.resources.iter().filter(|resource| {
+        !resource.managed
+            && !resource.agent.starts_with("stonith")
+            && resource.agent != "ocf:pacemaker:remote"
+    });
     let locations =
         unmanaged.flat_map(|resource| resource.nodes.iter().map(move |node| (resource, node)));
     locations.filter(|(_, node)| is_leaving(node.as_str())).collect()
@@ -21,7 +22,7 @@ pub(super) fn unmanaged_on_nodes(
 /// Warns about resources that keep running on leaving nodes, since users assume that a stopped node runs none.
 pub(super) fn warn_about_unmanaged(report: &StatusReport, is_leaving: impl Fn(&str) -> bool) {
     let unmanaged = unmanaged_on_nodes(report, is_leaving);
-    for node in &report.nodes {
+    for node in report.nodes.iter().chain(report.remotes.iter().map(|it| &it.node)) {
         let on_node = unmanaged.iter().filter(|(_, location)| **location == node.name);
         let blocks_shutdown = |resource: &ResourceReport| {
             resource.blocked && resource.failed && node.state != NodeCondition::Maintenance

@@ -61,7 +61,12 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
         }
         // Without a resource name, a cleanup covers only failed resources.
         let counts = |id: &&Text| {
-            limited.contains(*id) || has_history(state, id, !is_refresh && named.is_none())
+            // The cleanup of a connection, which has no history, ends its node's `reconnect_interval`.
+            let is_offline_connection =
+                state.uname == **id && state.is_enrolled_remote() && state.gateway().is_none();
+            is_offline_connection
+                || limited.contains(*id)
+                || has_history(state, id, !is_refresh && named.is_none())
         };
         for resource in targets.iter().filter(counts) {
             count += 1;

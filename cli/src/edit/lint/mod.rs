@@ -113,6 +113,7 @@ pub fn lint_config(config: &Config) -> Vec<String> {
     }
     warnings
         .extend(config.all_primitives().filter(|it| is_remote(it)).filter_map(lint_remote_address));
+    warnings.extend(connection_warnings(config));
     config.for_each_set(|_, owner, set| warnings.extend(lint_values(owner, set)));
     config.for_each_set(|_, _, set| {
         set.rule.iter().for_each(|rule| lint_date_rules(rule, &mut warnings))
@@ -159,6 +160,24 @@ fn lint_values<'s>(owner: &'s str, set: &'s NvSet) -> impl Iterator<Item = Strin
         }
         _ => None,
     })
+}
+
+/// Warnings for the operation settings that do not apply to a remote node's connection.
+pub(super) fn connection_warnings(config: &Config) -> impl Iterator<Item = String> {
+    let ops = config.all_primitives().filter(|it| is_remote(it)).flat_map(|it| &it.operations.ops);
+    let settings =
+        ops.flat_map(|op| op.attributes.iter().map(move |(name, value)| (&op.id, name, value)));
+    let ignored = settings.filter(|(_, name, value)| match name.as_str() {
+        "on-fail" => !["restart", "fence"].contains(&value.as_str()),
+        "enabled" => rota_cib::value::parse_bool(value) == Some(false),
+        _ => false,
+    });
+    ignored.map(|(op, name, value)| {
+        format!(
+            "{name}={value} has no effect in {op}: a remote node is always checked, and is recovered unless it is in \
+             maintenance"
+        )
+})
 }
 
 fn lint_remote_address(connection: &Primitive) -> Option<String> {

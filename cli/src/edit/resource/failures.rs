@@ -119,6 +119,19 @@ pub(in super::super) fn cleanup(
             selection.resource.map_or_else(all, |resource| cleanup_targets(session, resource));
         resources.extend(named);
     }
+    // The cleanup of a connection, which has no history, ends its node's `reconnect_interval`.
+    let offline = session
+        .context
+        .cib
+        .status
+        .nodes
+        .iter()
+        .filter(|it| it.is_enrolled_remote() && it.gateway().is_none());
+    resources.extend(
+        offline
+            .map(|it| it.uname.clone())
+            .filter(|it| selection.resource.is_none_or(|id| it == id)),
+    );
     if resources.is_empty() {
         session.add_message("there is nothing to clear: no resource matches");
     }

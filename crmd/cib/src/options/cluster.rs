@@ -125,7 +125,7 @@ pub const CLUSTER: &[OptionSpec] = &[
         "remote-max-lost",
         Percentage,
         "10%",
-        "Automatic fencing of remote nodes pauses while more than this share, and more than one, is lost",
+        "Automatic fencing of remote nodes pauses while more than this share, and more than two, are lost",
     ),
     OptionSpec::new(
         "remote-fencing-rate",

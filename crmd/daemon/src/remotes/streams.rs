@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use rota_executor::remote::{DownstreamMessage, UpstreamMessage};
+use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::NodeId;
 use rota_node::{Event, StreamEvent, StreamId};
 use rota_wire::remote::Frame;
@@ -80,12 +80,20 @@ impl RemoteStreams {
 
     /// Sends a message. The stream is closed if the message is final or cannot be queued.
     pub fn send(&self, stream: StreamId, message: &DownstreamMessage) {
+        self.send_frame(stream, message.encode().ok(), message.is_final());
+    }
+
+    /// Sends a notice. The stream is closed if it cannot be queued.
+    pub fn notify(&self, stream: StreamId, notice: &GatewayNotice) {
+        self.send_frame(stream, notice.encode().ok(), false);
+    }
+
+    fn send_frame(&self, stream: StreamId, message: Option<Vec<u8>>, is_final: bool) {
         let mut open = self.lock();
         let Some(handle) = open.streams.get(&stream) else { return };
-        let queued = message
-            .encode()
-            .is_ok_and(|message| handle.queue.try_send(Ok(Frame { message })).is_ok());
-        if !queued || message.is_final() {
+        let queued =
+            message.is_some_and(|message| handle.queue.try_send(Ok(Frame { message })).is_ok());
+        if !queued || is_final {
             open.streams.remove(&stream);
         }
     }

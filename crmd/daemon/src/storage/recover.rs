@@ -66,6 +66,13 @@ pub fn run(config: &Path, options: RecoverOptions) -> Result<ExitCode> {
             settings.node
         );
     }
+    if state.remotes().len() > 0 {
+        println!(
+            "Remote and guest nodes may still run resources, which start elsewhere only after those nodes have been \
+             probed or fenced. Remote nodes that were added after this host's configuration are unknown to it: power \
+             them off first.\n"
+        );
+    }
     if !options.confirmed {
         // Show the version before the nodes are removed, so that hosts can be compared.
         let current = ClusterState::replay_log(&salvaged.snapshot, &salvaged.entries)?;

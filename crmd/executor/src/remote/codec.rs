@@ -2,9 +2,9 @@
 
 use rota_cib::codec::{DecodeError, EncodeError};
 
-use super::{DownstreamMessage, Gateway, RemoteSavedState, UpstreamMessage};
+use super::{DownstreamMessage, Gateway, GatewayNotice, RemoteSavedState, UpstreamMessage};
 
-rota_cib::impl_codec!(UpstreamMessage, DownstreamMessage, RemoteSavedState);
+rota_cib::impl_codec!(UpstreamMessage, DownstreamMessage, GatewayNotice, RemoteSavedState);
 
 impl Gateway {
     /// Encodes the list of gateways for a node that joins.

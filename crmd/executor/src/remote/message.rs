@@ -3,7 +3,7 @@
 //! Messages are encoded as MessagePack with field names. A receiver skips those it cannot decode, so that members and
 //! remote nodes can be upgraded in any order.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,7 +45,7 @@ pub struct Hello {
     pub epoch: u64,
     /// Why all of the node's resource instances must be probed again; `None` if they need not be.
     pub reprobe: Option<ProbeCause>,
-    /// The instances that an earlier daemon of this boot left running.
+    /// The instances that may be running, if the cluster may not know them.
     pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
     /// The daemon's release.
     pub version: Text,
@@ -93,6 +93,37 @@ impl DownstreamMessage {
     /// Whether the gateway closes the stream after sending this message.
     pub const fn is_final(&self) -> bool {
         matches!(self, Self::Refused(_) | Self::Close | Self::Left | Self::Fenced)
+    }
+}
+
+/// The extensible successor of [`DownstreamMessage`]. Release 0.2.0 skips these messages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum GatewayNotice {
+    /// The resources that the node must leave running if it shuts down without the cluster. A session starts with none.
+    Unmanaged(UnmanagedResources),
+}
+
+/// The resources on a remote node that the cluster does not manage.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum UnmanagedResources {
+    /// All resources are managed.
+    #[default]
+    None,
+    /// These instances are unmanaged.
+    Only(BTreeSet<Text>),
+    /// The node is in maintenance.
+    All,
+}
+
+impl UnmanagedResources {
+    pub(super) fn contains(&self, instance: &Text) -> bool {
+        match self {
+            Self::None => false,
+            Self::Only(instances) => instances.contains(instance),
+            Self::All => true,
+        }
     }
 }
 

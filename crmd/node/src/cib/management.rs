@@ -58,6 +58,11 @@ pub fn management_change<'c>(then: &'c Cib, now: &'c Cib) -> Option<ManagementCh
     Some(if ids.is_empty() { ManagementChange::OfAll } else { ManagementChange::Of(ids) })
 }
 
+/// Whether the CIB has any `is-managed` or maintenance setting.
+pub(crate) fn has_management_settings(cib: &Cib) -> bool {
+    !words(cib).is_empty()
+}
+
 /// An `is-managed` or maintenance setting.
 #[derive(PartialEq)]
 struct Word<'c> {

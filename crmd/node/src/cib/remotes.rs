@@ -2,7 +2,10 @@
 
 use rota_cib::change::{Change, ConfigSection, Edit, InsertPosition, Item, NewValue, NodeUpdate};
 use rota_cib::node::{Node as NodeEntry, NodeKind};
+use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::remote::{ENROLLED_ATTRIBUTE, GATEWAY_ATTRIBUTE, NETWORK_ATTRIBUTE};
+use rota_cib::resource::Resource;
+use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeId, NodeName};
 
@@ -51,6 +54,30 @@ pub fn remove_remotes(nodes: &[NodeId]) -> Vec<Change> {
 /// Marks a remote node as unreachable while its fencing is withheld.
 pub fn mark_remote_suspended(id: NodeId, name: &NodeName) -> Change {
     node_state_change(id, name, SUSPENDED)
+}
+
+/// Sets the transient attributes of `from` on a node.
+pub(crate) fn copy_attributes(from: &NodeState, to: NodeId) -> Vec<Change> {
+    let pairs = from.attributes.iter().flat_map(|set| &set.pairs);
+    pairs
+        .filter_map(|it| {
+            Some(set_attribute(node_uuid(to), it.name.clone()?, NewValue::Set(it.value.clone()?)))
+        })
+        .collect()
+}
+
+/// Defines a guest again in the scheduler's input.
+pub(crate) fn define_guest(cib: &mut Cib, guest: &NodeName, parent: &Text) {
+    let mut primitives = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);
+    let Some(parent) = primitives.find(|it| it.id == *parent) else { return };
+    if parent.meta.iter().all(|set| set.get("remote-node").is_none()) {
+        let pair = NvPair {
+            name: Some("remote-node".into()),
+            value: Some(guest.0.clone()),
+            ..NvPair::default()
+        };
+        parent.meta.push(NvSet { pairs: vec![pair], ..NvSet::default() });
+    }
 }
 
 /// Records the member that a remote node is connected to.

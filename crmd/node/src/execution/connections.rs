@@ -39,11 +39,16 @@ impl Connections {
 fn outcome(op: &ResourceOp, began: Now, now: Now, state: &ClusterState) -> Option<AgentOutcome> {
     let guest = state.remote_named(&NodeName(op.resource.clone()));
     let is_connected = guest.is_some_and(|guest| state.is_online(guest.node.id));
+    let is_in_maintenance =
+        guest.is_some_and(|it| state.is_lost(it.node.id) && !it.is_being_recovered());
     let waited = now.moment.since(began.moment);
     let (code, status, reason) = match op.kind() {
         OpKind::Start | OpKind::MigrateFrom | OpKind::Monitor if is_connected => {
             (OcfCode::Success, ExecStatus::Done, "")
         }
+        // A removed guest will never connect, and its connection is about to be stopped.
+        _ if guest.is_none() => (OcfCode::Success, ExecStatus::Done, ""),
+        OpKind::Monitor if is_in_maintenance => (OcfCode::Success, ExecStatus::Done, ""),
         OpKind::Monitor => (OcfCode::Error, ExecStatus::Done, "the guest node is not connected"),
         OpKind::Start | OpKind::MigrateFrom
             if waited < Duration::from_millis(op.timeout_ms.into()) =>

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
+use rota_executor::remote::GatewayNotice;
 use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
 use rota_membership::Reachability;
 use rota_replica::{LogStore, Members, Position, Replica};
@@ -20,6 +21,8 @@ use crate::protocol::disk::DiskReport;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
 use crate::protocol::pending_actions::PendingActions;
+use crate::protocol::stream::StreamId;
+use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
 use crate::upgrade;
@@ -153,6 +156,14 @@ impl<S: LogStore> Node<S> {
         self.remotes
             .responding_boot(node, &self.cx.state)
             .filter(|_| self.is_quorate() && !self.is_diverged())
+    }
+
+    pub(crate) fn remote_observations(&self) -> RemoteObservations {
+        self.remotes.observations(&self.cx)
+    }
+
+    pub(crate) fn take_remote_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
+        self.remotes.take_notices()
     }
 
     /// Sets the time zone for rules while this node leads. The default is UTC.

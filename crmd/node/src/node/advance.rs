@@ -101,7 +101,7 @@ impl<S: LogStore> Node<S> {
         let may_act = quorate
             && !are_regrouping
             && !self.execution.needs_reprobe(cx)
-            && !self.remotes.needs_enrolment();
+            && !self.remotes.delays_scheduling();
         self.step_controller([
             controller::Input::MemberHealth(health),
             controller::Input::Advance { may_act },

@@ -11,7 +11,8 @@ use std::net::IpAddr;
 use rota_cib::remote::{Kind, MANAGEMENT_NETWORK};
 use rota_executor::Report;
 use rota_executor::remote::{
-    DownstreamMessage, GatewayDirectory, Hello, IDLE_TIMEOUT, UpstreamMessage,
+    DownstreamMessage, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT, UnmanagedResources,
+    UpstreamMessage,
 };
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
@@ -45,6 +46,8 @@ pub struct GatewayContext<'a> {
     pub checks: &'a NetworkChecks,
     /// Whether fencing is enabled. Evaluated only when needed.
     pub is_fencing_enabled: &'a dyn Fn() -> bool,
+    /// Whether the members are shutting down together. Evaluated only when needed.
+    pub is_cluster_stopping: &'a dyn Fn() -> bool,
     pub effects: &'a mut Vec<Effect>,
     pub entries: &'a mut Vec<Entry>,
 }
@@ -62,6 +65,7 @@ struct Session {
     daemon: Incarnation,
     epoch: u64,
     directory: GatewayDirectory,
+    unmanaged: UnmanagedResources,
     uncommitted: usize,
     is_leaving: bool,
 }
@@ -79,6 +83,7 @@ pub struct Gateway {
     streams: BTreeMap<NodeId, Stream>,
     nodes: BTreeMap<StreamId, NodeId>,
     has_queued: bool,
+    notices: Vec<(StreamId, GatewayNotice)>,
 }
 
 impl Gateway {
@@ -126,9 +131,30 @@ impl Gateway {
                 send_directory((stream.id, session), remote, context);
             }
             if session.is_leaving {
-                request_shutdown(remote, session.daemon, context);
+                request_shutdown(remote, (stream.id, session.daemon), context);
             }
         }
+    }
+
+    /// Tells the connected nodes of changes to their unmanaged resources.
+    pub fn announce_unmanaged(&mut self, state: &ClusterState, settings: &RemoteSettings) {
+        if self.streams.is_empty() {
+            return;
+        }
+        let mut by_node = settings.maintenance.unmanaged_by_node(state);
+        for (node, stream) in &mut self.streams {
+            let unmanaged = by_node.remove(node).unwrap_or_default();
+            if let Stage::Attached(session) = &mut stream.stage
+                && session.unmanaged != unmanaged
+            {
+                session.unmanaged = unmanaged.clone();
+                self.notices.push((stream.id, GatewayNotice::Unmanaged(unmanaged)));
+            }
+        }
+    }
+
+    pub fn take_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
+        std::mem::take(&mut self.notices)
     }
 
     /// The remote nodes that the Raft log records as connected to this member, but that have no stream.
@@ -181,11 +207,18 @@ impl Gateway {
                 context,
             );
             let directory = GatewayDirectory::default();
-            let mut session =
-                Session { daemon, epoch, directory, uncommitted: 0, is_leaving: false };
+            let mut session = Session {
+                daemon,
+                epoch,
+                directory,
+                unmanaged: UnmanagedResources::None,
+                uncommitted: 0,
+                is_leaving: false,
+            };
             send_directory((stream.id, &mut session), remote, context);
             stream.stage = Stage::Attached(session);
         }
+        self.announce_unmanaged(context.state, context.settings);
     }
 
     /// Closes a node's stream if the log has ended its session.
@@ -316,7 +349,7 @@ impl Gateway {
             }
             (UpstreamMessage::Leave, Stage::Attached(session)) if !session.is_leaving => {
                 session.is_leaving = true;
-                request_shutdown(remote, session.daemon, context);
+                request_shutdown(remote, (stream.id, session.daemon), context);
             }
             _ => {}
         }
@@ -367,11 +400,14 @@ fn is_session_current(
 /// schedules no shutdown for guests.
 fn request_shutdown(
     remote: &RemoteNode,
-    incarnation: Incarnation,
+    (stream, incarnation): (StreamId, Incarnation),
     context: &mut GatewayContext<'_>,
 ) {
     let (node, state) = (remote.node.id, context.state);
-    if remote.kind != Kind::Host && state.services_on(node).is_empty() {
+    if remote.kind != Kind::Host && context.settings.maintenance.covers(remote, state) {
+        // The guest keeps its resources, and counts as unreachable until its daemon returns.
+        send(stream, DownstreamMessage::Left, context);
+    } else if remote.kind != Kind::Host && state.services_on(node).is_empty() {
         context.entries.push(Entry::Remote(vec![RemoteEvent::Left { node, incarnation }]));
     } else if !cib::has_shutdown_request(&state.cib, node) {
         context.entries.push(Entry::Change(cib::request_shutdown(node, context.now.wall)));
@@ -390,9 +426,8 @@ fn session_refusal(
     let (before, definition) = (state.node_state(id), context.settings.definition_of(remote));
     let is_recovered = matches!(before, NodeState::Fenced(_))
         || remote.is_being_recovered() && !(context.is_fencing_enabled)();
-    let is_too_early = remote.loss.zip(definition).is_some_and(|(loss, definition)| {
-        loss.since.0.abs_diff(context.now.wall.0) < definition.reconnect_interval.as_secs()
-    });
+    let is_too_early = definition
+        .is_some_and(|it| remote.reconnect_delay_s(it.reconnect_interval, context.now.wall) > 0);
     let is_down =
         |name: &str| name != MANAGEMENT_NETWORK && remote.networks.get(name) == Some(&false);
     let is_unanswered =
@@ -403,6 +438,12 @@ fn session_refusal(
         None if before.live().is_none() => "the node is no longer configured",
         Some(it) if it.is_disabled && before.live().is_none() => {
             "the remote node's connection resource is disabled"
+        }
+        _ if before.live().is_none()
+            && remote.kind == Kind::Host
+            && (context.is_cluster_stopping)() =>
+        {
+            "the cluster is shutting down"
         }
         _ if is_recovered && is_too_early => "the remote node's reconnect_interval has not passed",
         Some(it)

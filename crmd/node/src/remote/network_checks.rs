@@ -10,7 +10,11 @@ use rota_ids::{NodeId, Text};
 use super::settings::RemoteSettings;
 use crate::protocol::remote::UnansweredChecks;
 use crate::protocol::stream::CheckTarget;
-use crate::state::ClusterState;
+use crate::state::{ClusterState, RemoteNode};
+
+/// After how many unanswered checks a connected node is taken to be unable to answer. The loss of a node that has
+/// failed is committed within this many seconds after its timeout.
+const BLOCKED_ROUNDS: u32 = 5;
 
 #[derive(Default)]
 pub struct NetworkChecks {
@@ -59,6 +63,32 @@ impl NetworkChecks {
             result.rounds = if is_answered { 0 } else { result.rounds.saturating_add(1) };
             result.was_answered |= is_answered;
         }
+    }
+
+    /// Stops trusting the management checks that a node has outlasted in its session, as behind a new firewall rule.
+    pub fn distrust_blocked(&mut self, state: &ClusterState, settings: &RemoteSettings) {
+        for (target, result) in self.targets.iter().zip(&mut self.results) {
+            if result.rounds > BLOCKED_ROUNDS
+                && target.network == MANAGEMENT_NETWORK
+                && state.is_online(target.node)
+                && let Some(remote) = state.remote(target.node)
+            {
+                result.was_answered &=
+                    result.rounds - BLOCKED_ROUNDS <= settings.timeout_of(remote);
+            }
+        }
+    }
+
+    /// The checks that do not work although their node is online. On a further network, one member's check suffices.
+    pub fn blocked(&self, state: &ClusterState) -> impl Iterator<Item = &CheckTarget> {
+        let checks = self.targets.iter().zip(&self.results);
+        let failing = checks.filter(|(_, it)| !it.was_answered && it.rounds >= BLOCKED_ROUNDS);
+        failing.map(|(target, _)| target).filter(|target| {
+            let is_checked = |it: &RemoteNode| it.networks.contains_key(&target.network);
+            state.is_online(target.node)
+                && (target.network == MANAGEMENT_NETWORK
+                    || !state.remote(target.node).is_some_and(is_checked))
+        })
     }
 
     /// The configuration version that the latest check results are based on.

@@ -8,7 +8,7 @@ use rota_ids::{Incarnation, OpKind, WallTime};
 use rota_instance::Op;
 
 use crate::cib;
-use crate::state::{ClusterState, RemoteNode};
+use crate::state::{ClusterState, RemoteNode, UNSEEN_START};
 use crate::table::Key;
 
 /// The result of validating a remote node's report.
@@ -80,7 +80,8 @@ pub fn validate_report(
 
 /// Whether the names in a session request are valid for use in the CIB and in the status report.
 pub fn is_well_formed(hello: &Hello) -> bool {
-    is_valid_name(&hello.version.replace([' ', '(', ')'], ""))
+    hello.incarnation.start != UNSEEN_START
+        && is_valid_name(&hello.version.replace([' ', '(', ')'], ""))
         && hello.running.iter().all(|(name, definitions)| {
             !name.is_empty()
                 && is_valid_name(name)

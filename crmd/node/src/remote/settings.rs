@@ -9,6 +9,7 @@ use rota_cib::value::{lenient_integer, parse_duration};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime};
 
+use super::maintenance::Maintenance;
 use crate::cib;
 use crate::protocol::level::REMOTES;
 use crate::state::{ClusterState, RemoteNode};
@@ -19,11 +20,12 @@ pub struct RemoteSettings {
     pub version: Option<(u64, u64)>,
     pub definitions: BTreeMap<NodeName, Definition>,
     /// The `remote-timeout` property, in seconds (one round of network checks each).
-    pub timeout: u32,
+    timeout: u32,
     /// The `remote-max-lost` property: the percentage of lost remote nodes above which fencing pauses.
     pub max_lost_percent: usize,
     /// The `remote-fencing-rate` property: how many remote nodes may be fenced per minute.
     pub fencings_per_minute: usize,
+    pub maintenance: Maintenance,
 }
 
 impl RemoteSettings {
@@ -42,7 +44,16 @@ impl RemoteSettings {
         self.timeout = u32::try_from(timeout.max(remote::TIMEOUT_MIN_S)).unwrap_or(u32::MAX);
         self.max_lost_percent = property("remote-max-lost").parse(number);
         self.fencings_per_minute = property("remote-fencing-rate").parse(number);
+        if !self.definitions.is_empty() || state.remotes().len() > 0 {
+            self.maintenance = Maintenance::read(state, now, zone);
+        }
         true
+    }
+
+    /// How many seconds a node may be unreachable: `remote-timeout`, or its monitor's timeout if that is longer.
+    pub fn timeout_of(&self, remote: &RemoteNode) -> u32 {
+        let own = self.definition_of(remote).map_or(0, |it| it.monitor_timeout.as_secs());
+        self.timeout.max(u32::try_from(own).unwrap_or(u32::MAX))
     }
 
     pub fn definition_of(&self, remote: &RemoteNode) -> Option<&Definition> {

@@ -6,12 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rota_cib::remote::{Definition, Kind, MANAGEMENT_NETWORK};
-use rota_cib::value::parse_bool;
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{NodeId, WallTime};
 
 use super::settings::RemoteSettings;
-use crate::cib;
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteReachability, UnansweredChecks};
 use crate::state::{ClusterState, RemoteNode};
 
@@ -32,13 +30,27 @@ const RECENT_LOSS_S: u64 = 600;
 /// A guest whose daemon answers checks is restarted after this many timeouts without a session.
 const GUEST_TIMEOUT_FACTOR: u32 = 6;
 
+/// How many seconds beyond its timeout a host that answers checks may take to connect, trying one member after another.
+const CONNECT_GRACE: u32 = 40;
+
+/// How many seconds the DC waits for a host whose state is unknown, before it treats the host as lost.
+const UNKNOWN_GRACE: u32 = 30;
+
+/// How many seconds a cluster that has just started waits for the hosts that were shut down with it.
+const STARTUP_GRACE: u64 = 4;
+
+/// Up to this many lost hosts are no mass failure, whatever their share.
+const TOLERATED_LOSSES: usize = 2;
+
+/// With fewer hosts, completed recoveries do not count towards `remote-max-lost`: a few would exceed any share.
+const FLEET_MIN: usize = 20;
+
 /// What the supervisor reads.
 pub struct SupervisorInput<'a> {
     pub state: &'a ClusterState,
     pub settings: &'a RemoteSettings,
     pub now: WallTime,
     pub is_fencing_enabled: bool,
-    pub is_maintenance: bool,
 }
 
 #[derive(Default)]
@@ -54,6 +66,8 @@ pub struct Supervisor {
     pause: Option<(u64, usize)>,
     /// The one-second round in which the network checks of each node's current boot began.
     checked_since: BTreeMap<NodeId, u64>,
+    /// Whether this DC is the first since the cluster was stopped.
+    is_cold_start: bool,
 }
 
 /// The status of one network of a remote node, combined from all members' checks.
@@ -74,11 +88,22 @@ struct SuspectNode<'a> {
     is_unreachable: bool,
     /// Whether the node's network failures require fencing.
     needs_fencing: bool,
-    /// Whether the node may become unreachable or need fencing within `remote-timeout`.
-    is_suspect: bool,
 }
 
 impl Supervisor {
+    pub fn new(is_cold_start: bool) -> Self {
+        Self { is_cold_start, ..Self::default() }
+    }
+
+    /// Whether hosts are probably about to connect. Scheduling without them would stop or misplace resources.
+    pub fn awaits_hosts(&self, state: &ClusterState) -> bool {
+        let is_starting = self.is_cold_start && self.round <= STARTUP_GRACE;
+        state.remotes().filter(|it| it.kind == Kind::Host && it.epoch > 0).any(|it| {
+            it.loss.is_none() && state.is_unknown(it.node.id)
+                || is_starting && matches!(state.node_state(it.node.id), NodeState::Left(_))
+        })
+    }
+
     pub fn observe(&mut self, member: NodeId, observation: RemoteReachability) {
         self.observations.insert(member, (self.round, observation));
     }
@@ -98,8 +123,7 @@ impl Supervisor {
     ) -> bool {
         let (id, mut names) = (remote.node.id, network_names(settings.definition_of(remote)));
         let checks = self.failing_checks_by_member(id, settings);
-        let answers =
-            |name| network_status(&checks, name, true, (state, settings)) == NetworkStatus::Up;
+        let answers = |name| is_answered(&checks, name);
         state.is_online(id) && !self.disconnected.contains_key(&id)
             || state.node_state(id).live().is_some() && is_checked(remote) && names.any(answers)
     }
@@ -131,8 +155,10 @@ impl Supervisor {
                 self.recovery_rounds.push_back(round);
             }
         }
-        let is_obsolete =
-            |it: &&RemoteNode| settings.definition_of(it).is_none() && runs_nothing(it, input);
+        let is_lost = |id| suspects.iter().any(|it| it.remote.node.id == id && it.needs_fencing);
+        let is_obsolete = |it: &&RemoteNode| {
+            settings.definition_of(it).is_none() && runs_nothing(it, is_lost(it.node.id), input)
+        };
         let obsolete: Vec<_> = state.remotes().filter(is_obsolete).map(|it| it.node.id).collect();
         events.extend((!obsolete.is_empty()).then_some(RemoteEvent::Removed(obsolete)));
         events
@@ -149,7 +175,7 @@ impl Supervisor {
             let has_stream = remote.gateway.is_some_and(|gateway| {
                 self.observations.contains_key(&gateway) && !reported.contains(&(id, gateway))
             });
-            if !has_stream && state.is_online(id) {
+            if state.is_lost(id) || !has_stream && state.is_online(id) {
                 let rounds = before.get(&id).filter(|(epoch, _)| *epoch == remote.epoch);
                 self.disconnected.insert(id, (remote.epoch, rounds.map_or(0, |it| it.1 + 1)));
             }
@@ -172,8 +198,12 @@ impl Supervisor {
         let SupervisorInput { state, settings, .. } = *input;
         let (node, definition) = (remote.node.id, settings.definition_of(remote));
         let silent_for = self.disconnected.get(&node).map(|(_, rounds)| *rounds);
-        let is_lost = state.is_lost(node);
-        let has_stream = !is_lost && silent_for.is_none();
+        let is_awaited = remote.loss.is_none() && silent_for < Some(UNKNOWN_GRACE);
+        // A host that has never connected cannot be checked, so only an administrator fences it.
+        if state.is_unknown(node) && (remote.epoch == 0 || is_awaited) {
+            return None;
+        }
+        let (has_stream, timeout) = (silent_for.is_none(), settings.timeout_of(remote));
         // Reports lag, so wait a few rounds before treating the absence of a failure as an answer.
         let is_settled = self
             .checked_since
@@ -181,7 +211,7 @@ impl Supervisor {
             .is_some_and(|at| self.round - at > OBSERVATION_ROUNDS + 1);
         let checks = self.failing_checks_by_member(node, settings);
         let reach_of =
-            |name: &str| match network_status(&checks, name, has_stream, (state, settings)) {
+            |name: &str| match network_status(&checks, name, (silent_for, timeout), state) {
                 _ if name == MANAGEMENT_NETWORK && has_stream => NetworkStatus::Up,
                 _ if !is_checked(remote) => NetworkStatus::Unknown,
                 NetworkStatus::Up if !is_settled => NetworkStatus::Unknown,
@@ -201,11 +231,17 @@ impl Supervisor {
             Some(definition) => definition.requires_fencing(is_down),
             None => is_down(MANAGEMENT_NETWORK),
         };
-        let is_silent =
-            |timeouts: u32| silent_for >= Some(settings.timeout.saturating_mul(timeouts));
-        let is_unreachable =
-            is_lost || reach_of(MANAGEMENT_NETWORK) == NetworkStatus::Down || is_silent(1);
-        let is_down = calls_for(&|name| reach_of(name) == NetworkStatus::Down);
+        let is_silent = |timeouts: u32| silent_for >= Some(timeout.saturating_mul(timeouts));
+        let is_unreachable = state.is_lost(node)
+            || reach_of(MANAGEMENT_NETWORK) == NetworkStatus::Down
+            || is_silent(1);
+        // Without fencing, a host that is known to be alive would keep running the recovered resources.
+        let cannot_connect =
+            input.is_fencing_enabled && silent_for >= Some(timeout.saturating_add(CONNECT_GRACE));
+        let is_down = calls_for(&|name| match reach_of(name) {
+            NetworkStatus::Up => name == MANAGEMENT_NETWORK && cannot_connect,
+            status => status == NetworkStatus::Down,
+        });
         let needs_fencing = match remote.kind {
             // Without fencing, a node that is connected would keep running its resources.
             Kind::Host => is_down && (is_unreachable || input.is_fencing_enabled),
@@ -215,7 +251,7 @@ impl Supervisor {
             || calls_for(&|name| {
                 matches!(reach_of(name), NetworkStatus::Failing | NetworkStatus::Down)
             });
-        is_suspect.then_some(SuspectNode { remote, is_unreachable, needs_fencing, is_suspect })
+        is_suspect.then_some(SuspectNode { remote, is_unreachable, needs_fencing })
     }
 
     fn update_pause(&mut self, suspects: &[SuspectNode<'_>], input: &SupervisorInput<'_>) {
@@ -223,24 +259,29 @@ impl Supervisor {
         let is_recent = |remote: &RemoteNode| {
             remote.loss.is_some_and(|loss| loss.since.0.abs_diff(now.0) < RECENT_LOSS_S)
         };
-        let (mut all, mut lost) = (0, 0);
+        let is_planned = |it: &RemoteNode| settings.maintenance.is_out_of_service(it, state);
+        let (mut all, mut recovered, mut lost) = (0, 0, 0);
         for remote in state.remotes().filter(|remote| remote.kind == Kind::Host) {
             let record = state.node_state(remote.node.id);
             let was_recovered =
                 remote.is_being_recovered() || matches!(record, NodeState::Fenced(_));
-            let counts = was_recovered && is_recent(remote);
+            let counts = was_recovered && is_recent(remote) && !is_planned(remote);
             all += usize::from(counts || record.live().is_some());
-            lost += usize::from(counts);
+            lost += usize::from(counts && record.live().is_some() && input.is_fencing_enabled);
+            recovered += usize::from(counts);
+        }
+        if all >= FLEET_MIN {
+            lost = recovered;
         }
         let is_open =
             |it: &&SuspectNode<'_>| it.remote.kind == Kind::Host && !it.remote.is_being_recovered();
-        lost += suspects.iter().filter(is_open).filter(|it| it.is_suspect).count();
+        lost += suspects.iter().filter(is_open).filter(|it| !is_planned(it.remote)).count();
         let limit = settings.max_lost_percent;
         let is_inherited = self.round == 1
             && suspects
                 .iter()
                 .any(|it| it.remote.loss.is_some_and(|it| it.response == LossResponse::Pause));
-        if is_inherited || lost > 1 && lost * 100 > all * limit {
+        if is_inherited || lost > TOLERATED_LOSSES && lost * 100 > all * limit {
             self.pause = Some((self.round + PAUSE_TAIL, limit));
         }
         // The pause ends when it expires, or at once when an operator raises `remote-max-lost`.
@@ -254,12 +295,15 @@ impl Supervisor {
         input: &SupervisorInput<'_>,
     ) -> Option<LossResponse> {
         let SuspectNode { remote, is_unreachable, needs_fencing, .. } = *suspect;
+        let is_in_maintenance = input.settings.maintenance.covers(remote, input.state);
         if remote.kind != Kind::Host {
-            return needs_fencing.then_some(LossResponse::Recover);
+            let response =
+                if is_in_maintenance { LossResponse::Maintenance } else { LossResponse::Recover };
+            return needs_fencing.then_some(response);
         }
         let response = if !needs_fencing {
             LossResponse::Wait
-        } else if is_in_maintenance(remote, input) {
+        } else if is_in_maintenance {
             LossResponse::Maintenance
         } else if self.pause.is_some() {
             LossResponse::Pause
@@ -274,23 +318,31 @@ impl Supervisor {
 
 type Checks<'a> = Option<&'a BTreeMap<rota_ids::Text, UnansweredChecks>>;
 
-/// Combines the members' checks of one network. While the node is `connected`, a member that never got an answer on
-/// that network cannot confirm its loss.
+fn is_answered(checks: &[Checks<'_>], name: &str) -> bool {
+    checks.iter().any(|failing| failing.is_none_or(|it| !it.contains_key(name)))
+}
+
+/// Combines the members' checks of one network. A check that has never worked is no evidence while the node is
+/// connected, so it counts only for the `silent_for` seconds that the node has had no stream.
 fn network_status(
     checks: &[Checks<'_>],
     name: &str,
-    connected: bool,
-    (state, settings): (&ClusterState, &RemoteSettings),
+    (silent_for, timeout): (Option<u32>, u32),
+    state: &ClusterState,
 ) -> NetworkStatus {
-    let failures = || checks.iter().map(|failing| failing.and_then(|it| it.get(name)));
-    if failures().any(|failure| failure.is_none()) {
+    if is_answered(checks, name) {
         return NetworkStatus::Up;
     }
-    let witnesses = || failures().flatten().filter(|it| it.was_answered || !connected);
+    let failures = || checks.iter().flatten().filter_map(|it| it.get(name));
+    let has_worked = failures().any(|it| it.was_answered);
+    let witnesses = || failures().filter(|it| it.was_answered || silent_for.is_some());
     let needed = state.view.members.len().min(2);
     if witnesses().next().is_none() {
         NetworkStatus::Unknown
-    } else if witnesses().count() >= needed && witnesses().all(|it| it.rounds >= settings.timeout) {
+    } else if witnesses().count() >= needed
+        && witnesses().all(|it| it.rounds >= timeout)
+        && (has_worked || silent_for >= Some(timeout))
+    {
         NetworkStatus::Down
     } else {
         NetworkStatus::Failing
@@ -306,16 +358,10 @@ fn network_names(definition: Option<&Definition>) -> impl Iterator<Item = &str> 
     [MANAGEMENT_NETWORK].into_iter().chain(further)
 }
 
-fn is_in_maintenance(remote: &RemoteNode, input: &SupervisorInput<'_>) -> bool {
-    let attribute = cib::node_attribute_by_id(&input.state.cib, remote.node.id, "maintenance");
-    input.is_maintenance
-        || input.settings.definition_of(remote).is_some_and(|it| it.is_unmanaged)
-        || attribute.is_some_and(|value| parse_bool(value) == Some(true))
-}
-
-fn runs_nothing(remote: &RemoteNode, input: &SupervisorInput<'_>) -> bool {
+fn runs_nothing(remote: &RemoteNode, is_lost: bool, input: &SupervisorInput<'_>) -> bool {
     let (state, id) = (input.state, remote.node.id);
     match state.node_state(id) {
+        _ if is_lost && remote.kind != Kind::Host => state.services_on(id).is_empty(),
         NodeState::Member(_) => false,
         NodeState::Lost(_) => remote.is_being_recovered() && !input.is_fencing_enabled,
         NodeState::Left(_) => state.services_on(id).is_empty(),

@@ -121,7 +121,7 @@ fn collect_warnings(
     // Unsupported settings stay in the configuration and are ignored.
     let ignored = rota_cib::validate::unsupported::unsupported_features(&state.cib.config);
     warnings.extend(ignored.into_iter().map(|finding| Warning::IgnoredSetting { finding }));
-    warnings.extend(remotes::warnings(state, &report.remotes));
+    warnings.extend(remotes::warnings(snapshot, &report.remotes));
     warnings.extend(masakari::warnings(state));
     warnings.extend(denials::warnings(state, now));
     warnings.extend(remotes::unfinalized_upgrade_warning(state));

@@ -12,6 +12,7 @@ use super::warning::{RemoteProblem, Warning};
 use crate::protocol::level::REMOTES;
 use crate::protocol::remote::LossResponse;
 use crate::state::{ClusterState, RemoteNode};
+use crate::status_snapshot::StatusSnapshot;
 
 /// Reports all remote and guest nodes. `standby_after_failure` lists the nodes that a failure put in standby.
 pub(super) fn remote_reports(
@@ -78,23 +79,43 @@ fn fencing_withheld_reason(remote: &RemoteNode, state: &ClusterState) -> Option<
 }
 
 /// One warning for each kind of problem, however many nodes have it.
-pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Warning> {
+pub(super) fn warnings(snapshot: &StatusSnapshot, reports: &[RemoteReport]) -> Vec<Warning> {
+    let state = &snapshot.state;
     let mut nodes: BTreeMap<RemoteProblem, Vec<NodeName>> = BTreeMap::new();
     for (remote, report) in state.remotes().zip(reports) {
         let mut add = |problem| nodes.entry(problem).or_default().push(remote.node.name.clone());
+        if state.is_unknown(remote.node.id) && state.may_be_powered_on(remote) {
+            add(if remote.kind == Kind::Host {
+                RemoteProblem::UnknownHost
+            } else {
+                RemoteProblem::UnknownGuest
+            });
+        }
         if let Some(response) = fencing_withheld_reason(remote, state) {
             add(RemoteProblem::FencingWithheld {
                 reason: response.reason(),
                 advice: recovery_advice(response),
             });
-        } else if report.node.state == NodeCondition::Unclean && remote.kind == Kind::Host {
+        } else if report.node.state == NodeCondition::Unclean
+            && remote.kind == Kind::Host
+            && remote.is_being_recovered()
+        {
             add(RemoteProblem::Unclean);
+        } else if snapshot.remotes.kept_out.contains(&remote.node.id) {
+            add(RemoteProblem::KeptOut);
         } else if !report.joined {
             add(RemoteProblem::NotJoined);
         }
         let down =
             remote.networks.iter().filter(|(_, is_up)| !**is_up && report.node.state.is_member());
         down.for_each(|(network, _)| add(RemoteProblem::NetworkDown(network.clone())));
+    }
+    for check in &snapshot.remotes.blocked_checks {
+        let problem = RemoteProblem::CheckBlocked {
+            network: check.network.clone(),
+            port: check.address.port(),
+        };
+        nodes.entry(problem).or_default().extend(state.name_of(check.node).cloned());
     }
     nodes.into_iter().map(|(problem, nodes)| Warning::Remotes { nodes, problem }).collect()
 }
@@ -103,6 +124,9 @@ const fn recovery_advice(response: LossResponse) -> &'static str {
     match response {
         LossResponse::Pause => {
             "Check the network first. To recover anyway, raise remote-max-lost or run 'rota stonith fence NODE'"
+        }
+        LossResponse::Maintenance => {
+            "Start rota-remoted there before the maintenance ends, or the node will be fenced"
         }
         _ => "To recover its resources now, run 'rota stonith fence NODE'",
     }

@@ -266,6 +266,16 @@ pub(super) enum FencingProgress {
 /// A problem of remote nodes. The variants are ordered from most to least severe.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub(super) enum RemoteProblem {
+    #[error(
+        "state unknown, so resources that may run there are not started or promoted elsewhere. Connect rota-remoted, \
+         or run 'rota stonith fence NODE', or 'rota stonith confirm NODE' if the host is off"
+    )]
+    UnknownHost,
+    #[error(
+        "state unknown, so resources that may run there are not started or promoted elsewhere. Connect rota-remoted \
+         in the guest, or stop the resource that it runs in"
+    )]
+    UnknownGuest,
     #[error("unreachable, and not fenced: {reason}. {advice}")]
     FencingWithheld { reason: &'static str, advice: &'static str },
     #[error(
@@ -274,6 +284,15 @@ pub(super) enum RemoteProblem {
     Unclean,
     #[error("no answer on the {0} network")]
     NetworkDown(Text),
+    #[error(
+        "kept offline until reconnect_interval has passed. To end that now, run 'rota resource cleanup NODE'"
+    )]
+    KeptOut,
+    #[error(
+        "connected, but this member's checks on the {network} network get no answer, so they cannot detect a failure. \
+         Check the address, and allow UDP port {port} from the members"
+    )]
+    CheckBlocked { network: Text, port: u16 },
     #[error(
         "has not joined. Run 'rota cluster token --remote NODE', then 'rota-remoted join TOKEN' on the host"
     )]

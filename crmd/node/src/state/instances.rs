@@ -239,6 +239,22 @@ impl<'a> Instances<'a> {
         Ok(())
     }
 
+    /// Records a guest's connection as running, and requests the probe that creates its history.
+    pub fn adopt_connection(&mut self, key: &Key) -> Result<(), ApplyError> {
+        let table = self.table_mut()?;
+        table.apply_event(key, Event::Suspected(Role::Started, Vec::new()));
+        table.apply_event(key, Event::Invalidated(ProbeCause::Unknown));
+        table.instance_mut(key).was_running = true;
+        Ok(())
+    }
+
+    /// Forgets a guest's connection on all nodes.
+    pub fn remove_connection(&mut self, guest: &NodeName) {
+        let Ok(table) = self.table_mut() else { return };
+        let keys: Vec<Key> = table.rows_of(guest.as_str()).map(|(key, _)| key.clone()).collect();
+        keys.iter().for_each(|key| table.remove(key));
+    }
+
     pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
         table.apply_event(key, Event::Invalidated(cause));

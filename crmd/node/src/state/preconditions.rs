@@ -6,13 +6,13 @@ use rota_cib::change::{self};
 use rota_cib::remote::{Definition, definitions};
 use rota_cib::{Config, zone};
 use rota_fencing::lifecycle::NodeState;
-use rota_ids::{Incarnation, NodeName, WallTime};
+use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 
 use super::attributes::AttributeReader;
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, LinkError, RemoteError, RemoteNode};
 use crate::protocol::entry::{Entry, Member};
-use crate::protocol::level::REMOTES;
+use crate::protocol::level::{REMOTE_LIFECYCLE, REMOTES};
 use crate::protocol::links::{LinkChangeRequest, NO_LINK};
 
 impl ClusterState {
@@ -33,10 +33,19 @@ impl ClusterState {
             Entry::Change(change) => {
                 !self.affects_instances(change)
                     && !self.resets_fencing_limit(change)
+                    && self.loss_cleared_by(change).is_none()
                     && change::is_noop(&self.cib, change)
             }
             _ => false,
         })
+    }
+
+    /// The lost remote node whose connection resource a change cleans up.
+    pub(super) fn loss_cleared_by(&self, change: &change::Change) -> Option<NodeId> {
+        let change::Change::ForgetOperations { resource, .. } = change else { return None };
+        let remote = self.remote_named(&NodeName(resource.clone()))?;
+        (self.reached >= REMOTE_LIFECYCLE && remote.loss?.since != WallTime(0))
+            .then_some(remote.node.id)
     }
 
     /// Fencing erases the failed stop, so a later cleanup may change nothing but the limit.

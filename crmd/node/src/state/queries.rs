@@ -14,7 +14,9 @@ use super::fencing_cost::failed_to_stop;
 use super::instances::InstanceReader;
 use super::lifecycle::LifecycleReader;
 use super::roster::Directory;
-use super::{ClusterState, FIRST_REMOTE_ID, RemoteNode, credentials, fencing_history, links};
+use super::{
+    ClusterState, FIRST_REMOTE_ID, RemoteNode, UNSEEN_START, credentials, fencing_history, links,
+};
 use crate::protocol::entry::Member;
 use crate::protocol::level::{ATTRIBUTE, SHUTDOWN_LOCKS};
 use crate::protocol::watchdog::ArmedWatchdogRecord;
@@ -148,6 +150,21 @@ impl ClusterState {
     /// Whether a node is unclean.
     pub fn is_lost(&self, node: NodeId) -> bool {
         self.node_state(node).lost().is_some()
+    }
+
+    /// Whether a remote or guest node may be running resources of which the cluster has no record. That is so after an
+    /// import or a recovery, until the node connects or is fenced.
+    pub(crate) fn is_unknown(&self, node: NodeId) -> bool {
+        node >= FIRST_REMOTE_ID
+            && match self.node_state(node) {
+                NodeState::Lost(incarnation) => incarnation.start == UNSEEN_START,
+                NodeState::Unknown => self
+                    .cib
+                    .status
+                    .node(&crate::cib::node_uuid(node))
+                    .is_some_and(|it| it.is_expected_up()),
+                NodeState::Member(_) | NodeState::Left(_) | NodeState::Fenced(_) => false,
+            }
     }
 
     /// Whether the node has left or was fenced in this boot.

@@ -11,11 +11,14 @@ use super::cib_store::CibStore;
 use super::credentials::Credentials;
 use super::lifecycle::Lifecycle;
 use super::rules::changes::change_cib_all;
-use super::rules::operations;
+use super::rules::{operations, remote_nodes};
 use super::{ClusterState, ResumeError, Watchdogs};
 use crate::cib;
 use crate::protocol::entry::{CodecError, Member};
 use crate::protocol::extension::ExtendedProposal;
+
+/// More sessions than a remote node can have opened in the part of the Raft log that a survivor lacks.
+const LOST_SESSIONS_MAX: u64 = 1 << 32;
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,7 +44,8 @@ impl ClusterState {
     }
 
     /// Rebuilds the state from the Raft log of `survivor`, with `survivor` as the only node, and also returns the
-    /// removed nodes. The configuration is kept, and the removed nodes' resources may start on the survivor.
+    /// removed nodes. The configuration is kept, and the removed nodes' resources may start on the survivor. Remote
+    /// nodes outlive the members, so their state becomes unknown.
     ///
     /// # Errors
     /// Fails if the snapshot or an entry cannot be decoded.
@@ -54,6 +58,8 @@ impl ClusterState {
         let mut state = Self::replay_log(snapshot, entries)?;
         Lifecycle::new(&mut state).reset_to_survivor(survivor);
         state.assume_peers_off(survivor);
+        let last_epoch = state.remotes().map(|it| it.epoch).max().unwrap_or_default();
+        state.forget_remote_states(last_epoch + LOST_SESSIONS_MAX, at);
         state.watchdogs = Watchdogs::default();
         // The survivor's log may lack a revocation.
         state.api_tokens = Default::default();
@@ -73,6 +79,14 @@ impl ClusterState {
         Credentials::new(&mut state).waive_rotation();
         operations::write_changed_rows_to_cib(&mut state, at, &mut Vec::new());
         Ok((state, removed))
+    }
+
+    fn forget_remote_states(&mut self, first_epoch: u64, at: WallTime) {
+        self.remotes = Arc::new(self.remotes.without_sessions(first_epoch));
+        for node in self.remotes().map(|it| it.node.id).collect::<Vec<_>>() {
+            // This fails only for a node that is not enrolled.
+            let _ = remote_nodes::mark_unknown(self, node, at);
+        }
     }
 
     /// What administrators have configured: resources, nodes, keys and links. Whatever the cluster has
@@ -104,8 +118,8 @@ impl ClusterState {
     /// Turns a [`Self::without_status`] into a state in which these members have just joined.
     /// Memberships and sessions are numbered from `first_epoch`, which must exceed all earlier numbers.
     ///
-    /// Remote nodes may be running resources, and cannot be probed until they have reconnected. A
-    /// cluster that has any therefore resumes in maintenance mode.
+    /// Remote nodes keep running their resources, whose tickets and promotion scores are lost. A cluster
+    /// that has any therefore resumes in maintenance mode.
     ///
     /// # Errors
     /// Fails if the configuration contradicts the list of nodes.
@@ -117,11 +131,11 @@ impl ClusterState {
     ) -> Result<Self, ResumeError> {
         self.view.id = ViewId(first_epoch);
         if self.remotes().len() > 0 {
-            self.remotes = Arc::new(self.remotes.without_sessions(first_epoch));
             let remotes: Vec<_> =
                 self.remotes().map(|it| (it.node.id, it.node.name.clone())).collect();
             let changes = cib::add_remotes(&self.cib, &remotes);
             change_cib_all(&mut self, changes, at).map_err(ResumeError)?;
+            self.forget_remote_states(first_epoch, at);
             CibStore::new(&mut self).set_maintenance_mode();
         }
         self.install_membership(&self.view.next(members, &BTreeMap::new()), at)

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use rota_cib::remote::Kind;
 use rota_executor::remote::Hello;
-use rota_ids::{NodeId, NodeName, Text, WallTime};
+use rota_ids::{BootId, Incarnation, MachineDigest, NodeId, NodeName, StartId, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::evacuations::HostFencing;
@@ -18,6 +19,14 @@ use crate::protocol::remote::{Digest, LossResponse, RemoteLoss};
 
 /// The lowest ID of a remote node. It is high so that the IDs of full nodes stay small and consecutive.
 pub const FIRST_REMOTE_ID: NodeId = NodeId(1_000_001);
+
+/// The start number of an incarnation that the cluster has not seen. Daemons count their starts from 1.
+pub(crate) const UNSEEN_START: StartId = StartId(0);
+
+/// Stands for whatever runs on a host whose state became unknown at this time, so that it can be fenced.
+pub(super) const fn unseen_incarnation(at: WallTime) -> Incarnation {
+    Incarnation { boot: BootId::new(MachineDigest(0), at.0.unsigned_abs()), start: UNSEEN_START }
+}
 
 /// A remote or guest node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -48,6 +57,11 @@ impl RemoteNode {
     /// Whether the node is lost and the DC has decided to recover its resources.
     pub fn is_being_recovered(&self) -> bool {
         self.loss.is_some_and(|loss| loss.response == LossResponse::Recover)
+    }
+
+    /// How many more seconds a `reconnect_interval` keeps the node out after its recovery.
+    pub(crate) fn reconnect_delay_s(&self, interval: Duration, now: WallTime) -> u64 {
+        self.loss.map_or(0, |loss| interval.as_secs().saturating_sub(loss.since.0.abs_diff(now.0)))
     }
 }
 
@@ -187,6 +201,13 @@ impl RemoteNodes {
         }
         remote.loss = Some(loss);
         Ok(remote.node.name.clone())
+    }
+
+    /// Makes a node's loss count as long past.
+    pub fn expire_loss(&mut self, node: NodeId) {
+        if let Some(loss) = self.by_id.get_mut(&node).and_then(|it| it.loss.as_mut()) {
+            loss.since = WallTime(0);
+        }
     }
 
     pub fn set_network(

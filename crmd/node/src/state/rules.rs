@@ -7,7 +7,7 @@ pub(crate) mod fencing;
 pub(crate) mod membership;
 pub(crate) mod node_list;
 pub(crate) mod operations;
-mod remote_nodes;
+pub(super) mod remote_nodes;
 mod scheduled_attributes;
 
 use rota_fencing::lifecycle::ManualFenceRequest;

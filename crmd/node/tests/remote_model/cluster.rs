@@ -4,8 +4,10 @@ use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use rota_fencing::lifecycle::NodeState;
 use rota_ids::{BootId, Incarnation, StartId};
 use rota_instance::OcfCode;
+use rota_node::remotes::LossResponse;
 use stateright::{Model, Property};
 
 use super::replicated_state::{
@@ -29,6 +31,7 @@ pub enum InjectedBug {
     SessionsAreNotNumbered,
     RowsBeforeSession,
     FailedStopEndsGuest,
+    RecoveryTrustsOldState,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash)]
@@ -94,6 +97,14 @@ pub enum Fault {
     Crash,
     PowerCut,
     Fence,
+    /// The node is lost during maintenance, and is not recovered.
+    LoseInMaintenance,
+    /// The daemon shuts down during maintenance, leaves its resource running, and starts again.
+    LeaveInMaintenance,
+    /// The member is recovered, from its current state or from one that has never seen the node.
+    RecoverMember {
+        is_current: bool,
+    },
 }
 
 impl State {
@@ -151,7 +162,14 @@ impl Hash for State {
                 let is_stale = row.next_intent().map(|intent| intent.is_stale);
                 (row.settled.highest(), row.presumed, row.probe_due, is_stale)
             });
-            row.hash(hasher);
+            (
+                row,
+                state
+                    .remote(node_id(node))
+                    .and_then(|it| it.loss)
+                    .is_some_and(|it| it.response == LossResponse::Maintenance),
+            )
+                .hash(hasher);
             for daemon in
                 [machine.daemon, record.live(), state.last_ended_incarnation(node_id(node))]
             {
@@ -178,7 +196,7 @@ impl Hash for State {
         for number in &numbers {
             numbers.iter().position(|first| first == number).hash(hasher);
         }
-        self.faults.hash(hasher);
+        (self.faults, self.log.is_recovered).hash(hasher);
     }
 }
 
@@ -246,11 +264,36 @@ impl RemoteClusterModel {
                 (machine.stream, machine.received_intent, machine.result) =
                     (StreamState::Closed, None, None);
             }
+            Fault::LoseInMaintenance => {
+                machine.stream = StreamState::Closed;
+                state.log_mut().mark_lost(node, LossResponse::Maintenance).then_some(())?;
+            }
+            Fault::LeaveInMaintenance => {
+                // The DC shuts a node down only after its probes.
+                let daemon = machine.daemon.filter(|_| !state.log.awaits_probe())?;
+                state.log_mut().leave(node, daemon).then_some(())?;
+                self.inject_fault(state, node, Fault::RestartDaemon)?;
+            }
+            Fault::RecoverMember { is_current } => {
+                machine.stream = StreamState::Closed;
+                state.in_flight.clear();
+                let earlier =
+                    if is_current { state.log.state.clone() } else { ReplicatedState::new().state };
+                state.log_mut().recover_from(&earlier);
+                if self.has_bug(InjectedBug::RecoveryTrustsOldState) {
+                    state.log_mut().state = earlier;
+                }
+            }
             Fault::Crash => machine.is_active = false,
             Fault::PowerCut => *machine = Machine::default(),
             Fault::Fence => {
-                let target =
-                    state.log.state.node_state(node_id(node)).live().filter(|_| node == HOST)?;
+                let target = state
+                    .log
+                    .state
+                    .node_state(node_id(node))
+                    .live()
+                    .or(state.log.state.departed_with_resources(node_id(node)))
+                    .filter(|_| node == HOST)?;
                 if !self.has_bug(InjectedBug::LossCountsAsFencing) {
                     *machine = Machine::default();
                 }
@@ -299,6 +342,15 @@ impl Model for RemoteClusterModel {
                     [Fail(false), Fail(true), LoseGateway, RestartDaemon, Crash, PowerCut, Fence];
                 actions.extend(all.map(|fault| Action::Fault(node, fault)));
             }
+            // The scheduler protects a guest in these cases, so the simulator checks them.
+            if state.faults > 0 && self.service_node == HOST {
+                let recoveries =
+                    [false, true].map(|is_current| Fault::RecoverMember { is_current });
+                let all = [Fault::LoseInMaintenance, Fault::LeaveInMaintenance]
+                    .into_iter()
+                    .chain(recoveries);
+                actions.extend(all.map(|fault| Action::Fault(node, fault)));
+            }
         }
     }
 
@@ -321,10 +373,13 @@ impl Model for RemoteClusterModel {
                     (next.log.pending_operation(node), None);
             }
             Action::Run(node) => self.run_agent(&mut next, node, None)?,
-            Action::GiveUp(node) => next.log_mut().mark_lost(node).then_some(())?,
+            Action::GiveUp(node) => {
+                next.log_mut().mark_lost(node, LossResponse::Recover).then_some(())?
+            }
             Action::Fault(node, fault) => {
                 self.inject_fault(&mut next, node, fault)?;
-                (next.machines != state.machines || fault == Fault::Fence).then_some(())?;
+                (next.machines != state.machines || next.log != state.log || fault == Fault::Fence)
+                    .then_some(())?;
                 next.faults -= 1;
             }
         }
@@ -341,10 +396,13 @@ impl Model for RemoteClusterModel {
             Property::<Self>::always("the table covers the truth", |_, state| {
                 let mut active =
                     [HOST, GUEST].into_iter().filter(|it| state.machines[*it].is_active);
-                active.all(|node| state.log.instance(node).is_some_and(|row| row.may_be_active()))
+                state.log.awaits_probe()
+                    || active
+                        .all(|node| state.log.instance(node).is_some_and(|row| row.may_be_active()))
             }),
             Property::<Self>::always("fencing the host admits the recovery", |model, state| {
-                let is_fenced = state.log.state.node_state(node_id(HOST)).ended().is_some();
+                let is_fenced =
+                    matches!(state.log.state.node_state(node_id(HOST)), NodeState::Fenced(_));
                 !is_fenced || state.log.admits_recovery(model.service_node)
             }),
             Property::<Self>::sometimes("it serves after all faults", |model, state| {

@@ -39,6 +39,7 @@ fn slow_weakening_any_rule_gives_a_counterexample() {
         (InjectedBug::VerdictEndsAnyBoot, HOST),
         (InjectedBug::SessionsAreNotNumbered, HOST),
         (InjectedBug::RowsBeforeSession, HOST),
+        (InjectedBug::RecoveryTrustsOldState, HOST),
         (InjectedBug::FailedStopEndsGuest, GUEST),
     ] {
         let model = RemoteClusterModel { service_node, max_faults: 2, injected_bug: Some(bug) };

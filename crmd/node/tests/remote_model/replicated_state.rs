@@ -36,6 +36,8 @@ pub type NumberedOperation = (u64, Operation);
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReplicatedState {
     pub state: ClusterState,
+    /// Whether the state was recovered, so that only a probe shows what the host runs.
+    pub is_recovered: bool,
     last_number: u64,
 }
 
@@ -70,6 +72,7 @@ impl ReplicatedState {
         let first_entry = Entry::Found { cluster: "model".into(), member, life: DAEMON };
         let mut log = Self {
             state: ClusterState::bootstrap_at_level(&first_entry, NOW, LATEST),
+            is_recovered: false,
             last_number: 1,
         };
         let kinds = [Kind::Host, Kind::Guest(RESOURCES[HOST].into())];
@@ -112,11 +115,12 @@ impl ReplicatedState {
         self.clone().dispatch_on(MEMBER, node, Operation::Start)
     }
 
-    /// No probe is required, as with `resource-discovery=never`: the table alone has to be safe.
+    /// Until a recovery no probe is required, as with `resource-discovery=never`: the table alone has to be safe.
     fn dispatch_on(&mut self, target: NodeId, node: usize, operation: Operation) -> bool {
         let order = action_request(node, (self.next_number(), operation));
         let request = DispatchRequest::parse(target, order, |_| None).expect("a known operation");
-        let limits = Limits { active: ActiveLimit::Total(1), ..Limits::default() };
+        let probed_on = Vec::from_iter(self.awaits_probe().then_some(node_id(HOST)));
+        let limits = Limits { active: ActiveLimit::Total(1), probed_on, ..Limits::default() };
         self.commit(Entry::Dispatch(Box::new(DispatchRequest { limits, ..request })))
     }
 
@@ -130,8 +134,28 @@ impl ReplicatedState {
         self.commit(Entry::Remote(vec![event]))
     }
 
-    pub fn mark_lost(&mut self, node: usize) -> bool {
-        let (epoch, response) = (self.epoch(node), LossResponse::Recover);
+    /// Whether the host may be up, and has not been probed since a recovery.
+    pub fn awaits_probe(&self) -> bool {
+        self.is_recovered
+            && self.state.node_state(node_id(HOST)).live().is_some()
+            && self.instance(HOST).is_none_or(|row| row.probe_due.is_some())
+    }
+
+    /// Replaces the state with what the member recovers from `earlier`.
+    pub fn recover_from(&mut self, earlier: &ClusterState) {
+        self.state =
+            ClusterState::recover_single_node(&earlier.encode().unwrap(), &[], MEMBER, NOW)
+                .unwrap()
+                .0;
+        self.is_recovered = true;
+    }
+
+    pub fn leave(&mut self, node: usize, incarnation: Incarnation) -> bool {
+        self.commit(Entry::Remote(vec![RemoteEvent::Left { node: node_id(node), incarnation }]))
+    }
+
+    pub fn mark_lost(&mut self, node: usize, response: LossResponse) -> bool {
+        let epoch = self.epoch(node);
         self.commit(Entry::Remote(vec![RemoteEvent::Lost { node: node_id(node), epoch, response }]))
     }
 

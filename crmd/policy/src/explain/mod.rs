@@ -9,6 +9,7 @@
 mod bans;
 mod blocked;
 mod cause;
+mod connection;
 mod definition_changes;
 pub(crate) mod encoding;
 mod failure;

@@ -30,7 +30,7 @@ pub(super) fn unavailable_reasons(world: &Assignment<'_>, nid: NodeIdx) -> Vec<R
             why: None,
         }];
     }
-    let (mut states, is_unreachable) = (Vec::new(), node.is_native_remote_host() && node.pending);
+    let (mut states, is_unreachable) = (Vec::new(), node.is_fencing_withheld());
     if world.presence[nid].unclean {
         states.push(NodeState::Unclean);
     } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::cause::CauseTracer;
 use super::reason::{PlacementFactor, Reason};
 use super::render::RenderContext;
-use super::{promotion, resource_wide, score_factors, target};
+use super::{connection, promotion, resource_wide, score_factors, target};
 use crate::assign::{Assignment, is_node_usable};
 use crate::graph::emit;
 use crate::input::{SchedulerInput, unpack_state};
@@ -118,7 +118,9 @@ pub fn explain_placement(
     let options = Options { explain: true, ..blocked_moves::effective_options(cib, now, options) };
     let facts = SchedulerInput::with_constraints(unpack_state(cib, now, &options), &options);
     let (world, acts) = schedule::schedule_actions(assign::assign_all(&facts).0);
+    let connection = connection::explain(&world, id);
     let targets = target::find(&world, id)
+        .or(connection.as_ref().map(|_| Vec::new()))
         .ok_or_else(|| Error::NoResource(id.into(), target::resource_ids(&world)))?;
     let only_node = match node {
         None => None,
@@ -128,8 +130,11 @@ pub fn explain_placement(
     };
     let causes = CauseTracer { world: &world, acts: &acts, previous_config: None };
     let explained = causes.explain_graph(&emit::build_graph(&world, &acts));
-    let subjects =
-        targets.iter().map(|t| explain_target(&causes, t, only_node, &explained)).collect();
+    let subjects = targets
+        .iter()
+        .map(|t| explain_target(&causes, t, only_node, &explained))
+        .chain(connection)
+        .collect();
     Ok(PlacementExplanation { resource: id.into(), subjects })
 }
 
@@ -142,8 +147,11 @@ pub fn explain_all(cib: &Cib, now: WallTime) -> Vec<PlacementExplanation> {
     let explained = causes.explain_graph(&emit::build_graph(&world, &acts));
     let of = |id: &Text| {
         let targets = target::find(&world, id).unwrap_or_default();
-        let subjects =
-            targets.iter().map(|t| explain_target(&causes, t, None, &explained)).collect();
+        let subjects = targets
+            .iter()
+            .map(|t| explain_target(&causes, t, None, &explained))
+            .chain(connection::explain(&world, id))
+            .collect();
         PlacementExplanation { resource: id.clone(), subjects }
     };
     cib.config.resources.iter().map(|resource| of(resource.id())).collect()

@@ -147,7 +147,7 @@ pub(super) fn unmanaged_reason(world: &Assignment<'_>, rid: ResourceIdx) -> Reas
     } else {
         let node = rsc.running_on.iter().find(|&&n| world.nodes[n].maintenance);
         match node.map(|&n| &world.nodes[n]) {
-            Some(node) if node.is_native_remote_host() && node.pending => {
+            Some(node) if node.is_fencing_withheld() => {
                 UnmanagedBy::UnreachableNode(&node.name).encode()
             }
             Some(node) => UnmanagedBy::NodeMaintenance(&node.name).encode(),

@@ -124,5 +124,6 @@ pub(super) fn resource_ids(world: &Assignment<'_>) -> Vec<Text> {
             names.push(rsc.conf_id.clone());
         }
     }
+    names.extend(world.connections.iter().map(|it| world.nodes[it.node].name.clone()));
     names
 }

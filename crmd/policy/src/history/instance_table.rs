@@ -8,7 +8,7 @@ use super::failure::{definition_changed, failure_expired};
 use super::on_fail::{escalate_on_fail, on_fail, restrict_after_failure};
 use super::record::{ban_for_error, clear_on_fail, interpret_exit_code};
 use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
-use crate::model::{BanReason, ResourceHealth, WorkingSet};
+use crate::model::{BanReason, ResourceHealth, ResourceIdx, WorkingSet};
 use crate::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
 
 /// Fills in `summary`; `ops` are in call order. Returns whether the state is known without a probe.
@@ -65,7 +65,7 @@ pub(super) fn unpack_instance(
         }
         // The probe expects nothing there, and aborts the transition otherwise. An instance of a
         // formerly unique clone is probed under its old name only while it counts as active.
-        if !is_formerly_unique {
+        if !is_formerly_unique && !is_shown_active_by_guest(world, rid, (name, observed)) {
             summary.role = Role::Stopped;
         }
         return false;
@@ -77,6 +77,20 @@ pub(super) fn unpack_instance(
     }
     apply_unfinished_work(world, summary, observed.unfinished.as_ref());
     true
+}
+
+/// Whether a guest's session shows that this instance of its container or connection is active. If it counted as
+/// stopped until its probe, the guest would be taken for lost, and be fenced.
+fn is_shown_active_by_guest(
+    world: &WorkingSet<'_>,
+    rid: ResourceIdx,
+    (name, observed): (&Text, &ObservedInstance),
+) -> bool {
+    let rows =
+        world.options.observed.iter().flat_map(|it| it.values()).filter_map(|it| it.get(name));
+    world.serves_connected_guest(rid)
+        && observed.open_failures.is_empty()
+        && rows.filter(|it| it.role != ObservedRole::Stopped).count() == 1
 }
 
 fn handle_failure(

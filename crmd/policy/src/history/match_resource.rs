@@ -184,6 +184,8 @@ pub(super) fn find_or_add_orphan(
         let name = id.clone();
         let nid = match world.node_by_name.get(&name) {
             Some(&nid) => nid,
+            // A live cluster lists all its nodes, so this guest has been removed.
+            None if world.options.observed.is_some() => return rid,
             None => crate::unpack::connection::add_node(world, name.clone(), NodeType::Remote),
         };
         if !world.nodes[nid].is_native_remote_host() {

@@ -19,7 +19,7 @@ pub(crate) use self::constraints::{
 pub(crate) use self::definition::{
     MetaAttributes, MultipleActive, OpConf, PrimitiveConf, Requires,
 };
-pub(crate) use self::node::{Discovery, Node, NodeAvailability, NodeScore, NodeType};
+pub(crate) use self::node::{Discovery, GuestSession, Node, NodeAvailability, NodeScore, NodeType};
 pub(crate) use self::parameters::OpCall;
 pub(crate) use self::properties::{HealthStrategy, NoQuorumPolicy, PlacementStrategy, Properties};
 pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Replica, ResourceKind, Rsc};

@@ -21,6 +21,17 @@ pub(crate) enum NodeType {
     Ping,
 }
 
+/// What a Rota cluster has recorded about a guest's daemon.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GuestSession {
+    /// There is no session, or the node is no guest of a Rota cluster.
+    Closed,
+    /// The guest is connected, or its loss is ignored during maintenance.
+    Open,
+    /// The guest may run resources, and has not been probed.
+    Unknown,
+}
+
 /// A node's availability. For remote and guest nodes it depends on the placement of the connection, so each stage has a
 /// copy.
 #[derive(Clone, Debug, Default)]
@@ -99,6 +110,8 @@ pub(crate) struct Node {
     pub from_bundle: bool,
     /// A remote or guest node of a Rota cluster; see [`NodeState::is_enrolled_remote`].
     pub is_native_remote: bool,
+    /// The state of a guest's session.
+    pub session: GuestSession,
     /// Whether the remote node was fenced after its connection was lost.
     pub remote_was_fenced: bool,
     /// The primitives that are active on this node, according to the operation history.
@@ -116,9 +129,9 @@ impl Node {
         self.is_native_remote && self.kind == NodeType::Remote
     }
 
-    /// Whether this remote host is unreachable and its fencing is withheld, so that its resources are not recovered.
+    /// Whether this remote node is unreachable and its fencing is withheld, so that its resources are not recovered.
     pub fn is_fencing_withheld(&self) -> bool {
-        self.is_native_remote_host() && self.pending
+        self.is_native_remote && self.pending
     }
 
     /// Whether any resource may be placed on this node.

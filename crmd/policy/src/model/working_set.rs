@@ -6,8 +6,8 @@ use rota_instance::identity::DefinitionStatus;
 use rustc_hash::FxHashMap;
 
 use super::{
-    Constraints, NoQuorumPolicy, Node, NodeAvailability, NodeIdx, NodeType, PrimitiveConf,
-    Properties, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores, Table,
+    Constraints, GuestSession, NoQuorumPolicy, Node, NodeAvailability, NodeIdx, NodeType,
+    PrimitiveConf, Properties, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores, Table,
 };
 use crate::definitions::{ActiveDefinition, Validations};
 use crate::nvset_resolver::NvSetResolver;
@@ -80,6 +80,8 @@ pub(crate) struct WorkingSet<'a> {
     pub implicit_colocations: Vec<(ResourceIdx, ResourceIdx)>,
     /// The connection resources of Rota's remote nodes, which connect to the cluster on their own.
     pub connections: Vec<NativeRemoteConnection>,
+    /// Whether remote hosts shut down because the members do.
+    pub is_cluster_stopping: bool,
 }
 
 /// An `ocf:pacemaker:remote` resource of a Rota cluster. It is only displayed.
@@ -186,6 +188,14 @@ impl<'a> WorkingSet<'a> {
             && !node.status.unclean
             && !self.props.fencing_enabled
             && (!node.is_remote() || node.is_native_remote_host())
+    }
+
+    /// Whether a resource is the container or the connection of a guest that has a session.
+    pub fn serves_connected_guest(&self, rid: ResourceIdx) -> bool {
+        let connections = self.rscs[rid].contained.iter().chain([&rid]);
+        connections
+            .filter_map(|&it| self.rscs[it].remote_node)
+            .any(|nid| self.nodes[nid].session == GuestSession::Open)
     }
 
     /// The state of a ticket. An unknown ticket is not granted.

@@ -19,6 +19,7 @@ mod probe_order;
 mod pseudo_actions;
 pub(crate) mod recurring;
 pub(crate) mod remote;
+mod unknown_nodes;
 mod validation;
 
 use self::actions::Actions;
@@ -32,6 +33,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     probe::create(&world, &mut acts);
     create::create_all(&world, &mut acts);
     cleanup::create_cleanups(&world, &mut acts);
+    unknown_nodes::hold_activations(&world, &mut acts);
 
     let lost = fence::unrecoverable_remotes(&world);
     let world = world.with_unclean_remotes(&lost);

@@ -175,7 +175,7 @@ fn add_probe(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx, nid: 
     act.optional = false;
     act.priority = world.placement[rid].priority;
     act.runnable = !node.pending;
-    let is_active = rsc.running_on.contains(&nid);
+    let is_active = rsc.running_on.contains(&nid) && !world.serves_connected_guest(rid);
     act.details = Some(Box::new(ActionDetails {
         expected_rc: match (is_active, rsc.role) {
             (false, _) => 7,

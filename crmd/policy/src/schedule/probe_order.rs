@@ -5,7 +5,7 @@ use rota_ids::OpKind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::assign::Assignment;
-use crate::model::{MultipleActive, ResourceIdx, ResourceKind};
+use crate::model::{GuestSession, MultipleActive, ResourceIdx, ResourceKind};
 use crate::options::LiveRule;
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, MemberRule, edge};
 use crate::schedule::probe::may_be_active;
@@ -31,6 +31,20 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
         let mut thens = actions_awaiting_probe(world, acts, rid);
         let stops = dependent_stops(world, acts, &successors, rid);
         thens.extend(stops.into_iter().map(|then| (then, edge::ADVISORY)));
+        if world.serves_connected_guest(rid) {
+            // The resource counts as active before its probe, so it can have these actions too.
+            let own =
+                [ActionKind::Monitor, ActionKind::Stop].map(|it| acts.find_all(rid, it)).concat();
+            thens.extend(
+                own.into_iter()
+                    .filter(|it| {
+                        !probes[&rid].contains(it)
+                            && !acts.acts[*it].pseudo
+                            && acts.acts[*it].node.is_some_and(|nid| may_be_active(world, rid, nid))
+                    })
+                    .map(|it| (it, edge::ORDER)),
+            );
+        }
         for &probe in &probes[&rid] {
             // A probe on a node that is being fenced blocks nothing. A joining node can be probed soon, so starts wait
             // for it.
@@ -151,7 +165,8 @@ fn waiting_promotions(
 ) -> impl Iterator<Item = ActionIdx> {
     let is_uncertain = acts.acts[probe].node.is_some_and(|nid| {
         let is_required = world.options.applies(LiveRule::CompleteRecovery)
-            && world.nodes[nid].connection.is_none();
+            && (world.nodes[nid].connection.is_none()
+                || world.nodes[nid].session == GuestSession::Unknown);
         is_required || may_be_active(world, rid, nid)
     });
     let clone = world.instance_owner(rid).filter(|_| is_uncertain);

@@ -6,7 +6,8 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::resource::Resource;
 use rota_cib::validate::unsupported::is_remote;
-use rota_ids::OpKind;
+use rota_cib::zone::Zone;
+use rota_ids::{OpKind, WallTime};
 use rustc_hash::FxHashMap;
 
 use crate::model::{
@@ -59,11 +60,13 @@ pub(crate) fn native_connection<'a>(
 }
 
 /// Puts a Rota remote node in maintenance if its connection resource is unmanaged, and shuts it down if that resource
-/// is disabled or deleted.
-pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>) {
+/// is disabled or deleted, or if the cluster is stopping.
+pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>, zone: &Zone) {
     if !world.nodes.iter().any(|node| node.is_native_remote_host()) {
         return;
     }
+    world.is_cluster_stopping =
+        crate::lifecycle::is_cluster_stopping(world.cib, WallTime(world.now), zone);
     let states = world.cib.status.nodes.iter();
     let gateways: FxHashMap<_, _> = states.map(|it| (&it.uname, it.gateway())).collect();
     let mut is_enabled = world.nodes.map(|node| !node.is_native_remote_host());
@@ -71,7 +74,8 @@ pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>) {
         let node = &mut world.nodes[connection.node];
         connection.gateway = gateways.get(&node.name).copied().flatten().cloned();
         node.maintenance |= !connection.is_managed;
-        is_enabled[connection.node] = !connection.is_disabled || !connection.is_managed;
+        is_enabled[connection.node] =
+            !(world.is_cluster_stopping || connection.is_disabled && connection.is_managed);
     }
     for (nid, node) in world.nodes.enumerate_mut() {
         node.status.shutdown |= !is_enabled[nid] && node.status.is_online_clean();

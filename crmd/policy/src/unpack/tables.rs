@@ -52,6 +52,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
         clone_probed_nodes: FxHashMap::default(),
         implicit_colocations: Vec::new(),
         connections: Vec::new(),
+        is_cluster_stopping: false,
     };
     for tag in &cib.config.tags {
         world.tags.entry(tag.id.clone()).or_default().extend(tag.references.iter().cloned());
@@ -75,7 +76,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
             None => add_top_level(&mut builder, resource),
         }
     }
-    crate::unpack::connection::apply_connection_states(&mut world);
+    crate::unpack::connection::apply_connection_states(&mut world, zone);
     crate::unpack::connection::link_connections(&mut world);
     world
 }

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr};
 
-use rota_executor::remote::{DownstreamMessage, UpstreamMessage};
+use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::{BootId, NodeId};
 use rota_node::{CheckTarget, Event, StreamEvent, StreamId};
 
@@ -24,6 +24,7 @@ pub fn remote_address(remote_index: usize, network: usize) -> IpAddr {
 enum DownstreamEvent {
     Connected,
     Message(DownstreamMessage),
+    Notice(GatewayNotice),
     Closed,
 }
 
@@ -86,6 +87,12 @@ impl World {
         });
     }
 
+    pub(crate) fn notify_remote(&mut self, id: StreamId, notice: GatewayNotice) {
+        self.enqueue_on_stream(id, |stream| {
+            stream.to_remote.push_back(DownstreamEvent::Notice(notice))
+        });
+    }
+
     fn enqueue_on_stream(&mut self, id: StreamId, queue: impl FnOnce(&mut Stream)) {
         let Some(stream) = self.remotes.streams.get_mut(&id) else { return };
         queue(stream);
@@ -102,8 +109,10 @@ impl World {
         if host.boot != Some(boot) || !is_open && stream.daemon_serial.is_none() {
             return;
         }
-        let has_path =
-            !host.cut[0] && !host.unreachable.contains(&host_index) && member.boot.is_some();
+        let has_path = !host.cut[0]
+            && !host.drops_streams
+            && !host.unreachable.contains(&host_index)
+            && member.boot.is_some();
         let (member_reads, remote_reads) =
             (has_path && member.is_working(self.now), has_path && self.now >= host.paused_until);
         let daemon_serial = member.daemon.as_ref().map(|daemon| daemon.serial);
@@ -140,6 +149,7 @@ impl World {
             self.step_remote(remote_index, |node, now| match item {
                 DownstreamEvent::Connected => node.on_connected(now),
                 DownstreamEvent::Message(message) => node.on_message(now, message),
+                DownstreamEvent::Notice(notice) => node.on_notice(notice),
                 DownstreamEvent::Closed => node.on_disconnected(now),
             });
         }
@@ -185,6 +195,7 @@ impl World {
             let [_, network, high, low] = ip.octets();
             let host = &self.remotes.hosts[usize::from(high) << 8 | usize::from(low)];
             host.daemon.is_some()
+                && !host.drops_checks
                 && self.now >= host.paused_until
                 && !host.cut[usize::from(network - 100)]
                 && !host.unreachable.contains(&host_index)

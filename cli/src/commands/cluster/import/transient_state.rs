@@ -4,7 +4,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValu
 use rota_cib::status::TicketState;
 use rota_cib::{Cib, Text};
 
-use crate::client::Client;
+use crate::client::{Client, OpHistory};
 use crate::error::Error;
 use crate::status_view::node_id;
 
@@ -60,9 +60,25 @@ impl<'c> TransientState<'c> {
         tickets.chain(attributes).chain(counts).collect()
     }
 
+    /// Restores the attributes and tickets, and runs `configure`. Rolls them back if that fails.
+    pub fn restore_and(
+        &self,
+        client: &mut Client,
+        configure: impl FnOnce(&mut Client) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
+        let undo = self.restore(client, &current)?;
+        let result = configure(client);
+        // After a timeout, the configuration may still commit.
+        if !matches!(result, Ok(()) | Err(Error::NoDaemon(_) | Error::TimedOut(_))) {
+            undo.iter().try_for_each(|change| client.commit_change(change).map(drop))?;
+        }
+        result
+    }
+
     /// Writes only the attributes and tickets that the cluster lacks, so that a repeated import keeps newer values.
     /// Returns the changes that undo the writes.
-    pub fn restore(&self, client: &mut Client, current: &Cib) -> Result<Vec<Change>, Error> {
+    fn restore(&self, client: &mut Client, current: &Cib) -> Result<Vec<Change>, Error> {
         let mut undo = Vec::new();
         if !self.in_maintenance {
             return Ok(undo);

@@ -90,6 +90,9 @@ fn apply_client_change(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     fencing::reset_cost_on_cleanup(state, change);
+    if let Some(node) = state.loss_cleared_by(change) {
+        Arc::make_mut(&mut state.remotes).expire_loss(node);
+    }
     let rows =
         InstanceReader::new(state).ok_or(ApplyError::TableInactive)?.rows_affected_by(change);
     let before = CibStore::new(state).may_unstandby_witness(change).then(|| Arc::clone(&state.cib));

@@ -10,6 +10,7 @@ use rota_membership::{View, ViewChange};
 use super::changes::change_cib_all;
 use super::{fencing, node_list};
 use crate::cib;
+use crate::protocol::level::REMOTE_LIFECYCLE;
 use crate::state::attributes::Attributes;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
@@ -114,6 +115,7 @@ pub(super) fn join(
     let Some(name) = state.name_of(node).cloned() else { return Ok(()) };
     let lost = state.node_state(node).lost();
     let returned = lost.is_some_and(|old| old.boot == incarnation.boot);
+    let was_unknown = state.is_unknown(node);
     Lifecycle::new(state).apply(node, NodeEvent::Joined(incarnation), at);
     if !returned {
         Notifications::new(state).remove_node(&name);
@@ -121,9 +123,12 @@ pub(super) fn join(
     if lost.is_some() && !returned {
         fencing::attribute_fencing_to_failed_stops(state, &name, at);
         let proof = Proof::NewBoot { seen: incarnation };
-        state_changes.push(StateChange::Ended { node: name.clone(), proof });
+        state_changes
+            .extend((!was_unknown).then(|| StateChange::Ended { node: name.clone(), proof }));
     }
-    change_cib_all(state, cib::mark_node_joined(node, &name, returned), at)?;
+    // Agents read the imported attributes in their first probe.
+    let keeps_status = returned || was_unknown && state.reached >= REMOTE_LIFECYCLE;
+    change_cib_all(state, cib::mark_node_joined(node, &name, keeps_status), at)?;
     Instances::new(state).on_host_event(node, HostEvent::Joined(incarnation.boot));
     Ok(())
 }

@@ -4,22 +4,26 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use rota_cib::change::Change;
 use rota_cib::remote::{Kind, MANAGEMENT_NETWORK, history_ids};
+use rota_cib::resource::AgentClass;
 use rota_executor::remote::Hello;
 use rota_fencing::lifecycle::{NodeEvent, NodeState};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_instance::RoleSet;
 
 use super::changes::{change_cib, change_cib_all};
 use super::{membership, operations};
 use crate::cib;
-use crate::protocol::level::REMOTES;
+use crate::protocol::level::{REMOTE_LIFECYCLE, REMOTES};
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteLoss};
 use crate::state::attributes::Attributes;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::notifications::Notifications;
+use crate::state::remotes::unseen_incarnation;
 use crate::state::{ApplyError, ClusterState, RemoteChange, RemoteError, StateChange};
-use crate::table::Key;
+use crate::table::{Key, Role};
 
 type RemoteChanges = Vec<(NodeId, RemoteChange)>;
 
@@ -94,7 +98,46 @@ fn add_remotes(
         added.push((Arc::make_mut(&mut state.remotes).add(name, kind), name.clone()));
     }
     changes.extend(added.iter().map(|(id, _)| (*id, RemoteChange::Added)));
-    change_cib_all(state, cib::add_remotes(&state.cib, &added), at)
+    // An import or a restore has written a status for the nodes that were in use before.
+    let states = state
+        .cib
+        .status
+        .nodes
+        .iter()
+        .filter(|it| state.reached >= REMOTE_LIFECYCLE && it.is_expected_up());
+    let in_use: Vec<_> = states
+        .filter_map(|it| Some((added.iter().find(|(_, name)| name.0 == it.id)?.0, it.clone())))
+        .collect();
+    change_cib_all(state, cib::add_remotes(&state.cib, &added), at)?;
+    for (node, status) in in_use {
+        change_cib(state, &Change::NodeGone { node: status.id.clone() }, at)?;
+        mark_unknown(state, node, at)?;
+        change_cib_all(state, cib::copy_attributes(&status, node), at)?;
+    }
+    Ok(())
+}
+
+/// Discards what is recorded about a node, which may be running any resource until it is probed or fenced.
+pub(in crate::state) fn mark_unknown(
+    state: &mut ClusterState,
+    node: NodeId,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    let remote = state.remote(node).ok_or(RemoteError::UnknownNode)?;
+    let (name, is_host) = (remote.node.name.clone(), remote.kind == Kind::Host);
+    Lifecycle::new(state).remove_node(node);
+    Notifications::new(state).remove_node(&name);
+    Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
+    membership::mark_down(state, node, &name, at)?;
+    if !is_host {
+        // The probes of its parent show whether a guest runs, so the scheduler decides what it blocks.
+        Instances::new(state).remove_connection(&name);
+        return change_cib_all(state, cib::mark_node_lost(node, &name, false), at);
+    }
+    let unseen = unseen_incarnation(at);
+    Lifecycle::new(state).apply(node, NodeEvent::Lost(unseen), at);
+    Instances::new(state).on_host_event(node, HostEvent::Joined(unseen.boot));
+    change_cib(state, &cib::mark_remote_suspended(node, &name), at).map(drop)
 }
 
 /// Removes remote nodes that the DC found to run no resources, unless they have reconnected.
@@ -134,6 +177,7 @@ fn connect(
         return Err(refusal.into());
     }
     let (daemon, before) = (hello.incarnation, state.node_state(node));
+    let was_unknown = state.reached >= REMOTE_LIFECYCLE && state.is_unknown(node);
     let change = match before {
         NodeState::Member(_) => RemoteChange::Reconnected,
         NodeState::Lost(_) if remote.is_being_recovered() => RemoteChange::Returned,
@@ -148,12 +192,17 @@ fn connect(
         }
         membership::join(state, node, daemon, at, state_changes)?;
         set_network(state, node, &MANAGEMENT_NETWORK.into(), true, at)?;
+        if let Some(key) = unstarted_connection(state, node, gateway) {
+            Instances::new(state).adopt_connection(&key)?;
+        }
     }
     change_cib(state, &cib::set_remote_gateway(node, state.name_of(gateway)), at)?;
     if let Some(table) = state.instance_table().filter(|table| !table.is_registered(node, daemon)) {
         let mut running = hello.running.clone();
         running.retain(|name, _| match table.get(&Key { node, name: name.clone() }) {
             Some(row) => row.possible_definitions().next().is_none(),
+            // The lost configuration may have allowed a resource that this one neither allows nor probes here.
+            None if was_unknown => !may_be_fence_device(state, name),
             // Accept only orphans; probes find configured resources. Stopping one would give the node the parameters of
             // a resource that it may not run.
             None => !is_configured(state, name),
@@ -162,6 +211,28 @@ fn connect(
         state_changes.extend(hello.reprobe.map(|_| StateChange::Status));
     }
     Ok(change)
+}
+
+/// Where a guest's connection resource is, if the guest has connected to a running parent without a start of that
+/// resource. In maintenance no start would follow, so the guest would never be probed.
+fn unstarted_connection(state: &ClusterState, node: NodeId, gateway: NodeId) -> Option<Key> {
+    let guest = state.remote(node).filter(|_| state.reached >= REMOTE_LIFECYCLE)?;
+    let (table, name) = (state.instance_table()?, &guest.node.name.0);
+    let mut parents = table.rows_of(guest.kind.parent()?);
+    let (parent, _) =
+        parents.find(|(_, row)| row.possible_roles() == RoleSet::only(Role::Started))?;
+    let member = if state.remote(parent.node).is_some() { gateway } else { parent.node };
+    let is_stopped = table.rows_of(name).all(|(_, row)| !row.may_be_active());
+    (is_stopped && state.is_online(member)).then(|| Key { node: member, name: name.clone() })
+}
+
+/// A primitive without a class has that of its template.
+fn may_be_fence_device(state: &ClusterState, instance: &str) -> bool {
+    let mut primitives = state.cib.config.all_primitives();
+    primitives.any(|it| {
+        it.id == rota_ids::strip_instance_suffix(instance)
+            && matches!(it.class, None | Some(AgentClass::Stonith))
+    })
 }
 
 fn is_configured(state: &ClusterState, instance: &str) -> bool {

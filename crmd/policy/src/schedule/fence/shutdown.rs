@@ -48,6 +48,16 @@ pub(super) fn create_shutdowns(
         }
         shutdowns.push((nid, aid));
     }
+    if world.is_cluster_stopping {
+        // The members keep quorum until the remote nodes have stopped their resources.
+        let (remotes, members): (Vec<_>, Vec<_>) =
+            shutdowns.iter().copied().partition(|(nid, _)| world.nodes[*nid].is_remote());
+        for (_, remote) in remotes {
+            for &(_, member) in &members {
+                acts.order(remote, member, edge::BLOCKS_THEN | edge::NO_REASON);
+            }
+        }
+    }
     // The DC shuts down last, so that the other shutdowns complete.
     let Some(&(_, dc)) = shutdowns.iter().find(|(n, _)| Some(*n) == world.dc) else { return };
     for &(_, aid) in &shutdowns {

@@ -11,7 +11,7 @@ use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Node, NodeAvailability, NodeIdx, NodeType, Properties, Table};
+use crate::model::{GuestSession, Node, NodeAvailability, NodeIdx, NodeType, Properties, Table};
 use crate::nvset_resolver::{NvPairs, NvSetResolver, RuleInputs};
 
 pub(crate) use self::attributes::unpack_attributes;
@@ -163,6 +163,7 @@ pub(crate) fn new_node(id: Text, name: Text, kind: NodeType) -> Node {
         container: None,
         from_bundle: false,
         is_native_remote: false,
+        session: GuestSession::Closed,
         remote_was_fenced: false,
         running: Vec::new(),
     }

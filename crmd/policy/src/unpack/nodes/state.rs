@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::status::NodeState;
 use rota_cib::value::lenient_integer;
 
-use crate::model::{HealthStrategy, Node, NodeType, Properties};
+use crate::model::{GuestSession, HealthStrategy, Node, NodeType, Properties};
 use crate::nvset_resolver::{NvSetResolver, boolean};
 use crate::score;
 use crate::score::INF;
@@ -49,8 +49,10 @@ pub(super) fn unpack_state(
         if node.is_native_remote_host() {
             node.status.unclean = false;
             unpack_member_state(node, state, opts, values);
-            node.maintenance |= node.pending;
         } else if node.is_remote() {
+            if node.is_native_remote {
+                unpack_guest_session(node, state);
+            }
             node.status.unclean = false;
             let other =
                 |name: &str| state.other.iter().find(|(n, _)| n == name).map(|(_, v)| v.as_str());
@@ -68,7 +70,17 @@ pub(super) fn unpack_state(
             unpack_member_state(node, state, opts, values);
         }
     }
+    node.maintenance |= node.is_fencing_withheld();
     compute_health(node, opts);
+}
+
+fn unpack_guest_session(node: &mut Node, state: &NodeState) {
+    if state.crmd.as_deref() == Some("online") {
+        node.session = GuestSession::Open;
+        node.pending = state.join.as_deref() == Some("pending");
+    } else if state.is_expected_up() && state.history.is_empty() {
+        node.session = GuestSession::Unknown;
+    }
 }
 
 pub(super) fn unpack_member_state(

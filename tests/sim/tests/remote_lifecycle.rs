@@ -1,0 +1,302 @@
+//! Remote and guest nodes in maintenance, in an unknown state, and in cluster-wide procedures.
+
+use rota_cib::change::{Change, NodeUpdate, OperationFilter};
+use rota_cib::resource::Operation;
+use rota_node::ClientRequest;
+use rota_node::remotes::LossResponse;
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_sim::client::ClientAction;
+use rota_sim::clock::{SECOND, wall_clock};
+use rota_sim::remotes::{MaintenanceScope, RemoteFleet};
+use rota_sim::resources::{ResourceKind, ResourceSpec};
+use rota_sim::world::{SimEvent, World};
+
+use crate::common::{add_constraints, assert_no_violation, assert_within, cluster, log_tail};
+use crate::remotes::{
+    assert_no_disruption, assert_recovers, cluster_with, remote_state, two_hosts,
+};
+
+fn with_guest() -> RemoteFleet {
+    RemoteFleet { guests: 1, promotable: true, ..two_hosts() }
+}
+
+fn prefer(world: &mut World, resource: &str, node: &str) {
+    add_constraints(
+        world,
+        &format!(
+            "<rsc_location id='{resource}-{node}' rsc='{resource}' node='{node}' score='500'/>"
+        ),
+    );
+    world.run_for(20 * SECOND);
+    assert_eq!(world.active_nodes(resource), [node.into()], "{}", log_tail(world));
+}
+
+fn dc_snapshot(world: &World) -> StatusSnapshot {
+    StatusSnapshot::capture(&world.hosts[world.leaders()[0].0].daemon.as_ref().unwrap().node)
+}
+
+#[track_caller]
+fn assert_warns(world: &World, text: &str) {
+    let warnings =
+        rota_node::report::status(&dc_snapshot(world), &"n1".into(), wall_clock(world.now, 0))
+            .warnings;
+    assert!(warnings.iter().any(|it| it.contains(text)), "{warnings:?}");
+}
+
+#[track_caller]
+fn assert_converges(world: &mut World) {
+    assert_within(world, 90 * SECOND, "the remote nodes did not settle", |w| {
+        w.remote_convergence_problem().is_none()
+    });
+}
+
+fn interrupt_link(world: &mut World, seconds: u64) {
+    world.remotes.hosts[0].cut = [true; 2];
+    world.run_for(seconds * SECOND);
+    world.remotes.hosts[0].cut = [false; 2];
+}
+
+#[test]
+fn a_daemon_may_be_stopped_under_every_kind_of_maintenance() {
+    let mut world = cluster_with(with_guest(), true);
+    for scope in MaintenanceScope::ALL {
+        for node in ["r1", "g1"] {
+            world.update_remote_daemon(world.remote_index(node), scope);
+            assert_no_violation(&world);
+        }
+    }
+}
+
+#[test]
+fn a_daemon_that_stops_without_the_cluster_leaves_unmanaged_resources_running() {
+    let mut world = cluster_with(two_hosts(), true);
+    world.set_meta_flag("svc1", "is-managed", false);
+    world.set_remote_maintenance(1, MaintenanceScope::Node, true);
+    world.run_for(3 * SECOND);
+    (0..3).for_each(|host| world.power_off(host));
+    (0..2).for_each(|host| world.shut_down_remote(host));
+    world.run_for(40 * SECOND);
+    assert_eq!(world.active_nodes("svc1"), ["r1".into()]);
+    assert_eq!(world.active_nodes("nova"), ["r2".into()]);
+}
+
+#[test]
+fn a_refresh_restarts_no_guest() {
+    let mut world = cluster_with(with_guest(), true);
+    for resources in ["g1", "vm1", "g1 in1 vm1", "vm1 in1 g1 svc1 nova"] {
+        world.refresh_resources(&resources.split(' ').map(Into::into).collect::<Vec<_>>());
+        assert_no_violation(&world);
+    }
+}
+
+#[test]
+fn a_recovered_cluster_probes_or_fences_its_remote_nodes_before_it_starts_anything() {
+    for is_isolated in [false, true] {
+        let mut world = cluster_with(with_guest(), true);
+        let earlier = world.encoded_state();
+
+        prefer(&mut world, "svc1", "r2");
+        world.remotes.hosts[1].cut = [is_isolated; 2];
+        world.recover_from(&earlier);
+        world.run_for(90 * SECOND);
+        assert_no_violation(&world);
+        assert_eq!(world.remotes.fenced, usize::from(is_isolated), "{}", log_tail(&world));
+        assert_eq!(world.active_nodes("svc1"), ["r1".into()], "{}", log_tail(&world));
+        assert_eq!(world.active_nodes("in1"), ["g1".into()], "{}", log_tail(&world));
+    }
+}
+
+/// A cluster whose imported nodes r1 and g1 run services and cannot connect. r2 is new, and cannot connect either.
+fn imported_cluster() -> World {
+    let mut world = cluster(vec![ResourceSpec::new("vip", ResourceKind::Single)], Vec::new());
+    for name in ["r1", "g1"] {
+        let other = vec![("remote_node".into(), Some("true".into()))];
+        let (uname, expected) = (Some(name.into()), Some("member".into()));
+        world.submit_change(Change::NodeState(NodeUpdate {
+            id: name.into(),
+            uname,
+            expected,
+            other,
+            ..NodeUpdate::default()
+        }));
+    }
+    world.set_property("maintenance-mode", "true");
+    world.run_for(SECOND);
+    world.add_remotes(&RemoteFleet { hosts: 3, ..with_guest() });
+    for node in ["r1", "r2", "g1"] {
+        let at = world.remote_index(node);
+        world.remotes.hosts[at].drops_streams = true;
+    }
+    let host = &mut world.remotes.hosts[0].services;
+    host.active.extend(["svc1".into(), "rdb".into()]);
+    host.promoted.insert("rdb".into());
+    world.hosts[0].run.services.active.insert("vm1".into());
+    world.remotes.hosts[3].services.active.insert("in1".into());
+    world.run_for(15 * SECOND);
+    world
+}
+
+#[test]
+fn an_imported_host_blocks_its_resources_and_a_new_host_blocks_nothing() {
+    let mut world = imported_cluster();
+    world.set_property("maintenance-mode", "false");
+    world.run_for(15 * SECOND);
+    assert_no_violation(&world);
+    assert_warns(&world, "r1: state unknown");
+    assert_eq!((world.remotes.fenced, world.checks.not_admitted), (0, 0), "{}", log_tail(&world));
+    assert_eq!(world.active_nodes("nova"), ["r3".into()]);
+    world.power_off_remote(0);
+    world.send_request(
+        0,
+        ClientAction::Admin,
+        ClientRequest::Confirm { target: "r1".into(), by: "admin".into() },
+    );
+    world.remotes.hosts[3].drops_streams = false;
+    assert_within(&mut world, 30 * SECOND, "nothing was recovered", |w| {
+        !w.active_nodes("svc1").is_empty() && !w.promoted_nodes("rdb").is_empty()
+    });
+}
+
+#[test]
+fn an_imported_guest_is_probed_during_maintenance() {
+    let mut world = imported_cluster();
+    for host in [0, 3] {
+        world.remotes.hosts[host].drops_streams = false;
+        world.run_for(20 * SECOND);
+    }
+    let state = dc_snapshot(&world).state;
+    assert!(
+        state.instance_table().unwrap().rows_of("in1").any(|(_, row)| row.may_be_active()),
+        "{}",
+        log_tail(&world)
+    );
+    world.set_property("maintenance-mode", "false");
+    world.run_for(30 * SECOND);
+    assert_no_violation(&world);
+    assert!(!world.story.iter().any(|(_, line)| line.contains("_stop_0")), "{}", log_tail(&world));
+}
+
+#[test]
+fn remote_nodes_stop_and_start_with_the_cluster() {
+    // With a pause, two members are gone before the third has asked to leave.
+    for pause in [0, 10 * SECOND] {
+        let mut world = cluster_with(with_guest(), true);
+        for (host, delay) in [(0, 0), (1, 0), (2, pause)] {
+            world.schedule(delay, SimEvent::Client(ClientAction::Leave(host)));
+        }
+        assert_within(&mut world, 90 * SECOND, "the members did not stop", |w| {
+            w.hosts.iter().all(|it| it.daemon.is_none())
+        });
+        assert!(
+            world.remotes.hosts.iter().all(|it| it.services.active.is_empty()),
+            "{}",
+            log_tail(&world)
+        );
+        world.power_off_remote(1);
+        (0..3).for_each(|host| world.start_daemon(host));
+        world.run_for(60 * SECOND);
+        assert_no_violation(&world);
+        assert_eq!((world.active_nodes("svc1"), world.remotes.fenced), (vec!["r1".into()], 0));
+    }
+}
+
+#[test]
+fn hosts_under_repair_and_completed_recoveries_do_not_pause_fencing() {
+    let mut world = cluster_with(RemoteFleet { hosts: 6, ..two_hosts() }, true);
+    world.set_property("stonith-action", "off");
+    (3..6).for_each(|host| world.set_remote_maintenance(host, MaintenanceScope::Node, true));
+    world.run_for(3 * SECOND);
+    (3..6).for_each(|host| world.power_off_remote(host));
+    for host in 0..3 {
+        world.run_for(10 * SECOND);
+        world.power_off_remote(host);
+        assert_within(&mut world, 15 * SECOND, "it was not fenced", |w| {
+            w.remotes.fenced == host + 1
+        });
+    }
+}
+
+#[test]
+fn three_hosts_that_fail_together_pause_fencing() {
+    let mut world = cluster_with(RemoteFleet { hosts: 4, ..two_hosts() }, true);
+    assert_no_disruption(&mut world, |w| {
+        (0..3).for_each(|host| w.remotes.hosts[host].cut = [true; 2])
+    });
+    assert_eq!(remote_state(&world, "r1").loss.unwrap().response, LossResponse::Pause);
+}
+
+#[test]
+fn the_timeout_of_the_connections_monitor_is_honoured() {
+    let mut world = cluster_with(two_hosts(), false);
+    world.edit_primitive("r1", |it| {
+        it.operations.ops.push(Operation {
+            id: "r1-monitor".into(),
+            name: "monitor".into(),
+            interval: "60".into(),
+            attributes: vec![("timeout".into(), "30".into())],
+            ..Operation::default()
+        })
+    });
+    world.power_off_remote(0);
+    world.run_for(27 * SECOND);
+    assert_eq!(remote_state(&world, "r1").loss, None);
+    assert_recovers(&mut world);
+}
+
+#[test]
+fn blocked_checks_are_a_warning_and_do_not_shorten_the_timeout() {
+    let mut world = cluster_with(two_hosts(), true);
+    world.set_property("remote-timeout", "12s");
+    assert_no_disruption(&mut world, |w| w.remotes.hosts[0].drops_checks = true);
+    assert_warns(&world, "allow UDP port 3121");
+    assert_no_disruption(&mut world, |w| interrupt_link(w, 8));
+    world.power_off_remote(0);
+    world.run_for(10 * SECOND);
+    assert_recovers(&mut world);
+}
+
+#[test]
+fn a_host_that_answers_checks_and_cannot_connect_is_recovered() {
+    let mut world = cluster_with(
+        RemoteFleet { parameters: vec![("fence_when_lost", "management")], ..two_hosts() },
+        true,
+    );
+    world.remotes.hosts[0].drops_streams = true;
+    world.run_for(44 * SECOND);
+    assert_eq!(world.remotes.fenced, 0);
+    assert_recovers(&mut world);
+}
+
+#[test]
+fn a_cleanup_ends_the_reconnect_interval() {
+    let mut world = cluster_with(
+        RemoteFleet { parameters: vec![("reconnect_interval", "1h")], ..two_hosts() },
+        true,
+    );
+    world.power_off_remote(0);
+    world.run_for(40 * SECOND);
+    assert_warns(&world, "r1: kept offline until reconnect_interval");
+    world.submit_change(Change::ForgetOperations {
+        resource: "r1".into(),
+        node: None,
+        filter: OperationFilter::Failed,
+    });
+    assert_converges(&mut world);
+}
+
+#[test]
+fn an_unreachable_guest_that_is_removed_is_fenced_through_its_parent() {
+    let mut world = cluster_with(with_guest(), true);
+    world.remotes.hosts[2].cut = [true; 2];
+    world.edit_primitive("vm1", |it| it.meta.clear());
+    world.run_for(40 * SECOND);
+    assert_no_violation(&world);
+    assert_eq!(dc_snapshot(&world).state.remote_named(&"g1".into()), None, "{}", log_tail(&world));
+    assert!(world.remotes.hosts[2].services.active.is_empty());
+    assert_eq!(
+        (world.active_nodes("in1").len(), world.active_nodes("vm1").len()),
+        (1, 1),
+        "{}",
+        log_tail(&world)
+    );
+}
