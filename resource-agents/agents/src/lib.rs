@@ -3,12 +3,15 @@
 pub mod cinder_volume;
 pub mod cmdline_matcher;
 mod compat;
+pub mod connection_guard;
 pub mod data_marker;
 pub mod galera;
 pub mod galera_health;
 pub mod haproxy;
+mod network;
 pub mod node_attributes;
 pub mod ocf;
+mod pool_drain;
 pub mod process;
 pub mod program;
 pub mod rabbitmq;

@@ -134,3 +134,47 @@ fn the_health_responder_listens_only_on_its_nodes_address() {
     assert_eq!(call("stop", ""), SUCCESS);
     assert_eq!([started, reloaded], [(SUCCESS, [true, false]), (SUCCESS, [false, true])]);
 }
+
+#[test]
+fn a_busy_database_stays_available() {
+    let Some([host]) = create_hosts() else { return };
+    let directory = tempfile::tempdir().unwrap();
+    let (client, busy) = (directory.path().join("client"), directory.path().join("client.busy"));
+    let rows = r"wsrep_local_state\t4\nwsrep_ready\tON\nread_only\tOFF";
+    write_program(
+        &client,
+        &format!("#!/bin/sh\nwhile [ -e $0.busy ]; do sleep 0.1; done\nprintf '{rows}'\n"),
+    );
+    let call = |action| {
+        host.run_agent("galera-health", action, &[("client", client.to_str().unwrap())]).code
+    };
+    assert_eq!([call("start"), call("monitor")], [SUCCESS; 2]);
+    fs::write(busy, "").unwrap();
+    thread::sleep(Duration::from_millis(600));
+    let answers = [http_check(&host), http_check(&host)];
+    assert_eq!([call("monitor"), call("stop")], [SUCCESS; 2]);
+    assert!(answers.iter().all(|answer| answer.starts_with("HTTP/1.1 200 ")), "{answers:?}");
+}
+
+#[test]
+fn slow_a_stop_closes_idle_sessions_and_waits_for_busy_ones() {
+    let Some([host]) = create_hosts() else { return };
+    let parameters = [("listen", "10.0.0.1:9200"), ("client", "true"), ("drain", "30")];
+    let database = host.in_namespace(|| std::net::TcpListener::bind("10.0.0.1:3306").unwrap());
+    let connect = || host.in_namespace(|| TcpStream::connect("10.0.0.1:3306"));
+    let session = || (connect().unwrap(), database.accept().unwrap().0);
+    let ((mut busy, mut server), (mut idle, _idle_server)) = (session(), session());
+    assert_eq!(host.run_agent("galera-health", "start", &parameters).code, SUCCESS);
+    thread::sleep(Duration::from_millis(50));
+    busy.write_all(b"?").and_then(|()| server.read_exact(&mut [0])).unwrap();
+    idle.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    thread::scope(|scope| {
+        let stop = scope.spawn(|| host.run_agent("galera-health", "stop", &parameters).code);
+        assert_eq!(idle.read(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::ConnectionReset);
+        assert!(connect().is_err());
+        thread::sleep(Duration::from_millis(500));
+        server.write_all(b"!").and_then(|()| busy.read_exact(&mut [0])).unwrap();
+        assert_eq!(stop.join().unwrap(), SUCCESS);
+    });
+    connect().unwrap();
+}

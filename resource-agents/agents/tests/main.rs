@@ -5,6 +5,7 @@
 
 mod agent_metadata;
 mod cinder_volume;
+mod connection_guard;
 mod galera;
 mod galera_health;
 mod haproxy;

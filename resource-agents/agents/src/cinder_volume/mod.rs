@@ -21,7 +21,7 @@ pub struct CinderVolume;
 /// How long a start waits for the other backends when one has reported.
 const OTHER_BACKENDS_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The interval between heartbeat polls, each of which costs seconds of CPU time.
+/// The interval between heartbeat polls.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Agent for CinderVolume {

@@ -91,11 +91,22 @@ impl<'a> Service<'a> {
             .map_err(|error| Failure::generic(format!("{}: {error}", self.state_file.display())))
     }
 
-    /// Queries the backends' heartbeats with `cinder-manage service list`.
+    /// Queries the backends' heartbeats in the database. If that fails, it uses `cinder-manage service list`, which
+    /// costs as much CPU time as starting the service.
     pub fn query_heartbeats(&self) -> Result<BackendHeartbeats, Failure> {
         let files = config::config_files(self.call)?;
         let host = nix::unistd::gethostname().unwrap_or_default();
-        let hosts = heartbeats::backend_hosts(&config::read(&files)?, &host.to_string_lossy());
+        let config = config::read(&files)?;
+        let hosts = heartbeats::backend_hosts(&config, &host.to_string_lossy());
+        if let Some(url) = config.get("database", "connection") {
+            let mut python = Command::new("/usr/bin/python3");
+            python.args(["-I", "-c", include_str!("list_services.py")]);
+            python.env("CONNECTION", url.replace("$$", "$"));
+            python.env("DOWN_TIME", config.get("DEFAULT", "service_down_time").unwrap_or("60"));
+            if let Ok(list) = run_checked(&mut python, self.call.time_left() / 2) {
+                return Ok(BackendHeartbeats::parse(&list, hosts));
+            }
+        }
         let mut manage = Command::new("cinder-manage");
         manage.args(files.iter().map(|file| format!("--config-file={}", file.display())));
         let list = run_checked(manage.args(["service", "list"]), self.call.time_left())?;

@@ -9,8 +9,8 @@ use crate::galera::parse_progress;
 use crate::ocf::Failure;
 use crate::program::run;
 
-/// A database that responds more slowly counts as unavailable.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+/// A database that does not answer for this long is hung, not busy.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The health query. It returns name and value rows on every version of MariaDB and MySQL.
 const HEALTH_QUERY: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_local_state'); \

@@ -2,10 +2,10 @@
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use super::cache::ResponseCache;
 use crate::ocf::Failure;
 
 /// The number of requests served concurrently.
@@ -23,20 +23,16 @@ const REQUEST_BYTES_MAX: usize = 8 * 1024;
 
 /// Serves forever: 200 if `check_health` succeeds, otherwise 503 with the reason.
 pub fn serve(listener: &TcpListener, check_health: impl Fn() -> Result<(), Failure> + Sync) {
-    let last: Mutex<Option<(Instant, String)>> = Mutex::new(None);
-    let make_response = || {
-        // Requests that arrive during a query wait for its result.
-        let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
-        match &*last {
-            Some((until, text)) if Instant::now() < *until => text.clone(),
-            _ => {
+    let cache = ResponseCache::default();
+    let make_response = || cache.response();
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            cache.run_queries(|| {
                 let health = check_health();
                 let ttl = if health.is_ok() { HEALTHY_CACHE_TTL } else { FAILURE_CACHE_TTL };
-                last.insert((Instant::now() + ttl, render_response(health))).1.clone()
-            }
-        }
-    };
-    thread::scope(|scope| {
+                (render_response(health), ttl)
+            })
+        });
         for _ in 0..WORKER_THREADS {
             scope.spawn(|| {
                 loop {
@@ -65,7 +61,8 @@ fn render_response(health: Result<(), Failure>) -> String {
 }
 
 fn respond(mut stream: &TcpStream, make_response: &impl Fn() -> String) -> io::Result<()> {
-    read_request(stream)?;
+    // An overloaded load balancer may send its request late. It still gets the answer.
+    drop(read_request(stream));
     stream.write_all(make_response().as_bytes())
 }
 

@@ -5,7 +5,8 @@ use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 const LONG: &str = "\
 Answers with status 200 if the Galera node on this host can serve queries. Otherwise it answers \
 with 503 and the reason: the node is down, not synchronised, outside the primary component, or \
-read-only. Configure it as a clone on the database hosts.
+read-only. While a query is slow, it repeats its previous answer, for up to a minute. \
+Configure it as a clone on the database hosts.
 
 In HAProxy, add 'option httpchk' to the backend and 'check port 9200' to each server.
 
@@ -39,6 +40,23 @@ pub const META: AgentMetadata = AgentMetadata {
             short: "Report a node as available while it is a state transfer donor",
             long: "Report a node as available while it is a state transfer donor. A donor can serve \
                queries with the methods mariabackup and xtrabackup-v2.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "drain",
+            kind: ParameterType::Integer,
+            default: Some("0"),
+            reloadable: true,
+            short: "Seconds that a stop waits for the database's sessions",
+            long: "Seconds that a stop waits for the database's sessions, at most half of its timeout. \
+               New connections are refused, and each open one is closed once it is idle. Requires nft.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "drain_pool_ports",
+            default: Some("3306"),
+            reloadable: true,
+            short: "The database's TCP ports, for 'drain'",
             ..Parameter::TEXT
         },
         Parameter {

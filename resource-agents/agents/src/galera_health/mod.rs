@@ -1,12 +1,13 @@
 //! `ocf:rota:galera-health`: tells load balancers whether the local Galera node can serve queries. The HTTP server is
 //! this program, running as a background task.
 
+mod cache;
 mod health_check;
 mod http;
 mod meta;
 
 use std::io::stdin;
-use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener};
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::path::Path;
 use std::time::Duration;
@@ -14,14 +15,18 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use crate::cmdline_matcher::CmdlineMatcher;
+use crate::network::{address_map, ports};
 use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
+use crate::pool_drain::{self, NewConnections, SynFilter};
 use crate::program::spawn_background_task;
 use health_check::HealthCheck;
 
 /// The name of the background task.
 const SERVE_TASK: &str = "serve";
-/// The timeout for contacting or stopping the responder. It exceeds the database query timeout.
+/// The timeout for stopping the responder.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// How long load balancers need to notice that the responder has stopped.
+const MARK_DOWN_DELAY: Duration = Duration::from_secs(2);
 
 /// The `ocf:rota:galera-health` resource agent.
 pub struct GaleraHealth;
@@ -32,8 +37,14 @@ impl Agent for GaleraHealth {
     }
 
     fn validate_parameters(&self, call: &AgentCall) -> Result<(), Failure> {
-        address_map(call)?;
-        parse_listen(call).map(drop)
+        let (map, listen) = (address_map(call)?, parse_listen(call)?);
+        if call.integer_param("drain")? > Some(0) && map.is_empty() && listen.ip().is_unspecified()
+        {
+            return Err(Failure::misconfigured(
+                "'drain' needs the database's address in 'address_map' or 'listen'",
+            ));
+        }
+        ports(call, "drain_pool_ports").map(drop)
     }
 
     fn monitor(&self, call: &AgentCall) -> Result<ResourceState, Failure> {
@@ -41,7 +52,7 @@ impl Agent for GaleraHealth {
             return Ok(ResourceState::Stopped);
         }
         let endpoint = local_listen_address(call)?;
-        let limit = call.time_left().clamp(Duration::from_millis(1), TIMEOUT);
+        let limit = call.time_left().max(Duration::from_millis(1));
         let answered = http::check_responds(endpoint, limit);
         answered
             .map_err(|error| Failure::generic(format!("no answer from {endpoint}: {error}")))?;
@@ -52,7 +63,7 @@ impl Agent for GaleraHealth {
         if matches!(self.monitor(call), Ok(ResourceState::Running)) {
             return Ok(());
         }
-        self.stop(call)?;
+        self.stop_responder(call)?;
         // Bind here and pass the socket on, so that the start reports a bad address and connections are accepted
         // immediately.
         let endpoint = local_listen_address(call)?;
@@ -67,8 +78,18 @@ impl Agent for GaleraHealth {
     }
 
     fn stop(&self, call: &AgentCall) -> Result<(), Failure> {
-        self.process_matcher(call)
-            .terminate(&[(Signal::SIGTERM, TIMEOUT), (Signal::SIGKILL, TIMEOUT)])
+        if self.process_matcher(call).processes().is_empty() {
+            return Ok(());
+        }
+        let filter = drain_sessions(call).unwrap_or_else(|failure| {
+            eprintln!("failed to drain the database's sessions; stopping anyway: {failure}");
+            None
+        });
+        self.stop_responder(call)?;
+        if filter.is_some() {
+            std::thread::sleep(MARK_DOWN_DELAY.min(call.time_left() / 2));
+        }
+        Ok(())
     }
 
     /// Restarts the listener only if this node's own address has changed.
@@ -101,6 +122,11 @@ impl Agent for GaleraHealth {
 }
 
 impl GaleraHealth {
+    fn stop_responder(&self, call: &AgentCall) -> Result<(), Failure> {
+        self.process_matcher(call)
+            .terminate(&[(Signal::SIGTERM, TIMEOUT), (Signal::SIGKILL, TIMEOUT)])
+    }
+
     fn process_matcher(&self, call: &AgentCall) -> CmdlineMatcher {
         CmdlineMatcher {
             mark: [self.meta().name, SERVE_TASK, call.resource()].map(str::to_owned).to_vec(),
@@ -120,15 +146,14 @@ fn local_listen_address(call: &AgentCall) -> Result<SocketAddr, Failure> {
     }
 }
 
-fn address_map(call: &AgentCall) -> Result<Vec<(&str, IpAddr)>, Failure> {
-    let entries = call.param("address_map").unwrap_or_default().split(';').map(str::trim);
-    let entries = entries.filter(|entry| !entry.is_empty()).map(|entry| {
-        let pair = entry.split_once(':').and_then(|(node, ip)| Some((node, ip.parse().ok()?)));
-        pair.ok_or_else(|| {
-            Failure::misconfigured(format!("'{entry}' in address_map is not NODE:ADDRESS"))
-        })
-    });
-    entries.collect()
+/// Moves the database's sessions to another server between their transactions.
+fn drain_sessions(call: &AgentCall) -> Result<Option<SynFilter<'_>>, Failure> {
+    let limit = Duration::from_secs(call.integer_param("drain")?.unwrap_or(0));
+    if limit.is_zero() {
+        return Ok(None);
+    }
+    let (ip, ports) = (local_listen_address(call)?.ip(), ports(call, "drain_pool_ports")?);
+    pool_drain::drain(call, &[ip], &ports, NewConnections::Refuse, limit).map(Some)
 }
 
 fn parse_listen(call: &AgentCall) -> Result<SocketAddr, Failure> {

@@ -217,6 +217,14 @@ pub const META: AgentMetadata = AgentMetadata {
             ..Parameter::TEXT
         },
         Parameter {
+            name: "drain_pool_ports",
+            reloadable: true,
+            short: "The TCP ports of pooled connections, which are closed once idle",
+            long: "The TCP ports of pooled connections, such as a database's. After 'drain_ports', a \
+                   stop waits up to 'drain' seconds more, and closes each of them once it is idle.",
+            ..Parameter::TEXT
+        },
+        Parameter {
             name: "priority",
             reloadable: true,
             short: "Each node's score when all checks pass",

@@ -19,10 +19,12 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, ResourceState};
+use crate::pool_drain::SynFilter;
 use crate::program::spawn_background_task;
 use debounce::Debounce;
-use drain::{Drain, SynFilter};
-use host::Host;
+use drain::Drain;
+pub(crate) use host::Host;
+pub(crate) use ping::responds_to_ping;
 use score::Scoring;
 use settings::Settings;
 
@@ -109,7 +111,7 @@ impl Agent for Vip {
                 "could not drain the connections to the virtual IP; removing the address anyway: \
                  {failure}"
             );
-            None
+            Vec::new()
         });
         host.remove_all(&ips, nic)
     }
@@ -141,18 +143,18 @@ impl Agent for Vip {
 }
 
 /// Drains the addresses that clients can still reach.
-fn drain(
-    call: &AgentCall,
+fn drain<'a>(
+    call: &'a AgentCall,
     host: &Host,
     ips: &[IpAddr],
     nic: Option<&str>,
-) -> Result<Option<SynFilter>, Failure> {
-    let Some(drain) = Drain::from_call(call)? else { return Ok(None) };
+) -> Result<Vec<SynFilter<'a>>, Failure> {
+    let Some(drain) = Drain::from_call(call)? else { return Ok(Vec::new()) };
     let mut assigned = host.assigned_addresses(ips, nic)?;
     assigned.retain(|assigned| {
         host.link(assigned.link_index).is_ok_and(|link| link.down_reason().is_none())
     });
-    if assigned.is_empty() { Ok(None) } else { drain.run(call, &assigned).map(Some) }
+    if assigned.is_empty() { Ok(Vec::new()) } else { drain.run(call, &assigned) }
 }
 
 /// Runs the tracking checks and publishes the score, if configured. Without `track_weight`, returns the first fault,
