@@ -98,6 +98,7 @@ fn reapplying_keeps_user_changes() {
     run_rota(&["-f", &cib, "resource", "disable", "topology"]);
     run_rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
     run_rota(&["-f", &cib, "resource", "meta", "vip-public", "priority=5"]);
+    run_rota(&["-f", &cib, "resource", "meta", "cinder-volume", "migration-threshold=9"]);
     run_rota(&["-f", &cib, "resource", "update", "galera", "check_user=monitor", "--force"]);
     let before = fs::read_to_string(&cib).unwrap();
     let output = apply("collapsed", &path, &cib);
@@ -205,7 +206,7 @@ fn disabled_stops_only_new_openstack_services() {
         run_rota(&args.split(' ').collect::<Vec<_>>());
         fs::read_to_string(&cib).unwrap().matches("value=\"Stopped\"").count()
     };
-    assert_eq!(stopped_after_apply(), 20);
+    assert_eq!(stopped_after_apply(), 21);
     run_rota(&["-f", &cib, "resource", "enable", "topology-openstack"]);
     assert_eq!(stopped_after_apply(), 0);
     fs::write(

@@ -1,6 +1,7 @@
 //! The services that make up OpenStack, by their unit names in Debian.
 
 use crate::placement::ServiceTier;
+use crate::spec::release::Release;
 use crate::spec::{Distribution, Service};
 
 /// A built-in service.
@@ -21,6 +22,13 @@ pub const DASHBOARD_UNIT: &str = "apache2";
 
 /// The unit of Nova's metadata API, which only VM instances use, through Neutron.
 pub const METADATA_API_UNIT: &str = "nova-api-metadata";
+
+pub(crate) const VOLUME_UNIT: &str = "cinder-volume";
+pub(crate) const PROCESS_MONITOR_UNIT: &str = "masakari-process-monitor";
+pub(crate) const SWIFT_UNIT: &str = "swift-proxy";
+pub(crate) const SWIFT_PORT: u16 = 8080;
+pub(crate) const ETCD_UNIT: &str = "etcd";
+pub(crate) const ETCD_PORT: u16 = 2379;
 
 const fn entry(
     service: Service,
@@ -88,6 +96,24 @@ pub fn project_name(service: Service) -> Option<&'static str> {
 }
 
 impl CatalogEntry {
+    /// Like [`Self::systemd_unit`], for a release in which some APIs may need a web server.
+    pub(crate) fn unit_in_release(
+        &self,
+        distribution: Distribution,
+        release: Option<Release>,
+    ) -> Option<String> {
+        let web_server = match distribution {
+            Distribution::Ubuntu if release >= Some(Release::FLAMINGO) => "apache2",
+            Distribution::Rhel if release >= Some(Release::FLAMINGO) => "httpd",
+            _ => return self.systemd_unit(distribution),
+        };
+        match self.name {
+            "neutron-api" | "nova-api" | METADATA_API_UNIT => Some(web_server.to_owned()),
+            "neutron-rpc-server" => Some(self.name.to_owned()),
+            _ => self.systemd_unit(distribution),
+        }
+    }
+
     /// The service's systemd unit; `None` if the distribution runs it inside another service.
     pub fn systemd_unit(&self, distribution: Distribution) -> Option<String> {
         use Distribution::{Debian, Rhel, Ubuntu};

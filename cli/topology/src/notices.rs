@@ -7,7 +7,8 @@ use rota_oslo_config::Config;
 use crate::compat::is_from_earlier_release;
 use crate::files::GeneratedFile;
 use crate::placement::{Placement, ServiceTier, role_name};
-use crate::spec::{DatabaseKind, QueueType, SstMethod};
+use crate::site::Site;
+use crate::spec::{DatabaseKind, QueueType, Service, SstMethod};
 
 /// Returns a warning for each gap in the spec's high availability.
 pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
@@ -19,6 +20,14 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
+    if site.cloud.release.is_none() {
+        warnings.push(
+            "'release' is not set, so redundant routers, DHCP servers and reply queues are not generated. \
+             Set it to the OpenStack release, such as \"zed\" or \"2025.1\"; see docs/topologies/changes.md"
+                .to_owned(),
+        );
+    }
+    warnings.extend(horizon_warning(site));
     if site.settings.queue_type == QueueType::Classic {
         warnings.push(
             "OpenStack's queues are not replicated, so queued requests are lost when a broker stops. \
@@ -52,6 +61,14 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
     warnings
 }
 
+/// Warns if the copies of Horizon do not share their sessions.
+pub(crate) fn horizon_warning(site: &Site) -> Option<String> {
+    let is_expected = site.cloud.release.is_some() && site.openstack.contains(&Service::Horizon);
+    (is_expected && site.cloud.keys.horizon.is_none()).then(|| {
+        "Horizon's sessions are valid on only one host. Set 'horizon' in [keys]".to_owned()
+    })
+}
+
 /// A configuration change that requires manual steps on a running OpenStack cloud.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Migration {
@@ -69,13 +86,19 @@ pub enum Migration {
 pub fn migrations(old: &str, file: &GeneratedFile) -> Vec<Migration> {
     let (before, after) = (Config::parse([old]), Config::parse([file.text.as_str()]));
     let hosts = (before.get("DEFAULT", "host"), after.get("DEFAULT", "host"));
-    let is_quorum =
-        |config: &Config| config.get("oslo_messaging_rabbit", "rabbit_quorum_queue").is_some();
+    let is_quorum = |config: &Config| {
+        ["rabbit_quorum_queue", "rabbit_transient_quorum_queue"]
+            .map(|name| config.get("oslo_messaging_rabbit", name).is_some())
+    };
+    let changes_cluster = before.get("DEFAULT", "cluster") != after.get("DEFAULT", "cluster");
     let is_earlier = is_from_earlier_release(old);
     let needed = [
         (is_earlier, Migration::EarlierRelease),
         (is_earlier && matches!(hosts, (Some(_), None)), Migration::SchedulerNames),
-        (matches!(hosts, (Some(old), Some(new)) if old != new), Migration::VolumeHost),
+        (
+            changes_cluster || matches!(hosts, (Some(old), Some(new)) if old != new),
+            Migration::VolumeHost,
+        ),
         (is_quorum(&before) != is_quorum(&after), Migration::QueueType),
     ];
     needed.into_iter().filter_map(|(is_needed, step)| is_needed.then_some(step)).collect()
@@ -105,7 +128,8 @@ impl fmt::Display for Migration {
   1. Run 'rota resource disable cinder-volume --wait', and install the files on all hosts.
   2. For each backend: 'cinder-manage volume update_host --currenthost OLD@BACKEND --newhost \
                  NEW@BACKEND'. For Manila: 'manila-manage share update_host'.
-  3. Run 'rota resource enable cinder-volume'."
+  3. Run 'rota resource enable cinder-volume'.
+  If 'mode' in [volumes] has changed, follow docs/topologies/changes.md instead."
             }
             Self::QueueType => {
                 "the queue type changes. RabbitMQ cannot convert queues, so restarted services fail \

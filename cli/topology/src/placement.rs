@@ -3,7 +3,7 @@
 use crate::catalog::{CATALOG, CatalogEntry};
 use crate::error::{SpannedError, SpecError};
 use crate::site::{Host, ServiceUnit, Site};
-use crate::spec::{DatabaseKind, Role};
+use crate::spec::{DatabaseKind, Role, Service};
 
 pub use crate::compat::placement_aliases::*;
 
@@ -220,11 +220,12 @@ impl<'a> Placement<'a> {
         Ok(())
     }
 
-    /// Whether the service of `tier` has a quorum of its own (RabbitMQ, Galera or DRBD).
+    /// Whether the service of `tier` has a quorum of its own (RabbitMQ, Galera, DRBD or etcd).
     pub(crate) fn needs_quorum(&self, tier: ServiceTier) -> bool {
         let copies_decide =
             matches!(self.site.database.kind, DatabaseKind::Galera | DatabaseKind::Drbd);
-        tier == ServiceTier::Queue || tier == ServiceTier::Database && copies_decide
+        let has_etcd = tier == ServiceTier::Api && self.site.cloud.is_volume_active_active;
+        has_etcd || tier == ServiceTier::Queue || tier == ServiceTier::Database && copies_decide
     }
 
     fn error_at_role(&self, role: Role, problem: String, remedy: &str) -> SpecError {
@@ -251,6 +252,9 @@ impl<'a> Placement<'a> {
             format!("transport_url: {}, port 5672", names(self.hosts(ServiceTier::Queue))),
             format!("memcached_servers: {}, port 11211", names(self.hosts(ServiceTier::Api))),
         ];
+        if self.site.openstack.contains(&Service::Nova) {
+            notes.push(cell_urls(self.hosts(ServiceTier::Queue).len()));
+        }
         if !remotes.is_empty() {
             notes.push(format!(
                 "remote nodes, which join with 'rota cluster token --remote NODE': {}",
@@ -265,6 +269,16 @@ impl<'a> Placement<'a> {
         }
         notes
     }
+}
+
+/// The templates that make a Nova cell follow the generated settings, instead of storing a copy of them.
+fn cell_urls(brokers: usize) -> String {
+    let broker = |n| format!("{{username{n}}}:{{password{n}}}@{{hostname{n}}}:{{port{n}}}");
+    format!(
+        "Nova's cell: --database_connection '{{scheme}}://{{username}}:{{password}}@{{hostname}}/nova' \
+         --transport-url '{{scheme}}://{}/'",
+        (1..=brokers).map(broker).collect::<Vec<_>>().join(",")
+    )
 }
 
 /// The minimum number of hosts that keeps a majority after one host fails.

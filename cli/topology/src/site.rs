@@ -1,5 +1,7 @@
 //! The validated form of a spec.
 
+mod cloud;
+mod optional_units;
 mod settings;
 mod units;
 
@@ -49,7 +51,12 @@ pub struct Site {
     pub(crate) units: Vec<ServiceUnit>,
     /// The memcached service.
     pub(crate) memcached: ServiceUnit,
+    /// The services that the cluster runs on compute hosts.
+    pub(crate) compute_units: Vec<ServiceUnit>,
+    /// Swift's proxy, if it has dedicated hosts.
+    pub(crate) object_proxy: Option<ServiceUnit>,
     pub(crate) settings: Settings,
+    pub(crate) cloud: cloud::CloudSettings,
     /// The hosts' names in the order of the spec; `hosts` is sorted.
     pub(crate) spec_host_order: Vec<String>,
     unit_names: BTreeMap<String, String>,
@@ -110,7 +117,9 @@ impl Site {
         }
         let spec_host_order = hosts.iter().map(|host| host.name.clone()).collect();
         hosts.sort_by_cached_key(|host| (host.role, natural_order(&host.name)));
-        let (units, memcached) = units::resolve_units(&spec)?;
+        let cloud = cloud::CloudSettings::new(&spec)?;
+        let units::SelectedUnits { units, memcached, compute_units, object_proxy } =
+            units::resolve_units(&spec)?;
         let settings = Settings::new(&spec)?;
         let mut unit_names: BTreeMap<String, String> =
             units.iter().map(|unit| (unit.name.clone(), unit.systemd.clone())).collect();
@@ -133,7 +142,10 @@ impl Site {
             role_spans,
             units,
             memcached,
+            compute_units,
+            object_proxy,
             settings,
+            cloud,
             spec_host_order,
             unit_names,
             spec_text: text.to_owned(),
@@ -237,6 +249,11 @@ impl Site {
     /// Maps a service's Debian unit name to its systemd unit on this site's hosts.
     pub fn unit_name<'a>(&'a self, debian_name: &'a str) -> &'a str {
         self.unit_names.get(debian_name).map_or(debian_name, String::as_str)
+    }
+
+    /// Whether `ocf:rota:cinder-volume` runs the volume service, and not systemd.
+    pub(crate) fn uses_volume_agent(&self) -> bool {
+        self.agents == AgentProvider::Rota && !self.cloud.is_volume_active_active
     }
 
     /// The addresses with this name in the spec.

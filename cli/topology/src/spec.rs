@@ -1,6 +1,8 @@
 //! The TOML syntax of a spec. Unknown tables and keys are rejected.
 
 mod basic;
+pub(crate) mod cloud;
+pub(crate) mod release;
 mod values;
 
 use std::collections::BTreeMap;
@@ -70,9 +72,37 @@ pub struct SpecDocument {
     /// Text to append to a generated file, by the file's path.
     #[serde(default)]
     pub append: BTreeMap<SpannedString, String>,
+    pub(crate) release: Option<release::Release>,
+    #[serde(default, rename = "rabbitmq-release")]
+    pub(crate) rabbitmq_release: release::RabbitMqRelease,
+    #[serde(rename = "tenant-networks")]
+    pub(crate) tenant_networks: Option<Spanned<cloud::TenantNetworks>>,
+    pub(crate) volumes: Option<cloud::Volumes>,
+    pub(crate) masakari: Option<Spanned<cloud::Masakari>>,
+    pub(crate) swift: Option<cloud::Swift>,
+    #[serde(default)]
+    pub(crate) fencing: BTreeMap<Role, Spanned<cloud::FencingAction>>,
+    #[serde(default)]
+    pub(crate) keys: cloud::Keys,
 }
 
 impl SpecDocument {
+    /// Whether the cloud has Neutron's Open vSwitch, L3, DHCP and metadata agents.
+    pub(crate) fn has_network_agents(&self) -> bool {
+        self.openstack.contains(&Service::Neutron)
+            && self.neutron.as_ref().is_none_or(|it| *it.backend.get_ref() == NeutronBackend::Ovs)
+    }
+
+    pub(crate) fn is_volume_active_active(&self) -> bool {
+        self.volumes
+            .as_ref()
+            .is_some_and(|it| *it.mode.get_ref() == cloud::VolumeMode::ActiveActive)
+    }
+
+    pub(crate) fn manages_computes(&self) -> bool {
+        self.compute.managed.as_ref().is_some_and(|managed| *managed.get_ref())
+    }
+
     /// The values of `[timeouts]`.
     pub(crate) fn common_timeouts(&self) -> Timeouts {
         self.timeouts.as_ref().map(|timeouts| *timeouts.get_ref()).unwrap_or_default()
@@ -120,6 +150,8 @@ pub struct ComputeSettings {
     /// Whether the compute hosts are remote nodes, which the cluster monitors and fences.
     #[serde(default)]
     pub remote: bool,
+    /// Whether the cluster runs the compute hosts' services.
+    pub(crate) managed: Option<Spanned<bool>>,
 }
 
 /// Neutron's settings.

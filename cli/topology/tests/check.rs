@@ -65,7 +65,12 @@ impl HostInspector for MockHost {
     }
 
     fn unit(&self, name: &str) -> Result<UnitFileState, String> {
-        Ok(self.units.get(name).copied().unwrap_or(UnitFileState::Disabled))
+        let usual = if name == "openvswitch-switch" {
+            UnitFileState::Enabled
+        } else {
+            UnitFileState::Disabled
+        };
+        Ok(self.units.get(name).copied().unwrap_or(usual))
     }
 
     fn resolve(&self, name: &str) -> Vec<IpAddr> {
@@ -107,6 +112,13 @@ fn each_fault_is_reported_once() {
         (file("/etc/haproxy/haproxy.cfg", "global"), "haproxy.cfg differs"),
         (unit("nova-api", UnitFileState::Missing), "nova-api is missing"),
         (unit("mariadb", UnitFileState::Enabled), "mariadb starts at boot"),
+        (unit("openvswitch-switch", UnitFileState::Disabled), "Open vSwitch does not start"),
+        (MockHost { missing_program: "keepalived", ..MockHost::installed() }, "need keepalived"),
+        (file("/etc/neutron/neutron.conf", "[DEFAULT]\nl3_ha = False"), "sets 'l3_ha'"),
+        (
+            file("/etc/neutron/metadata_agent.ini", "[DEFAULT]\nnova_metadata_host = a"),
+            "sets 'nova_metadata_host'",
+        ),
         (unit("keystone", UnitFileState::Masked), "keystone is masked"),
         (MockHost { missing_program: "socat", ..MockHost::installed() }, "needs socat"),
         (

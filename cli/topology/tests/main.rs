@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod check;
+mod cloud;
 mod compatibility;
 mod settings;
 mod spec;

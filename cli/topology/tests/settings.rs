@@ -15,7 +15,7 @@ const CINDER_CONFIG: &str = "/etc/cinder/cinder.conf.d/60-rota.conf";
 const CINDER_VOLUME_CONFIG: &str = "/etc/cinder/cinder-volume.conf.d/60-rota.conf";
 
 /// The collapsed example with these replacements and this text at its end.
-fn plan(replacements: &[(&str, &str)], extra_spec: &str) -> DeploymentPlan {
+pub fn plan(replacements: &[(&str, &str)], extra_spec: &str) -> DeploymentPlan {
     let spec = replacements.iter().fold(example(Topology::Collapsed).to_owned(), |spec, (a, b)| {
         assert!(spec.contains(a), "{a}");
         spec.replace(a, b)
@@ -23,11 +23,11 @@ fn plan(replacements: &[(&str, &str)], extra_spec: &str) -> DeploymentPlan {
     generate(Topology::Collapsed, &(spec + extra_spec)).unwrap()
 }
 
-fn file<'p>(plan: &'p DeploymentPlan, path: &str) -> &'p GeneratedFile {
+pub fn file<'p>(plan: &'p DeploymentPlan, path: &str) -> &'p GeneratedFile {
     plan.files.iter().find(|file| file.path == path).unwrap_or_else(|| panic!("no {path}"))
 }
 
-fn commands(plan: &DeploymentPlan) -> String {
+pub fn commands(plan: &DeploymentPlan) -> String {
     plan.clusters[0].commands.iter().map(|command| format!("{command}\n")).collect()
 }
 
@@ -68,9 +68,9 @@ fn drbd_node_ids_follow_the_order_of_the_spec() {
 #[test]
 fn a_spec_of_an_earlier_release_needs_no_queue_migration_and_gets_warnings() {
     let old = example(Topology::Collapsed).split("sst =").next().unwrap();
-    let old = old.replace("distribution =", "#");
+    let old = old.replace("distribution =", "#").replace("release =", "#");
     let warnings = warnings(Topology::Collapsed, &old).unwrap();
-    assert_eq!(warnings.len(), 3, "{warnings:?}");
+    assert_eq!(warnings.len(), 4, "{warnings:?}");
     let plan = generate(Topology::Collapsed, &old).unwrap();
     for file @ GeneratedFile { path, text, .. } in &plan.files {
         assert!(!text.contains("quorum") && !text.contains("mariabackup"), "{path}");
@@ -244,7 +244,7 @@ fn compute_hosts_become_fenced_remote_nodes_that_run_no_service() {
     assert!(text.contains("stonith create bmc-cmp2 "), "{text}");
     let services =
         text.lines().find_map(|line| line.strip_prefix("rota tag create topology ")).unwrap();
-    for id in services.split(' ') {
+    for id in services.split(' ').filter(|id| *id != "connection-guard-clone") {
         assert!(
             text.contains(&format!("location {id} rule resource-discovery=never score=-INFINITY")),
             "{id}"

@@ -99,7 +99,15 @@ pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Resul
     if files.is_empty() {
         return Err(spec.unknown_host_error(host));
     }
-    let has_example = |file: &&GeneratedFile| file.text.contains(&format!(":{EXAMPLE_PASSWORD}@"));
+    let has_example = |file: &&GeneratedFile| {
+        [
+            format!(":{EXAMPLE_PASSWORD}@"),
+            format!("\"{EXAMPLE_PASSWORD}\""),
+            format!("= {EXAMPLE_PASSWORD}\n"),
+        ]
+        .iter()
+        .any(|form| file.text.contains(form))
+    };
     if !args.has_option("--force") && files.iter().any(has_example) {
         return Err(example_password_error());
     }

@@ -140,16 +140,16 @@ fn generate(spec: &SpecFile<'_>, args: &CommandArgs<'_>) -> Result<(), Error> {
     for warning in warnings.map_err(|error| spec.located_error(&error))? {
         eprintln!("warning: {warning}");
     }
+    if spec
+        .text
+        .lines()
+        .any(|line| !line.trim_start().starts_with('#') && line.contains(EXAMPLE_PASSWORD))
+    {
+        eprintln!(
+            "warning: the generated files contain the example password {EXAMPLE_PASSWORD}; replace it in the spec"
+        );
+    }
     if let Some(directory) = args.value("--output") {
-        if spec
-            .text
-            .lines()
-            .any(|line| !line.trim_start().starts_with('#') && line.contains(EXAMPLE_PASSWORD))
-        {
-            eprintln!(
-                "warning: the generated files contain the example password {EXAMPLE_PASSWORD}; replace it in the spec"
-            );
-        }
         files::write_tree(Path::new(directory), &plan, args.has_option("--dry-run"))?;
     }
     match (args.has_option("--apply"), args.value("--output")) {

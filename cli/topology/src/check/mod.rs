@@ -2,6 +2,7 @@
 
 mod network;
 mod openstack;
+mod services;
 
 use std::net::IpAddr;
 
@@ -9,7 +10,7 @@ use crate::error::SpecError;
 use crate::files::{self, GeneratedFile};
 use crate::placement::{Placement, ServiceTier, Topology};
 use crate::site::{Host, Site};
-use crate::spec::{AgentProvider, DatabaseKind, SstMethod};
+use crate::spec::{AgentProvider, DatabaseKind, Role, SstMethod};
 
 pub use crate::compat::check_aliases::*;
 
@@ -73,6 +74,7 @@ pub fn find_problems(
     check.check_prerequisites();
     network::check_network(&mut check);
     openstack::check_openstack(&mut check);
+    services::check_services(&mut check);
     Ok(Some(check.problems))
 }
 
@@ -127,12 +129,20 @@ impl HostCheck<'_> {
             (site.unit_name("rabbitmq-server"), ServiceTier::Queue, !uses_rota_agents),
         ];
         let services = site.units.iter().chain([&site.memcached]).map(|unit| {
-            (unit.systemd.as_str(), unit.job, !(uses_rota_agents && unit.name == "cinder-volume"))
+            (
+                unit.systemd.as_str(),
+                unit.job,
+                !(site.uses_volume_agent() && unit.name == "cinder-volume"),
+            )
         });
-        for (unit, tier, is_used) in infrastructure.into_iter().chain(services) {
-            if !self.runs(tier) {
-                continue;
-            }
+        let local =
+            infrastructure.into_iter().chain(services).filter(|(_, tier, _)| self.runs(*tier));
+        let mut units: Vec<(&str, bool)> =
+            local.map(|(unit, _, is_used)| (unit, is_used)).collect();
+        if self.host.role == Role::Compute {
+            units.extend(site.compute_units.iter().map(|unit| (unit.systemd.as_str(), true)));
+        }
+        for (unit, is_used) in units {
             let problem = match self.system.unit(unit) {
                 Ok(UnitFileState::Missing) => format!(
                     "the unit {unit} is missing. Install its package, or correct [units] in the spec"
@@ -155,12 +165,11 @@ impl HostCheck<'_> {
         let is_galera =
             self.runs(ServiceTier::Database) && site.database.kind == DatabaseKind::Galera;
         let backup = is_galera && site.settings.sst == SstMethod::Mariabackup;
+        let is_node = ServiceTier::ALL.into_iter().any(|tier| self.runs(tier))
+            || self.host.role == Role::Compute && site.settings.has_remotes;
         for (is_needed, names, purpose) in [
-            (
-                self.runs(ServiceTier::Api) || self.runs(ServiceTier::Balancer),
-                &["nft"][..],
-                "draining",
-            ),
+            (is_node, &["nft"][..], "draining and closing connections"),
+            (is_node, &["ss"], "draining and closing connections"),
             (backup, &["mariadb-backup", "mariabackup"], "Galera's state transfer"),
             (backup, &["socat"], "Galera's state transfer"),
             (is_galera && !backup, &["rsync"], "Galera's state transfer"),

@@ -4,6 +4,7 @@ use rota_oslo_config::Config;
 
 use super::HostCheck;
 use super::network::{AMQP_PORT, listeners};
+use crate::files::GeneratedFile;
 use crate::placement::ServiceTier;
 use crate::spec::{Distribution, QueueType};
 
@@ -48,25 +49,38 @@ fn check_conflicts(check: &mut HostCheck<'_>) {
         if !directory.starts_with(project) {
             continue;
         }
-        let path = match project {
-            "glance" => GLANCE_CONFIG.to_owned(),
-            _ => format!("/etc/{project}/{project}.conf"),
+        let names: &[&str] = match project {
+            "glance" => &["glance-api.conf"],
+            "neutron" => &[
+                "neutron.conf",
+                "l3_agent.ini",
+                "metadata_agent.ini",
+                "plugins/ml2/openvswitch_agent.ini",
+            ],
+            _ => &[&format!("{project}.conf")],
         };
-        let main = Config::parse([check.read(&path).as_str()]);
-        for (section, name, value) in Config::parse([file.text.as_str()]).options() {
-            let Some(found) = main.get(section, name) else { continue };
-            let is_same = found == value || value == "true" && found.eq_ignore_ascii_case(value);
-            if !is_same {
-                check.report(format!(
-                    "{path} sets '{name}' in [{section}] differently from {}. Remove it from {path}",
-                    file.path
-                ));
-            } else if (section, name) == ("default", "host") {
-                check.report(format!(
-                    "'host' in {path} gives all schedulers one name, so they abort each other's \
-                     requests. Remove it"
-                ));
-            }
+        names
+            .iter()
+            .for_each(|name| compare_options(check, file, &format!("/etc/{project}/{name}")));
+    }
+}
+
+fn compare_options(check: &mut HostCheck<'_>, file: &GeneratedFile, path: &str) {
+    let main = Config::parse([check.read(path).as_str()]);
+    for (section, name, value) in Config::parse([file.text.as_str()]).options() {
+        let Some(found) = main.get(section, name) else { continue };
+        let is_same = found == value
+            || ["true", "false"].contains(&value) && found.eq_ignore_ascii_case(value);
+        if !is_same {
+            check.report(format!(
+                "{path} sets '{name}' in [{section}] differently from {}. Remove it from {path}",
+                file.path
+            ));
+        } else if (section, name) == ("default", "host") {
+            check.report(format!(
+                "'host' in {path} gives all schedulers one name, so they abort each other's \
+                 requests. Remove it"
+            ));
         }
     }
 }

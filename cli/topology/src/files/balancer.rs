@@ -1,6 +1,7 @@
 //! `haproxy.cfg`, which is the same on all load balancers.
 
 use super::appended_text;
+use crate::catalog::SWIFT_PORT;
 use crate::placement::{Placement, ServiceTier};
 use crate::site::{DATABASE_VIP, Host, INTERNAL_VIP, Port, Vip};
 use crate::spec::{DatabaseKind, Distribution, Role, Seconds, Service};
@@ -69,22 +70,21 @@ const GALERA_OPTIONS: &str = "    mode tcp
     option tcplog
     option clitcpka
     option httpchk
-    timeout check 3s
+    timeout check 5m
     timeout client 1h
     timeout server 1h
     stick-table type integer size 1 peers balancers
     stick on int(1)
 ";
 
-/// HAProxy's health check for Galera servers. A dead host is marked down within a second, because `inter` also limits
-/// the connection attempt. A busy host may take up to `timeout check` to answer.
+/// HAProxy's health check for Galera servers. A refused connection or status 503 marks a server down within about a
+/// second. A late answer does not: `timeout check` outlasts the monitor that restarts a hung responder.
 const GALERA_CHECK: &str =
-    "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions";
+    "check port 9200 inter 1s fastinter 100ms fall 2 on-marked-down shutdown-sessions";
 
 /// Glance's idle timeout in HAProxy. It is long because an upload is idle while the store writes the image.
 const IMAGE_TIMEOUT: Seconds = Seconds(6 * 3600);
 
-const SWIFT_PORT: u16 = 8080;
 const HTTPS_PORT: u16 = 443;
 
 /// Renders the complete `haproxy.cfg`.
@@ -167,6 +167,7 @@ fn http_section(
         };
     }
     text += HTTP_OPTIONS;
+    text += &close_internal_connections(placement);
     if !redirected.is_empty() {
         let addresses = redirected.join(" ");
         text += &format!(
@@ -176,16 +177,41 @@ fn http_section(
     if !certificates.is_empty() {
         text += FORWARDED_PROTO;
     }
-    text += if api.service == Some(Service::Keystone) { RETRY_TOKENS } else { RETRY_READS };
+    let retries = if api.service == Some(Service::Keystone) { RETRY_TOKENS } else { RETRY_READS };
+    text += retries;
+    // Overloaded servers answer their checks late, and all at once. Requests then still go to any that accepts them.
+    text += &format!("    use_backend {0}:unchecked if {{ nbsrv({0}) eq 0 }}\n", api.name);
+    let mut fallback = format!("\nbackend {}:unchecked\n{retries}", api.name);
     let default_timeout = (api.service == Some(Service::Glance)).then_some(IMAGE_TIMEOUT);
     if let Some(Seconds(seconds)) = api.request_timeout.or(default_timeout) {
         text += &format!("    timeout client {seconds}s\n    timeout server {seconds}s\n");
+        fallback += &format!("    timeout server {seconds}s\n");
     }
     if let Some(path) = &port.check {
         text += &format!("    option httpchk GET {path}\n");
+        // Rendering the login page is expensive. Failed connections still mark a server down at once.
+        if api.service == Some(Service::Horizon) {
+            text += "    default-server inter 20s downinter 5s\n";
+        }
     }
     text.extend(port.haproxy.iter().map(|line| format!("    {line}\n")));
+    // Server options such as 'ssl' must apply to both backends.
+    let server_options =
+        port.haproxy.iter().filter(|line| line.trim_start().starts_with("default-server"));
+    fallback.extend(server_options.map(|line| format!("    {line}\n")));
     text + &server_lines(hosts, port.number, HTTP_CHECK)
+        + &fallback
+        + &server_lines(hosts, port.number, "no-check")
+}
+
+/// Keeps services from reusing connections. A moving VIP would break the idle ones, and few services retry a request.
+fn close_internal_connections(placement: &Placement<'_>) -> String {
+    let vips = placement.site.vips_named(INTERNAL_VIP);
+    let addresses = vips.map(|vip| vip.address.to_string()).collect::<Vec<_>>().join(" ");
+    // Status 101 begins a WebSocket.
+    format!(
+        "    http-response set-header Connection close if {{ dst {addresses} }} !{{ status 101 }}\n"
+    )
 }
 
 fn server_lines(hosts: &[&Host], port: u16, options: &str) -> String {

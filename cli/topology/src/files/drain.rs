@@ -6,16 +6,21 @@
 use std::collections::BTreeMap;
 
 use super::{HostFiles, leak_path};
-use crate::spec::Seconds;
+use crate::spec::{Role, Seconds};
 
 /// Debian's `TimeoutStopSec`, which also limits `ExecStop`.
 const STOP_TIMEOUT: u32 = 15;
 
 pub(super) fn add_drain_drop_ins(files: &mut HostFiles<'_>) {
     let mut units: BTreeMap<&str, (Vec<u16>, Seconds)> = BTreeMap::new();
+    let proxy =
+        files.placement.site.object_proxy.iter().filter(|_| files.host.role == Role::ObjectProxy);
     // Skip APIs hosted in Apache, which stops gracefully by itself.
-    for unit in
-        files.placement.services().filter(|unit| files.runs(unit.job) && !unit.is_in_apache())
+    for unit in files
+        .placement
+        .services()
+        .filter(|unit| files.runs(unit.job) && !unit.is_in_apache())
+        .chain(proxy)
     {
         let Some(port) = unit.port.as_ref().filter(|_| unit.drain_timeout().0 > 0) else {
             continue;

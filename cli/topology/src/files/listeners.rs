@@ -2,8 +2,10 @@
 //! uses the same ports on the VIPs.
 
 use super::{HostFiles, leak_path};
+use crate::catalog::ETCD_UNIT;
 use crate::site::ServiceUnit;
 use crate::spec::Distribution;
+use crate::spec::release::Release;
 
 pub(super) fn add_listen_addresses(files: &mut HostFiles<'_>) {
     let apis =
@@ -15,10 +17,14 @@ pub(super) fn add_listen_addresses(files: &mut HostFiles<'_>) {
         // Debian's init scripts start uwsgi with "--http-socket :PORT", and then read this file.
         // Without --need-app, a worker that failed to load its application, for example during a
         // database failover, keeps running and answers 500 for ever.
-        let line = format!(
+        let mut line = format!(
             "DAEMON_ARGS=$(printf '%s' \"$DAEMON_ARGS\" | \
              sed -E 's/--https?-socket :/--need-app &/; s/-socket :/-socket {address}:/')\n"
         );
+        // This release's oslo.log can deadlock a worker that has several threads.
+        if files.placement.site.cloud.release == Some(Release::ZED) {
+            line += "case $DAEMON_ARGS in *--need-app*) DAEMON_ARGS=\"$DAEMON_ARGS --threads 1\" ;; esac\n";
+        }
         let mut names: Vec<&str> =
             others.iter().filter_map(|unit| defaults_file_name(unit)).collect();
         names.sort_unstable();
@@ -41,7 +47,7 @@ pub(super) fn add_listen_addresses(files: &mut HostFiles<'_>) {
 fn defaults_file_name(unit: &ServiceUnit) -> Option<&str> {
     match unit.systemd_stem() {
         "neutron-api" => Some("neutron-server"),
-        "nova-novncproxy" => None,
+        "nova-novncproxy" | ETCD_UNIT => None,
         name => Some(name),
     }
 }

@@ -3,7 +3,11 @@
 mod balancer;
 mod database;
 mod drain;
+mod etcd;
+mod horizon;
 mod listeners;
+mod masakari;
+mod neutron;
 mod openstack;
 mod rabbitmq;
 
@@ -11,7 +15,7 @@ use crate::compat::is_from_earlier_release;
 use crate::error::{SpannedError, SpecError};
 use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
-use crate::spec::{DatabaseKind, Distribution};
+use crate::spec::{DatabaseKind, Distribution, Role};
 
 pub(crate) use balancer::{config_revision, frontend_ports};
 
@@ -29,7 +33,7 @@ pub struct GeneratedFile {
 impl GeneratedFile {
     /// The only Unix group that may read the file if it contains passwords; otherwise `None`.
     pub fn reader_group(&self) -> Option<&'static str> {
-        openstack::reader_group(self)
+        openstack::reader_group(self).or_else(|| horizon::reader_group(self))
     }
 }
 
@@ -62,6 +66,11 @@ struct HostFiles<'a> {
 impl HostFiles<'_> {
     fn runs(&self, tier: ServiceTier) -> bool {
         self.placement.host_runs(self.host, tier)
+    }
+
+    fn cache_servers(&self) -> Vec<String> {
+        let hosts = self.placement.hosts(ServiceTier::Api);
+        hosts.iter().map(|host| format!("{}:11211", host.address)).collect()
     }
 
     fn add(&mut self, path: &'static str, text: &str) {
@@ -126,7 +135,27 @@ fn generate_for_host(placement: &Placement<'_>, host: &Host) -> Vec<GeneratedFil
     }
     if files.runs(ServiceTier::Api) {
         add_memcached(&mut files);
+        horizon::add_horizon_settings(&mut files);
+        if placement.site.cloud.is_volume_active_active {
+            etcd::add_etcd_config(&mut files);
+        }
     }
+    if host.role == Role::Compute {
+        masakari::add_monitor_config(&mut files);
+    }
+    let proxy_role = placement
+        .site
+        .hosts_for(Role::ObjectProxy)
+        .next()
+        .map_or(Role::Control, |proxy| proxy.role);
+    if placement.site.cloud.has_swift && host.role == proxy_role {
+        let servers = files.cache_servers().join(",");
+        files.add(
+            "/etc/swift/memcache.conf",
+            &format!("[memcache]\nmemcache_servers = {servers}\n"),
+        );
+    }
+    neutron::add_l3_agent_drop_in(&mut files);
     openstack::add_openstack_config(&mut files);
     listeners::add_listen_addresses(&mut files);
     drain::add_drain_drop_ins(&mut files);

@@ -2,21 +2,26 @@
 
 use std::collections::BTreeSet;
 
-use super::{GeneratedFile, HostFiles, leak_path};
-use crate::catalog::{CATALOG, project_name};
+use super::{GeneratedFile, HostFiles, leak_path, neutron};
+use crate::catalog::{CATALOG, ETCD_PORT, VOLUME_UNIT, project_name};
 use crate::placement::ServiceTier;
+use crate::site::INTERNAL_VIP;
 use crate::spec::{Distribution, QueueType, Role, Service};
 
 /// The RabbitMQ user of all services.
 const RABBITMQ_USER: &str = "openstack";
 
-/// The options whose URLs contain a password.
-const SECRET_OPTIONS: [&str; 2] = ["connection", "transport_url"];
+const RABBIT_SECTION: &str = "oslo_messaging_rabbit";
+
+/// The options that contain a password or key.
+const SECRET_OPTIONS: [&str; 4] =
+    ["auth_encryption_key", "connection", "metadata_proxy_shared_secret", "transport_url"];
 
 /// The project that a file belongs to, if the file sets an option with a password.
 pub(super) fn reader_group(file: &GeneratedFile) -> Option<&'static str> {
     let (directory, _) = file.path.strip_prefix("/etc/")?.split_once('/')?;
-    let is_project = CATALOG.iter().any(|entry| project_name(entry.service) == Some(directory));
+    let is_project = directory == "masakari"
+        || CATALOG.iter().any(|entry| project_name(entry.service) == Some(directory));
     let mut options = file.text.lines().filter_map(|line| line.split_once('='));
     let has_password = options.any(|(name, _)| SECRET_OPTIONS.contains(&name.trim()));
     (is_project && has_password).then_some(directory)
@@ -24,12 +29,17 @@ pub(super) fn reader_group(file: &GeneratedFile) -> Option<&'static str> {
 
 /// Options by section, in the order in which they were set.
 #[derive(Default)]
-struct ConfigSnippet {
+pub(super) struct ConfigSnippet {
     sections: Vec<(&'static str, String)>,
 }
 
 impl ConfigSnippet {
-    fn set(&mut self, section: &'static str, name: &str, value: impl std::fmt::Display) {
+    /// Sets an option with `$` escaped, which oslo.config would read as a reference to another option.
+    pub(super) fn set_literal(&mut self, section: &'static str, name: &str, value: &str) {
+        self.set(section, name, value.replace('$', "$$"));
+    }
+
+    pub(super) fn set(&mut self, section: &'static str, name: &str, value: impl std::fmt::Display) {
         let line = format!("{name} = {value}\n");
         match self.sections.iter_mut().find(|(known, _)| *known == section) {
             Some((_, lines)) => *lines += &line,
@@ -52,8 +62,9 @@ pub(super) fn add_openstack_config(files: &mut HostFiles<'_>) {
             site.units.iter().filter(|unit| jobs.contains(&unit.job) && files.runs(unit.job));
         units.filter_map(|unit| project_name(unit.service?)).collect()
     };
-    let (servers, mut agents) =
+    let (mut servers, mut agents) =
         (on_host(&[ServiceTier::Api, ServiceTier::Volume]), on_host(&[ServiceTier::Network]));
+    servers.extend((site.cloud.has_masakari && files.runs(ServiceTier::Api)).then_some("masakari"));
     if files.host.role == Role::Compute {
         // All clients of a RabbitMQ cluster must agree on the queue type.
         let services = [Service::Nova, Service::Neutron].into_iter();
@@ -90,8 +101,34 @@ fn project_snippet(files: &HostFiles<'_>, project: &str, is_server: bool) -> Con
     }
     if is_server {
         set_database(&mut snippet, files, project);
+        set_shared_state(&mut snippet, files, project);
+    }
+    if project == "neutron" {
+        neutron::set_neutron(&mut snippet, files);
     }
     snippet
+}
+
+/// Sets the keys and locks that the copies of a service share.
+fn set_shared_state(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
+    let site = files.placement.site;
+    if let ("heat", Some(key)) = (project, &site.cloud.keys.heat) {
+        snippet.set_literal("DEFAULT", "auth_encryption_key", key.get_ref());
+    }
+    if let ("nova", Some(key)) = (project, &site.cloud.keys.metadata) {
+        snippet.set("neutron", "service_metadata_proxy", true);
+        snippet.set_literal("neutron", "metadata_proxy_shared_secret", key.get_ref());
+    }
+    if let ("cinder", Some(vip)) = (project, site.vips_named(INTERNAL_VIP).next())
+        && site.cloud.is_volume_active_active
+    {
+        let url = format!(
+            "etcd3+{}://{}:{ETCD_PORT}?api_version=v3",
+            site.settings.internal_scheme(),
+            vip.address
+        );
+        snippet.set("coordination", "backend_url", url);
+    }
 }
 
 fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
@@ -104,16 +141,15 @@ fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
         ],
         "cinder" => &[("DEFAULT", "osapi_volume_listen")],
         "manila" => &[("DEFAULT", "osapi_share_listen")],
-        "heat" => &[("heat_api", "bind_host")],
+        "heat" => &[("heat_api", "bind_host"), ("heat_api_cfn", "bind_host")],
+        "masakari" => &[("DEFAULT", "masakari_api_listen")],
         _ => &[],
     };
     listeners.iter().for_each(|(section, name)| snippet.set(section, name, files.host.address));
     if !files.placement.site.settings.certificates.is_empty() {
         snippet.set("oslo_middleware", "enable_proxy_headers_parsing", true);
     }
-    let hosts = files.placement.hosts(ServiceTier::Api);
-    let caches: Vec<String> = hosts.iter().map(|host| format!("{}:11211", host.address)).collect();
-    let caches = caches.join(",");
+    let caches = files.cache_servers().join(",");
     // Keep the timeout short: each connection waits for it once before skipping a dead memcached server.
     if ["keystone", "nova", "heat"].contains(&project) {
         snippet.set("cache", "enabled", true);
@@ -140,8 +176,16 @@ fn set_messaging(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &s
         snippet.set("DEFAULT", "transport_url", format!("rabbit://{}/", brokers.join(",")));
     }
     if settings.queue_type == QueueType::Quorum {
-        snippet.set("oslo_messaging_rabbit", "rabbit_quorum_queue", true);
+        snippet.set(RABBIT_SECTION, "rabbit_quorum_queue", true);
     }
+    if files.placement.site.cloud.replicates_all_queues {
+        snippet.set(RABBIT_SECTION, "rabbit_transient_quorum_queue", true);
+    }
+    // Heartbeats detect the losses that fencing does not report, such as a host of another cluster.
+    snippet.set(RABBIT_SECTION, "heartbeat_timeout_threshold", 20);
+    // With the default of 1 s, a consumer's poll can time out before it tries the next broker.
+    snippet.set(RABBIT_SECTION, "kombu_reconnect_delay", 0.1);
+    snippet.set(RABBIT_SECTION, "rabbit_interval_max", 5);
 }
 
 fn set_database(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
@@ -155,10 +199,10 @@ fn set_database(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &st
         site.settings.database_password(project).zip(site.database_vips().first().copied());
     for (section, name) in databases {
         if let Some((password, vip)) = account {
-            // Escape `$`, which oslo.config would read as a reference to another option.
-            let (password, address) = (password.replace('$', "$$"), vip.address);
-            let url = format!("mysql+pymysql://{project}:{password}@{address}/{name}");
-            snippet.set(section, "connection", url);
+            // Nova's cells need a standard URL, whereas the migrations of some other projects fail on '%'.
+            let password = if project == "nova" { &percent_encoded(password) } else { password };
+            let url = format!("mysql+pymysql://{project}:{password}@{}/{name}", vip.address);
+            snippet.set_literal(section, "connection", &url);
         }
         // Retry indefinitely, so that a service that starts before the database waits for it.
         snippet.set(section, "max_retries", -1);
@@ -175,7 +219,9 @@ fn add_shared_host_names(files: &mut HostFiles<'_>) {
     for unit in site.units.iter().filter(|unit| unit.job == ServiceTier::Volume) {
         let Some(project) = unit.service.and_then(project_name) else { continue };
         let host = if project == "cinder" { &site.settings.volume_host } else { &site.name };
-        let mut text = format!("[DEFAULT]\nhost = {host}\n");
+        let is_clustered = unit.name == VOLUME_UNIT && site.cloud.is_volume_active_active;
+        let mut text =
+            format!("[DEFAULT]\n{} = {host}\n", if is_clustered { "cluster" } else { "host" });
         for backend in site.settings.volume_backends.iter().filter(|_| unit.name == "cinder-volume")
         {
             text += &format!("\n[{backend}]\nbackend_host = {host}\n");

@@ -3,6 +3,7 @@
 use super::HostFiles;
 use crate::placement::ServiceTier;
 use crate::spec::AgentProvider;
+use crate::spec::release::RabbitMqRelease;
 
 pub(super) fn add_rabbitmq_config(files: &mut HostFiles<'_>) {
     let (placement, address) = (files.placement, files.host.address);
@@ -13,6 +14,11 @@ pub(super) fn add_rabbitmq_config(files: &mut HostFiles<'_>) {
     let binds_erlang = placement.site.settings.distribution.is_some();
     if binds_erlang {
         text += &format!("distribution.listener.interface = {address}\n");
+    }
+    // RabbitMQ 4.3 denies unreplicated reply and fanout queues by default. Most of RabbitMQ 3 rejects this key.
+    let cloud = &placement.site.cloud;
+    if cloud.rabbitmq_release == RabbitMqRelease::Four && !cloud.replicates_all_queues {
+        text += "deprecated_features.permit.transient_nonexcl_queues = true\n";
     }
     // Peer discovery is needed only without Rota's agent, which forms the RabbitMQ cluster itself.
     if placement.site.agents == AgentProvider::Upstream {

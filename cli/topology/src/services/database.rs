@@ -71,10 +71,12 @@ fn add_galera(builder: &mut CommandBuilder<'_>) {
         .with_param("address_map", &addresses.join(";"))
         .with_param("available_when_donor", donor)
         .with_args(&format!(
-            "op monitor interval=10s meta {FAILURE_TIMEOUT_META} clone interleave=true"
+            "drain=10 op stop timeout=60s op monitor interval=10s timeout=120s meta {FAILURE_TIMEOUT_META} clone interleave=true"
         ));
     builder.commands.push(health);
     builder.place_resource("galera-health-clone", ServiceTier::Database);
+    // The responder's stop drains the server's sessions.
+    builder.push_command("constraint order stop galera-health-clone then demote galera-clone kind=Optional symmetrical=false");
 }
 
 fn add_replication(builder: &mut CommandBuilder<'_>) {

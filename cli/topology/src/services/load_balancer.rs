@@ -3,7 +3,7 @@
 use super::{CommandBuilder, FAILURE_TIMEOUT_META};
 use crate::files::{config_revision, frontend_ports};
 use crate::placement::ServiceTier;
-use crate::site::{DATABASE_VIP, Vip};
+use crate::site::{DATABASE_VIP, INTERNAL_VIP, Vip};
 use crate::spec::DatabaseKind;
 
 /// Adds the HAProxy clone and the virtual IPs that it listens on.
@@ -45,6 +45,22 @@ pub(super) fn add_haproxy_and_vips(builder: &mut CommandBuilder<'_>) {
             ));
         }
     }
+    if builder.uses_rota_agents() {
+        add_drain_order(builder, &vips);
+    }
+}
+
+/// Drains public VIPs first, because their requests use the internal ones, and those use the database's.
+fn add_drain_order(builder: &mut CommandBuilder<'_>, vips: &[&Vip]) {
+    let depth = |vip: &Vip| [INTERNAL_VIP, DATABASE_VIP].iter().position(|name| *name == vip.name);
+    for first in vips {
+        for then in vips.iter().filter(|then| depth(first) < depth(then)) {
+            builder.push_command(&format!(
+                "constraint order stop {} then stop {} kind=Optional symmetrical=false",
+                first.id, then.id
+            ));
+        }
+    }
 }
 
 /// The command that creates a VIP. Stickiness prevents failback, because each move is an outage.
@@ -64,16 +80,15 @@ pub(super) fn vip_create_command(builder: &CommandBuilder<'_>, vip: &Vip) -> Str
     )
 }
 
-/// The parameters that let API requests finish before a VIP moves. Database connections are pooled and
-/// never close, so they are not drained.
+/// The parameters that let API requests and database transactions finish before a VIP moves.
 fn drain_params(builder: &CommandBuilder<'_>, vip: &Vip) -> String {
+    let site = builder.placement.site;
     let ports: Vec<String> = frontend_ports(builder.placement).iter().map(u16::to_string).collect();
-    if !builder.uses_rota_agents() || vip.name == DATABASE_VIP || ports.is_empty() {
+    let has_pools =
+        site.database.kind == DatabaseKind::Galera && site.database_vips().contains(&vip);
+    if !builder.uses_rota_agents() || vip.name == DATABASE_VIP && !has_pools || ports.is_empty() {
         return String::new();
     }
-    format!(
-        " drain={} drain_ports={}",
-        builder.placement.site.settings.vip_drain.0,
-        ports.join(",")
-    )
+    let pools = if has_pools { " drain_pool_ports=3306" } else { "" };
+    format!(" drain={} drain_ports={}{pools}", site.settings.vip_drain.0, ports.join(","))
 }

@@ -1,5 +1,7 @@
 //! A cluster's commands: fencing first, then the services in start order.
 
+mod compute;
+mod connection_guard;
 mod database;
 mod fencing;
 mod load_balancer;
@@ -40,6 +42,7 @@ pub fn commands(placement: &Placement<'_>, cluster: &ClusterLayout<'_>) -> Vec<C
         ));
     }
     fencing::add_fence_devices(&mut builder);
+    connection_guard::add_connection_guard(&mut builder);
     for tier in &cluster.jobs {
         match tier {
             ServiceTier::Balancer => load_balancer::add_haproxy_and_vips(&mut builder),
@@ -51,6 +54,7 @@ pub fn commands(placement: &Placement<'_>, cluster: &ClusterLayout<'_>) -> Vec<C
     }
     openstack::add_openstack_services(&mut builder);
     order::add_order_constraints(&mut builder);
+    compute::add_compute_services(&mut builder);
     let tag = Command::new(&format!("tag create {TAG} {}", builder.resource_ids.join(" ")));
     builder.commands.push(tag);
     if !builder.openstack_ids.is_empty() {

@@ -1,7 +1,9 @@
 //! RabbitMQ, memcached and OpenStack itself.
 
+use super::connection_guard::GUARD_CLONE;
 use super::order::StartStage;
 use super::{CommandBuilder, FAILURE_TIMEOUT_META};
+use crate::catalog::{ETCD_UNIT, VOLUME_UNIT};
 use crate::placement::ServiceTier;
 use crate::site::ServiceUnit;
 use crate::spec::{Seconds, Service, Timeouts};
@@ -41,13 +43,17 @@ pub(super) fn add_openstack_services(builder: &mut CommandBuilder<'_>) {
         .filter(|unit| builder.cluster.jobs.contains(&unit.job))
         .collect();
     for unit in &units {
-        let is_keystone = unit.service == Some(Service::Keystone);
-        let stage = if is_keystone { StartStage::Identity } else { StartStage::OtherServices };
+        let is_active_active = builder.placement.site.cloud.is_volume_active_active;
+        let is_dependency =
+            unit.service == Some(Service::Keystone) || is_active_active && unit.name == ETCD_UNIT;
+        let stage = if is_dependency { StartStage::Identity } else { StartStage::OtherServices };
         // One web server may host several APIs.
         let sharing: Vec<&ServiceUnit> =
             units.iter().copied().filter(|other| other.systemd == unit.systemd).collect();
         let id = match unit.job {
-            ServiceTier::Volume => add_singleton(builder, unit),
+            ServiceTier::Volume if !(is_active_active && unit.name == VOLUME_UNIT) => {
+                add_singleton(builder, unit)
+            }
             _ if sharing[0].name == unit.name => add_clone(builder, &sharing, stage),
             _ => continue,
         };
@@ -61,20 +67,47 @@ fn add_clone(
     services: &[&ServiceUnit],
     stage: StartStage,
 ) -> String {
+    let clone = create_clone(builder, &services[0].systemd, services);
+    builder.place_resource(&clone, services[0].job);
+    builder.start_stages.push((stage, clone.clone()));
+    clone
+}
+
+/// Creates a clone without constraints, and returns its ID.
+pub(super) fn create_clone(
+    builder: &mut CommandBuilder<'_>,
+    id: &str,
+    services: &[&ServiceUnit],
+) -> String {
     let longest = |timeout: fn(&Timeouts) -> Option<Seconds>, default| {
         let timeouts = services.iter().map(|unit| timeout(&unit.timeouts).map_or(default, |s| s.0));
         timeouts.max().unwrap_or(default)
     };
     let (start, monitor) = (longest(|t| t.start, 100), longest(|t| t.monitor, 30));
-    let (stop, unit) = (longest(|t| t.stop, 100), &services[0].systemd);
+    let (stop, unit) = (
+        longest(|t| t.stop, if services[0].job == ServiceTier::Volume { 200 } else { 100 }),
+        &services[0].systemd,
+    );
     builder.push_command(&format!(
-        "resource create {unit} systemd:{unit} op start timeout={start}s op stop timeout={stop}s op \
+        "resource create {id} systemd:{unit} op start timeout={start}s op stop timeout={stop}s op \
          monitor interval=10s timeout={monitor}s meta {FAILURE_TIMEOUT_META} clone interleave=true"
     ));
-    let clone = format!("{unit}-clone");
-    builder.place_resource(&clone, services[0].job);
-    builder.start_stages.push((stage, clone.clone()));
-    clone
+    format!("{id}-clone")
+}
+
+/// Creates a resource that runs on one host of `tier`. It leaves a host where it keeps failing, and one whose link is
+/// down, which stops that host's connection guard.
+pub(super) fn create_singleton(
+    builder: &mut CommandBuilder<'_>,
+    id: &str,
+    agent: &str,
+    tier: ServiceTier,
+) {
+    builder.push_command(&format!(
+        "resource create {id} {agent} meta resource-stickiness=1000 migration-threshold=3 {FAILURE_TIMEOUT_META}"
+    ));
+    builder.place_resource(id, tier);
+    builder.push_command(&format!("constraint colocation add {id} with {GUARD_CLONE} score=2000"));
 }
 
 /// Adds a single-instance resource, because two instances would work on the same volumes. Returns its ID.
@@ -97,10 +130,7 @@ fn add_singleton(builder: &mut CommandBuilder<'_>, unit: &ServiceUnit) -> String
         )
     };
     let id = &unit.name;
-    builder.push_command(&format!(
-        "resource create {id} {agent} meta resource-stickiness=1000 {FAILURE_TIMEOUT_META}"
-    ));
-    builder.place_resource(id, ServiceTier::Volume);
+    create_singleton(builder, id, &agent, ServiceTier::Volume);
     builder.start_stages.push((StartStage::OtherServices, id.clone()));
     id.clone()
 }

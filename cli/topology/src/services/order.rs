@@ -9,7 +9,7 @@ pub(super) enum StartStage {
     PromotedDatabase,
     /// A database without roles, and memcached.
     Infrastructure,
-    /// Keystone, which all other services use for authentication.
+    /// Keystone, which all other services use for authentication, and the lock service.
     Identity,
     /// The remaining services, which start after Keystone.
     OtherServices,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use toml::Spanned;
 
-use super::{DATABASE_VIP, check_name, check_path, expand_list};
+use super::{DATABASE_VIP, INTERNAL_VIP, check_name, check_path, expand_list};
 use crate::catalog::project_name;
 use crate::error::SpannedError;
 use crate::spec::{
@@ -69,6 +69,11 @@ impl Settings {
         self.distribution.unwrap_or_default()
     }
 
+    /// The URL scheme of the APIs on the internal virtual IP.
+    pub fn internal_scheme(&self) -> &'static str {
+        if self.certificates.contains_key(INTERNAL_VIP) { "https" } else { "http" }
+    }
+
     /// The password of a project's database account.
     pub fn database_password(&self, project: &str) -> Option<&str> {
         self.passwords.get(project).or_else(|| self.passwords.get(DATABASE_VIP)).map(String::as_str)
@@ -113,6 +118,8 @@ fn certificates(spec: &SpecDocument) -> Result<BTreeMap<String, String>, Spanned
 fn passwords(spec: &SpecDocument) -> Result<BTreeMap<String, String>, SpannedError> {
     let mut known = vec![DATABASE_VIP, RABBITMQ_PASSWORD_KEY];
     known.extend(spec.openstack.iter().filter_map(|service| project_name(*service)));
+    known.extend(spec.masakari.as_ref().map(|_| "masakari"));
+    known.extend(spec.keys.horizon.as_ref().map(|_| "horizon"));
     let password = |(account, password): (&String, &SpannedString)| {
         if !known.contains(&account.as_str()) {
             let problem = format!("'{account}' in [passwords] is not an account");

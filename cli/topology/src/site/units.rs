@@ -3,20 +3,29 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::{check_name, check_path};
+use super::{check_name, check_path, optional_units};
 use crate::catalog::{self, CATALOG, CatalogEntry, INFRASTRUCTURE_UNITS, METADATA_API_UNIT};
 use crate::error::SpannedError;
 use crate::placement::ServiceTier;
 use crate::spec::{
-    NeutronBackend, Role, Seconds, Service, ServiceSettings, SpannedString, SpecDocument, Timeouts,
+    Distribution, Role, Seconds, Service, ServiceSettings, SpannedString, SpecDocument, Timeouts,
 };
 
 /// The ports of the infrastructure, which HAProxy or a service on the same hosts uses.
 const RESERVED_PORTS: [u16; 11] = [0, 1024, 3306, 4369, 4444, 4567, 4568, 5672, 9200, 11211, 25672];
 
 /// The IDs of generated infrastructure resources, which custom services may not use as names.
-const RESERVED_NAMES: [&str; 8] =
-    ["database", "galera", "galera-health", "haproxy", "mariadb", "pdu", "rabbitmq", "topology"];
+const RESERVED_NAMES: [&str; 9] = [
+    "connection-guard",
+    "database",
+    "galera",
+    "galera-health",
+    "haproxy",
+    "mariadb",
+    "pdu",
+    "rabbitmq",
+    "topology",
+];
 
 /// A service that runs as a systemd unit.
 #[derive(Clone, Debug)]
@@ -74,23 +83,40 @@ impl ServiceUnit {
     }
 }
 
-/// Returns the services that the spec selects and, separately, the memcached service.
-pub(super) fn resolve_units(
-    spec: &SpecDocument,
-) -> Result<(Vec<ServiceUnit>, ServiceUnit), SpannedError> {
-    check_unit_names(spec)?;
-    let mut units: Vec<ServiceUnit> =
-        CATALOG.iter().filter_map(|entry| built_in_unit(spec, entry)).collect();
+/// The services that a spec selects. See the fields of [`super::Site`].
+pub(super) struct SelectedUnits {
+    pub units: Vec<ServiceUnit>,
+    pub memcached: ServiceUnit,
+    pub compute_units: Vec<ServiceUnit>,
+    pub object_proxy: Option<ServiceUnit>,
+}
+
+pub(super) fn resolve_units(spec: &SpecDocument) -> Result<SelectedUnits, SpannedError> {
+    let (optional, mut compute_units) =
+        (optional_units::control_units(spec), optional_units::compute_units(spec));
+    let object_proxy = optional_units::object_proxy_unit(spec);
+    let names =
+        optional.iter().chain(&compute_units).chain(&object_proxy).map(|unit| unit.name.as_str());
+    check_unit_names(spec, &names.collect::<Vec<_>>())?;
+    let is_kept = |unit: &ServiceUnit| !unit.systemd.is_empty();
+    compute_units.retain(is_kept);
+    let built_in = CATALOG.iter().filter_map(|entry| built_in_unit(spec, entry));
+    let mut units: Vec<ServiceUnit> = built_in.chain(optional).filter(is_kept).collect();
     let mut cache = default_unit(spec, "memcached", ServiceTier::Api);
     for (name, settings) in &spec.services {
-        let known = units.iter_mut().chain([&mut cache]).find(|unit| unit.name == *name.get_ref());
-        match known {
-            Some(_) if settings.role.is_some() => {
-                let problem = format!("the role of the built-in service '{name}' is fixed");
-                return Err(SpannedError::new(name.span(), problem, "remove 'role'"));
-            }
-            Some(unit) => apply_settings(unit, name, settings)?,
-            None => units.push(custom_unit(spec, name, settings)?),
+        let all = units.iter_mut().chain([&mut cache]).chain(&mut compute_units);
+        let known: Vec<&mut ServiceUnit> =
+            all.filter(|unit| unit.name == *name.get_ref()).collect();
+        if known.is_empty() {
+            units.push(custom_unit(spec, name, settings)?);
+        } else if settings.role.is_some() {
+            let problem = format!("the role of the built-in service '{name}' is fixed");
+            return Err(SpannedError::new(name.span(), problem, "remove 'role'"));
+        } else if settings.port.is_some() {
+            let problem = format!("'{name}' is built in, so its port is fixed");
+            return Err(SpannedError::new(name.span(), problem, "remove 'port'"));
+        } else {
+            known.into_iter().try_for_each(|unit| apply_settings(unit, name, settings))?;
         }
     }
     let span = |unit: &ServiceUnit| {
@@ -100,12 +126,21 @@ pub(super) fn resolve_units(
             toml::Spanned::span,
         )
     };
-    units.iter().chain([&cache]).try_for_each(|unit| check_timeouts(unit, span(unit)))?;
+    units
+        .iter()
+        .chain([&cache])
+        .chain(&compute_units)
+        .try_for_each(|unit| check_timeouts(unit, span(unit)))?;
     check_ports(spec, &units, span)?;
-    Ok((units, cache))
+    Ok(SelectedUnits {
+        units,
+        memcached: cache,
+        compute_units,
+        object_proxy: object_proxy.filter(is_kept),
+    })
 }
 
-fn check_unit_names(spec: &SpecDocument) -> Result<(), SpannedError> {
+fn check_unit_names(spec: &SpecDocument, optional: &[&str]) -> Result<(), SpannedError> {
     if let Some(neutron) = &spec.neutron
         && !spec.openstack.contains(&Service::Neutron)
     {
@@ -115,7 +150,10 @@ fn check_unit_names(spec: &SpecDocument) -> Result<(), SpannedError> {
     }
     for (name, unit) in &spec.units {
         let is_additional = spec.services.keys().any(|service| service.get_ref() == name);
-        if !is_additional && !catalog::service_names().any(|known| known == name) {
+        if !is_additional
+            && !optional.contains(&name.as_str())
+            && !catalog::service_names().any(|known| known == name)
+        {
             let known = catalog::service_names().collect::<Vec<_>>().join(", ");
             let remedy = format!("define the service in [services.{name}], or use one of {known}");
             return Err(SpannedError::new(
@@ -126,7 +164,10 @@ fn check_unit_names(spec: &SpecDocument) -> Result<(), SpannedError> {
         }
         if !unit.get_ref().is_empty() {
             check_name(unit, unit.get_ref())?;
-        } else if is_additional || INFRASTRUCTURE_UNITS.contains(&name.as_str()) {
+        } else if is_additional
+            || name == catalog::ETCD_UNIT
+            || INFRASTRUCTURE_UNITS.contains(&name.as_str())
+        {
             let problem = format!("'{name}' cannot be omitted");
             return Err(SpannedError::new(
                 unit.span(),
@@ -138,7 +179,7 @@ fn check_unit_names(spec: &SpecDocument) -> Result<(), SpannedError> {
     Ok(())
 }
 
-fn default_unit(spec: &SpecDocument, name: &str, tier: ServiceTier) -> ServiceUnit {
+pub(super) fn default_unit(spec: &SpecDocument, name: &str, tier: ServiceTier) -> ServiceUnit {
     let systemd = spec.units.get(name).map_or(name, |unit| unit.get_ref()).to_owned();
     ServiceUnit {
         name: name.to_owned(),
@@ -154,16 +195,15 @@ fn built_in_unit(spec: &SpecDocument, entry: &CatalogEntry) -> Option<ServiceUni
     if !spec.openstack.contains(&entry.service) {
         return None;
     }
-    let is_ovn = spec.neutron.as_ref().is_some_and(|n| *n.backend.get_ref() == NeutronBackend::Ovn);
     let systemd = match spec.units.get(entry.name) {
         Some(unit) => Some(unit.get_ref().clone()).filter(|unit| !unit.is_empty())?,
-        None if is_ovn && entry.job == ServiceTier::Network => return None,
-        None => entry.systemd_unit(spec.distribution.unwrap_or_default())?,
+        None if !spec.has_network_agents() && entry.job == ServiceTier::Network => return None,
+        None => entry.unit_in_release(spec.distribution.unwrap_or_default(), spec.release)?,
     };
     let port = entry.port.map(|number| Port {
         number,
         is_public: entry.name != METADATA_API_UNIT,
-        check: entry.health_check_path(spec.distribution).map(str::to_owned),
+        check: health_check_path(spec, entry).map(str::to_owned),
         haproxy: Vec::new(),
     });
     Some(ServiceUnit {
@@ -172,6 +212,15 @@ fn built_in_unit(spec: &SpecDocument, entry: &CatalogEntry) -> Option<ServiceUni
         port,
         ..default_unit(spec, entry.name, entry.job)
     })
+}
+
+fn health_check_path(spec: &SpecDocument, entry: &CatalogEntry) -> Option<&'static str> {
+    match (entry.name, spec.distribution.filter(|_| spec.release.is_some())) {
+        (catalog::DASHBOARD_UNIT, Some(Distribution::Rhel)) => Some("/dashboard/auth/login/"),
+        (catalog::DASHBOARD_UNIT, Some(_)) => Some("/horizon/auth/login/"),
+        ("nova-novncproxy", Some(_)) => Some("/vnc.html"),
+        _ => entry.health_check_path(spec.distribution),
+    }
 }
 
 fn custom_unit(
@@ -234,9 +283,6 @@ fn apply_settings(
         vip_drain: None,
     };
     if let Some(number) = &settings.port {
-        if catalog::service_names().any(|known| known == unit.name) {
-            return refuse("is built in, so its port is fixed", "remove 'port'");
-        }
         let number = *number.get_ref();
         unit.port = Some(Port { number, is_public: true, check: None, haproxy: Vec::new() });
     }

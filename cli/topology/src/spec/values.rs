@@ -9,7 +9,7 @@ use super::SpannedString;
 
 /// Why a value in the topology spec is invalid.
 #[derive(Debug, thiserror::Error)]
-enum ValueError {
+pub(super) enum ValueError {
     #[error("expected a string or a number, found {0}")]
     NotScalar(&'static str),
     #[error("the value contains a line break or control character")]
@@ -55,7 +55,7 @@ impl TryFrom<Value> for Seconds {
 /// One line of text, a number or a boolean.
 #[derive(Deserialize)]
 #[serde(try_from = "Value")]
-struct Scalar(String);
+pub(super) struct Scalar(pub String);
 
 impl TryFrom<Value> for Scalar {
     type Error = ValueError;

@@ -1,0 +1,27 @@
+//! The clone that closes the connections of fenced hosts.
+
+use std::collections::BTreeSet;
+
+use super::{CommandBuilder, FAILURE_TIMEOUT_META};
+use crate::command::Command;
+
+pub(super) const GUARD_CLONE: &str = "connection-guard-clone";
+
+/// MariaDB and its health check, RabbitMQ and memcached. Galera's replication is left to its own membership protocol.
+const INFRASTRUCTURE_PORTS: [u16; 6] = [3306, 4369, 5672, 9200, 11211, 25672];
+
+/// Adds the guard on all members and remote nodes.
+pub(super) fn add_connection_guard(builder: &mut CommandBuilder<'_>) {
+    let remotes = builder.placement.remote_nodes(builder.cluster);
+    let hosts = builder.cluster.members.iter().chain(&remotes);
+    let addresses: Vec<String> =
+        hosts.map(|host| format!("{}:{}", host.name, host.address)).collect();
+    let apis = builder.placement.services().filter_map(|unit| Some(unit.port.as_ref()?.number));
+    let ports: BTreeSet<u16> = apis.chain(INFRASTRUCTURE_PORTS).collect();
+    let create = Command::new("resource create connection-guard ocf:rota:connection-guard")
+        .with_param("address_map", &addresses.join(";"))
+        .with_param("ports", &ports.iter().map(u16::to_string).collect::<Vec<_>>().join(","))
+        .with_args(&format!("meta {FAILURE_TIMEOUT_META} clone notify=true"));
+    builder.commands.push(create);
+    builder.resource_ids.push(GUARD_CLONE.to_owned());
+}

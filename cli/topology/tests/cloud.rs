@@ -1,0 +1,157 @@
+//! Releases, tenant networks, compute hosts, volumes and the other services of a whole cloud.
+
+use rota_oslo_config::Config;
+use rota_topology::{DeploymentPlan, Migration, Topology, example, generate, migrations};
+
+use crate::settings::{commands, file, plan};
+use crate::spec::haproxy_errors;
+
+const NOVA: &str = "/etc/nova/nova.conf.d/60-rota.conf";
+const NEUTRON: &str = "/etc/neutron/neutron.conf.d/60-rota.conf";
+const COMPUTES: (&str, &str) = (
+    "[hosts]\n",
+    "[hosts]\ncompute = { names = 'cmp1', addresses = '10.3.1.71', bmcs = '10.3.9.71' }\n",
+);
+
+fn options(plan: &DeploymentPlan, host: &str, path: &str) -> Config {
+    Config::parse([&*plan
+        .files
+        .iter()
+        .find(|file| file.host == host && file.path == path)
+        .unwrap()
+        .text])
+}
+
+#[test]
+fn queues_follow_the_releases() {
+    let zed = plan(&[], "");
+    for (releases, is_replicated, permits_transient) in [
+        ("\"2023.2\"", false, false),
+        ("\"Zed\"\nrabbitmq-release = \"4.3\"", false, true),
+        ("2024.1\nrabbitmq-release = 4", true, false),
+    ] {
+        let plan = plan(&[("\"zed\"", releases)], "");
+        let nova = file(&plan, NOVA);
+        assert_eq!(nova.text.contains("rabbit_transient_quorum_queue = true"), is_replicated);
+        assert_eq!(
+            migrations(&file(&zed, NOVA).text, nova) == [Migration::QueueType],
+            is_replicated
+        );
+        assert_eq!(
+            file(&plan, "/etc/rabbitmq/rabbitmq.conf").text.contains("transient_nonexcl"),
+            permits_transient
+        );
+    }
+}
+
+#[test]
+fn neutrons_units_follow_the_release() {
+    for (distribution, release, expected) in [
+        ("debian", "zed", "api rpc-server"),
+        ("debian", "2025.1", "api rpc-server periodic-workers ovn-maintenance-worker"),
+        ("ubuntu", "2025.1", "server"),
+        ("rhel", "2026.2", "rpc-server periodic-workers ovn-maintenance-worker"),
+    ] {
+        let text = commands(&plan(
+            &[("debian", distribution), ("zed", release)],
+            "[neutron]\nbackend = 'ovn'",
+        ));
+        let units: Vec<&str> =
+            text.split(' ').filter_map(|word| word.strip_prefix("systemd:neutron-")).collect();
+        assert_eq!(units.join(" "), expected);
+    }
+}
+
+#[test]
+fn a_spec_without_a_release_keeps_its_routers_and_custom_services() {
+    let custom = "[services.heat-api-cfn]\nrole = 'control'\nport = 8000\n[services.masakari-api]\nrole = 'control'";
+    let plan = plan(&[("release =", "#")], custom);
+    assert_eq!(options(&plan, "ctl1", NEUTRON).get("DEFAULT", "l3_ha"), None);
+    assert!(plan.files.iter().all(|file| !file.path.contains("masakari")));
+}
+
+#[test]
+fn dvr_runs_routers_on_the_compute_hosts() {
+    let plan = plan(
+        &[COMPUTES],
+        "[tenant-networks]\ndvr = true\n[compute]\nremote = true\nmanaged = true",
+    );
+    for (host, mode) in [("ctl1", "dvr_snat"), ("cmp1", "dvr")] {
+        let neutron = options(&plan, host, NEUTRON);
+        assert_eq!(neutron.get("DEFAULT", "agent_mode"), Some(mode));
+        assert_eq!(neutron.get("DEFAULT", "nova_metadata_host"), Some("10.3.1.100"));
+    }
+    assert!(commands(&plan).contains("create compute-neutron-l3-agent systemd:neutron-l3-agent "));
+}
+
+#[test]
+fn only_the_chosen_roles_stay_off_with_either_device() {
+    let spec = example(Topology::Mixed)
+        .replace("[71-79]\"", "[71-79]\", bmcs = '10.0.1.[71-79]', outlets = '[11-19]'");
+    let spec = spec + "[compute]\nremote = true\n[masakari]\n[fencing]\nnetwork = 'off'";
+    let text = commands(&generate(Topology::Mixed, &spec).unwrap());
+    let stays_off = |id| {
+        let create =
+            text.lines().find(|line| line.starts_with(&format!("rota stonith create {id} ")));
+        create.unwrap().contains("pcmk_reboot_action=off")
+    };
+    assert_eq!(
+        ["bmc-ctl1", "pdu", "bmc-net1", "bmc-cmp9", "pdu-off"].map(stays_off),
+        [false, false, true, true, true]
+    );
+    assert!(text.contains("level add 2 cmp9 pdu-off\n") && text.contains("level add 2 ctl1 pdu\n"));
+}
+
+#[test]
+fn active_active_volumes_have_a_cluster_and_locks() {
+    let path = "/etc/cinder/cinder-volume.conf.d/60-rota.conf";
+    let (before, after) = (plan(&[], ""), plan(&[], "[volumes]\nmode = 'active-active'\n[swift]"));
+    let volume = options(&after, "ctl2", path);
+    assert_eq!(["cluster", "host"].map(|name| volume.get("DEFAULT", name)), [Some("cloud"), None]);
+    assert!(
+        file(&after, "/etc/cinder/cinder.conf.d/60-rota.conf")
+            .text
+            .contains("etcd3+http://10.3.1.100:2379")
+    );
+    assert_eq!(migrations(&file(&before, path).text, file(&after, path)), [Migration::VolumeHost]);
+    let haproxy = file(&after, "/etc/haproxy/haproxy.cfg");
+    assert!(haproxy.text.contains("10.3.2.100:8080") && !haproxy.text.contains("10.3.2.100:2379"));
+    assert_eq!(haproxy_errors(haproxy), None);
+}
+
+#[test]
+fn novas_password_is_valid_in_a_cell_url() {
+    let nova = options(&plan(&[], "nova = 'a/$#?{b}'"), "ctl1", NOVA);
+    assert_eq!(
+        nova.get("database", "connection"),
+        Some("mysql+pymysql://nova:a%2F%24%23%3F%7Bb%7D@10.3.1.100/nova")
+    );
+}
+
+#[test]
+fn settings_that_cannot_work_are_refused() {
+    for (old, new, expected) in [
+        ("zed", "yoga", "not a supported OpenStack release"),
+        ("[queue]", "[masakari]\n[queue]", "[masakari] needs"),
+        ("[queue]", "[compute]\nmanaged = true\n[queue]", "'managed' needs"),
+        ("[queue]", "[fencing]\ncompute = 'off'\n[queue]", "fences no compute hosts"),
+        ("[queue]", "[tenant-networks]\ndhcp-agents = 0\n[queue]", "is 0"),
+        ("[queue]", "[tenant-networks]\n[neutron]\nbackend = 'ovn'\n[queue]", "Open vSwitch"),
+        (
+            "[queue]",
+            "[volumes]\nmode = 'active-active'\n[units]\netcd = false\n[queue]",
+            "cannot be omitted",
+        ),
+        (
+            "[queue]",
+            "[volumes]\nmode = 'active-active'\n[cinder]\nbackends = 'a'\n[queue]",
+            "one name",
+        ),
+        ("horizon = ", "heat = ", "32 characters"),
+        ("horizon = \"", "horizon = \"\\n", "printable ASCII"),
+    ] {
+        let error = generate(Topology::Collapsed, &example(Topology::Collapsed).replace(old, new))
+            .unwrap_err();
+        assert!(error.wrong.contains(expected) && error.line > 1, "{new}: {error}");
+    }
+}
