@@ -44,6 +44,7 @@ services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
 vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
 openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
+whole-cloud       -              servers, routers, Horizon, Ceph volumes and Swift through single failures; RabbitMQ 4
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 verbs             full           every editing verb, kind of element and malformed argument, compared with pcs
 parity            full           lab: operator actions and agent faults do no more harm than on Pacemaker
@@ -340,6 +341,22 @@ suite_openstack() {
     require_packages nova-{api,conductor,scheduler,compute-ironic} placement-api masakari-{api,engine,host-monitor}
     build_release
     run_all "tests/openstack/run "{collapsed,mixed,segregated} tests/openstack/evacuation
+}
+
+suite_whole_cloud() {
+    require_service_packages
+    require_packages mariadb-backup socat keystone glance-api cinder-{api,scheduler} placement-api \
+        nova-{api,conductor,scheduler,compute-ironic} masakari-{api,engine,instance-monitor,process-monitor} \
+        neutron-{api,rpc-server,l3-agent,dhcp-agent,openvswitch-agent} openvswitch-switch keepalived busybox \
+        openstack-dashboard-apache ceph-{mon,mgr,osd,common} swift-{proxy,account,container,object} etcd-server \
+        xfsprogs python3-{memcache,pymemcache,rbd,etcd3gw}
+    require_python "$tools/oslo-messaging" oslo.messaging==18.3.1
+    [ -d "$tools/rabbitmq4" ] ||
+        micromamba create -q -y -p "$tools/rabbitmq4" --override-channels -c conda-forge rabbitmq-server=4 ||
+        skip_suite "micromamba could not install RabbitMQ 4"
+    build_release
+    run_all tests/openstack/whole "tests/openstack/database-kinds "{replication,shared} \
+        "tests/openstack/messaging $tools/rabbitmq4/bin $tools/oslo-messaging/bin/python"
 }
 
 suite_differential() {

@@ -5,6 +5,7 @@ import ssl
 import threading
 import time
 import urllib.request
+import uuid
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import pairwise
@@ -45,6 +46,12 @@ class Api:
     def issue_token(self) -> str:
         return self._authenticate()[0]
 
+    def create_project(self) -> str:
+        return str(self._json(5000, "/v3/projects", {"project": {"name": uuid.uuid4().hex}})["project"]["id"])
+
+    def projects(self) -> set[str]:
+        return {project["id"] for project in self._json(5000, "/v3/projects")["projects"]}
+
     def create_volume(self, name: str) -> str:
         request = {"volume": {"size": 1, "name": name}}
         volume = str(self._json(8776, f"/v3/{self._project}/volumes", request)["volume"]["id"])
@@ -68,6 +75,7 @@ class Api:
 
 @dataclass
 class Result:
+    begun: float
     finished: float
     #: The token or volume ID; None if the request failed.
     value: str | None
@@ -92,18 +100,22 @@ class Load:
             self._stopped.wait(self._interval)
 
     def _send(self) -> None:
+        begun = time.monotonic()
         try:
             value = self._request()
         except Exception as error:
-            self.results.append(Result(time.monotonic(), None, str(error)))
+            self.results.append(Result(begun, time.monotonic(), None, str(error) or repr(error)))
         else:
-            self.results.append(Result(time.monotonic(), value))
+            self.results.append(Result(begun, time.monotonic(), value))
 
     def has_succeeded_since(self, moment: float) -> bool:
         return any(result.value and result.finished > moment for result in self.results)
 
-    def stop(self) -> None:
+    def stop_sending(self) -> None:
         self._stopped.set()
+
+    def stop(self) -> None:
+        self.stop_sending()
         self._sender.join()
         for thread in self._threads:
             thread.join()

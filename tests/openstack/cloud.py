@@ -12,8 +12,13 @@ import site_files
 from hosts import ROOT, Hosts, address, in_parallel, log, wait_until
 from site_files import INTERNAL, PASSWORDS, PUBLIC
 
-WALK_THROUGH = (ROOT / "docs/topologies/install.md").read_text()
-STEPS = dict(re.findall(r"<!-- step: (\S+) -->\n```sh\n(.*?)```", WALK_THROUGH, re.DOTALL))
+
+def documented_steps(page: str) -> dict[str, str]:
+    text = (ROOT / "docs/topologies" / page).read_text()
+    return dict(re.findall(r"<!-- step: (\S+) -->\n```sh\n(.*?)```", text, re.DOTALL))
+
+
+STEPS = documented_steps("install.md")
 
 
 class Cloud:
@@ -48,7 +53,7 @@ class Cloud:
             "SYSTEMCTL_SKIP_SYSV": "1",
         }
         exports = "".join(f"export {key}={shlex.quote(value)}\n" for key, value in variables.items())
-        script = exports + STEPS[name].replace("/root/", f"{self.home}/")
+        script = exports + (STEPS | documented_steps("cloud.md"))[name].replace("/root/", f"{self.home}/")
         in_parallel(lambda host: self.hosts.run(host, script), hosts)
         self.steps_run.add(name)
 
@@ -91,7 +96,6 @@ class Cloud:
 
         in_parallel(prepare_host, hosts)
         self.step("stop", hosts)
-        self.step("threads", hosts)
 
     def check_hosts(self, hosts: list[str]) -> None:
         """The shared image directory is on a local file system, which the check must report, and nothing else."""
@@ -116,6 +120,9 @@ class Cloud:
         self.prepare(self.members)
         self.step("create-keys", control[:1])
         self.step("unpack-keys", [host for host in self.members if host != control[0]])
+        self.start_cluster()
+
+    def start_cluster(self) -> None:
         self.step("install", self.members)
         self.check_hosts(self.members)
         for first, *others in self.clusters:
@@ -180,6 +187,8 @@ class Cloud:
         for host in self.tier("balancer"):
             table = self.hosts.run(host, "socat - /run/haproxy/admin.sock", b"show stat -1 4 -1\n")
             for row in csv.DictReader(table.splitlines()):
+                if row["status"] == "no check":
+                    continue
                 # A server counts as up before its first check.
                 found.append((row["# pxname"], row["status"] if row["check_status"].endswith("OK") else "DOWN"))
         return found

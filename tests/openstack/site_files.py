@@ -23,6 +23,7 @@ def spec(roles: dict[str, list[str]], projects: list[str]) -> str:
     )
     return f"""name = "cloud"
 distribution = "debian"
+release = "zed"
 agents = "rota"
 openstack = {json.dumps(projects)}
 [networks]

@@ -1,0 +1,250 @@
+"""Single failures of the whole cloud. Fenced hosts stay off until the cloud has proved that it works without them."""
+
+import shlex
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import storage
+from hosts import address, in_parallel, log, wait_until
+from scenarios import BROKER
+from site_files import INTERNAL, PASSWORDS
+from tenant import Tenant
+from whole_cloud import WholeCloud
+from whole_files import COMPUTES, CONTROLLERS, STORAGE
+from workload import Workload
+
+
+class Judge:
+    def __init__(self, cloud: WholeCloud) -> None:
+        self.cloud, self.hosts, self.tenant = cloud, cloud.hosts, Tenant(cloud)
+        self.failures: list[str] = []
+        self.prepared: set[str] = set()
+
+    def expect(self, holds: object, what: str) -> None:
+        log(f"  {'ok' if holds else 'FAILED'}: {what}")
+        if not holds:
+            self.failures.append(what)
+
+    def enter_stage(self, services: set[str]) -> None:
+        if "swift" in services - self.prepared:
+            storage.start_swift(self.hosts)
+        self.cloud.run_only(services)
+        preparations = {
+            "glance": self.tenant.create_image,
+            "neutron": self.tenant.create_network,
+            "nova": self.tenant.discover_computes,
+            "routers": self.tenant.create_router,
+            "horizon": self.tenant.log_in,
+            "masakari": self.tenant.create_segment,
+            "swift": self.tenant.store_object,
+        }
+        for service, prepare in preparations.items():
+            if service in services - self.prepared:
+                prepare()
+                self.prepared.add(service)
+
+    def described(self, host: str) -> str:
+        held = [one for one in ("vip-internal", "vip-public", "cinder-volume") if host in self.cloud.locations(one)]
+        held += ["database writer"] * (self.cloud.writer() == host)
+        return f"{host} ({', '.join(held)})" if held else host
+
+    @contextmanager
+    def under_load(self, name: str) -> Iterator[Workload]:
+        log(name)
+        workload = Workload(self.tenant)
+        try:
+            time.sleep(17)
+            yield workload
+            self.cloud.settle()
+            workload.await_successes(1)
+        finally:
+            workload.stop()
+            workload.await_pending()
+            self.expect(not workload.report(), f"{name}: every request outside the failover is carried out")
+
+    @contextmanager
+    def failover(self, workload: Workload) -> Iterator[None]:
+        """Encloses a fault and the recovery from it. The cloud must then work without a repair."""
+        begun = time.monotonic()
+        yield
+        if "routers" in self.cloud.running:
+            wait_until("VRRP has elected a router", self.tenant.router_host, 120, 1)
+        workload.failover = begun, time.monotonic()
+        workload.await_successes(2)
+        self.expect(workload.await_pending(), "no request waits for the repair")
+
+    @contextmanager
+    def powered_off(self, host: str) -> Iterator[None]:
+        with self.under_load(f"power cut of {self.described(host)}") as workload:
+            with self.failover(workload):
+                self.cloud.cut_power(host)
+                stale = f"ss -Htn state established dst {address(host)} '( dport = :5672 or sport = :5672 )'"
+                open_ones = [self.hosts.run(one, stale) for one in self.cloud.members + COMPUTES]
+                self.expect(not any(open_ones), "no survivor has an AMQP connection with the fenced host")
+            yield
+            self.cloud.power_on(host)
+
+    def cut_power(self, host: str) -> None:
+        with self.powered_off(host):
+            log(f"  the cloud works without {host}")
+
+    def power_cuts(self) -> None:
+        for host in CONTROLLERS:
+            self.cut_power(host)
+
+    def kill_database(self) -> None:
+        host = self.cloud.writer()
+        with self.under_load(f"mariadbd killed on {host}, the writer") as workload, self.failover(workload):
+            self.hosts.run(host, "kill -9 $(pidof mariadbd)")
+            wait_until("another server takes the writes", lambda: self.cloud.writer() != host, 120, 1)
+            self.cloud.sql(self.cloud.writer(), "CREATE DATABASE probe; DROP DATABASE probe")
+
+    def kill_broker(self) -> None:
+        host = max(CONTROLLERS, key=lambda one: len(self.hosts.run(one, "ss -Htn sport = :5672").splitlines()))
+        with self.under_load(f"broker killed on {host}, the busiest") as workload, self.failover(workload):
+            self.cloud.leave_out(host)
+            self.hosts.run(host, f"kill -9 $({BROKER})")
+            wait_until("each queue has a leader", lambda: all(one["leader"] for one in self.cloud.quorum_queues()))
+            self.cloud.take_back(host)
+
+    def cut_link(self) -> None:
+        host = self.cloud.location("vip-internal")
+        with self.under_load(f"service link of {self.described(host)} cut") as workload:
+            with self.failover(workload):
+                self.cloud.leave_out(host)
+                self.hosts.run(host, "ip link set ring0 down")
+                self.cloud.await_failover(host)
+            self.hosts.run(host, "ip link set ring0 up")
+            self.cloud.take_back(host)
+
+    def standby_of(self, host: str) -> None:
+        with self.under_load(f"standby and return of {self.described(host)}") as workload:
+            self.cloud.rota(f"node standby {host} --wait=600")
+            workload.await_successes(1)
+            self.cloud.rota(f"node unstandby {host}")
+
+    def standby(self) -> None:
+        for host in CONTROLLERS:
+            self.standby_of(host)
+
+    @contextmanager
+    def undisturbed(self, name: str, seconds: int) -> Iterator[None]:
+        """Holds a database session through HAProxy for `seconds`. It must survive, and nothing may restart or move."""
+
+        def history() -> list[str]:
+            cib = self.cloud.rota("cluster cib").splitlines()
+            return sorted(line for line in cib if 'operation="start"' in line or 'operation="promote"' in line)
+
+        login = f"MYSQL_PWD={shlex.quote(PASSWORDS['DB_PASSWORD'])} mariadb -h{INTERNAL} -ukeystone"
+        before, query = history(), f"{login} -Ne 'SELECT SLEEP({seconds}) + 42' 2>&1 || true"
+        with ThreadPoolExecutor() as pool:
+            session = pool.submit(self.hosts.run, STORAGE, query)
+            time.sleep(2)
+            yield
+            self.expect(session.result().strip() == "42", f"{name}: the database session survives")
+        self.expect(before and before == history(), f"{name}: no resource is restarted or moved")
+
+    def slow_database(self) -> None:
+        pause = "pid=$(pgrep -f 'galera-health [s]erve'); kill -STOP $pid; sleep 25; kill -CONT $pid"
+        with self.under_load("all database health checks paused for 25 s"), self.undisturbed("late checks", 32):
+            in_parallel(lambda host: self.hosts.run(host, pause), CONTROLLERS)
+
+    def overload(self) -> None:
+        burn = "for _ in $(seq $((4 * $(nproc)))); do timeout 300 sh -c 'while :; do :; done' & done; wait"
+        with self.under_load("five minutes of CPU overload"), self.undisturbed("overload", 310):
+            in_parallel(lambda host: self.hosts.run(host, burn), CONTROLLERS)
+
+    def router_power_cut(self) -> None:
+        self.cut_power(self.tenant.router_host())
+
+    def kill_l3_agent(self) -> None:
+        host, main_pid = self.tenant.router_host(), "systemctl show -P MainPID neutron-l3-agent"
+        with self.under_load(f"L3 agent killed on {host}, the router's host") as workload, self.failover(workload):
+            killed = int(self.hosts.run(host, main_pid))
+            self.hosts.run(host, f"kill -9 {killed}")
+            wait_until("the agent is restarted", lambda: int(self.hosts.run(host, main_pid)) not in (0, killed))
+
+    def volume_power_cut(self) -> None:
+        def await_volume(volume: str, size: int) -> None:
+            def is_ready() -> bool:
+                found = self.tenant.call(8776, "/v3/{project}/volumes/" + volume)["volume"]
+                return bool(found["status"] == "available" and found["size"] == size)
+
+            wait_until(f"the volume is available with {size} GiB", is_ready, 180)
+
+        name = self.cloud.volume_mode
+        volumes = [self.tenant.create_volume(name) for _ in range(3)]
+        for volume in volumes:
+            await_volume(volume, 1)
+            storage.write_volume(self.hosts, volume, volume)
+        first = self.tenant.call(8776, "/v3/{project}/volumes/" + volumes[0])["volume"]
+        owner = first["os-vol-host-attr:host"].split("@")[0]
+        with self.powered_off(owner if name == "active-active" else self.cloud.location("cinder-volume")):
+            for volume in volumes:
+                path = "/v3/{project}/volumes/" + volume
+                self.tenant.call(8776, f"{path}/action", {"os-extend": {"new_size": 2}})
+                await_volume(volume, 2)
+                content = storage.read_volume(self.hosts, volume, len(volume))
+                self.expect(content == (2, volume), f"{name}: an earlier volume is extended and has its data")
+                self.tenant.call(8776, path, method="DELETE")
+            wait_until("the volumes are deleted", lambda: not set(volumes) & set(self.tenant.volumes(name)), 180)
+            images = self.hosts.run(STORAGE, "rbd ls")
+            self.expect(all(volume not in images for volume in volumes), f"{name}: Ceph has deleted them")
+
+    def active_active(self) -> None:
+        if self.cloud.volume_mode != "active-active":
+            self.cloud.switch_to_active_active()
+        self.volume_power_cut()
+
+    def swift_power_cut(self) -> None:
+        self.cut_power(self.cloud.location("vip-public"))
+
+    def evacuation(self) -> None:
+        (other, victim), controller = COMPUTES, self.cloud.location("masakari-notifier")
+        # Masakari evacuates only the marked server, and not the hundreds of the other scenarios.
+        server = self.tenant.boot("evacuee", availability_zone=f"nova:{victim}", metadata={"HA_Enabled": "True"})
+
+        def is_active_on(host: str) -> bool:
+            found = self.tenant.server(server)
+            return bool(found["status"] == "ACTIVE" and found["OS-EXT-SRV-ATTR:host"] == host)
+
+        def ports() -> list[tuple[str, str, str]]:
+            found = self.tenant.call(9696, f"/v2.0/ports?device_id={server}")["ports"]
+            return [(one["id"], one["binding:host_id"], one["binding:vif_type"]) for one in found]
+
+        wait_until("the server is built", lambda: is_active_on(victim))
+        ((port, _, _),) = ports()
+        log(f"power cut of {self.described(controller)} with the notifier, then of the compute host {victim}")
+        self.cloud.cut_power(controller)
+        begun = time.monotonic()
+        self.cloud.cut_power(victim)
+        log(f"  fenced after {time.monotonic() - begun:.0f} s")
+        self.expect(is_active_on(victim), "the server is not evacuated before the fencing")
+        wait_until("the server is evacuated", lambda: is_active_on(other), 600, 5)
+        log(f"  ACTIVE on {other} after {time.monotonic() - begun:.0f} s")
+        self.expect(ports() == [(port, other, "ovs")], "its port is bound on the new host")
+        self.expect(self.tenant.server(server)["os-extended-volumes:volumes_attached"], "it has its volume")
+        self.hosts.power_on(victim)
+        self.cloud.power_on(controller)
+
+
+SERVERS = {"cinder", "neutron", "glance", "placement", "nova"}
+ROUTERS = {"neutron", "routers", "horizon"}
+#: The services and the action of each scenario, in the order of a complete run.
+SCENARIOS: dict[str, tuple[set[str], Callable[[Judge], None]]] = {
+    "swift": ({"swift"}, Judge.swift_power_cut),
+    "slow-database": ({"cinder"}, Judge.slow_database),
+    "overload": ({"cinder"}, Judge.overload),
+    "active-passive": ({"cinder"}, Judge.volume_power_cut),
+    "kill-l3-agent": (ROUTERS, Judge.kill_l3_agent),
+    "router-power-cut": (ROUTERS, Judge.router_power_cut),
+    "power-cuts": (SERVERS, Judge.power_cuts),
+    "kill-database": (SERVERS, Judge.kill_database),
+    "kill-broker": (SERVERS, Judge.kill_broker),
+    "cut-link": (SERVERS, Judge.cut_link),
+    "standby": (SERVERS, Judge.standby),
+    "evacuation": (SERVERS | {"masakari", "monitors"}, Judge.evacuation),
+    "active-active": ({"cinder"}, Judge.active_active),
+}
