@@ -201,6 +201,25 @@ fn remote_nodes_stop_and_start_with_the_cluster() {
 }
 
 #[test]
+fn members_that_restart_in_maintenance_mode_restart_no_guest() {
+    let mut world = cluster_with(with_guest(), true);
+    for members in [world.active_hosts("vm1"), vec![0, 1, 2]] {
+        assert_no_disruption(&mut world, |w| {
+            w.set_property("maintenance-mode", "true");
+            w.run_for(3 * SECOND);
+            for &host in &members {
+                w.schedule(0, SimEvent::Client(ClientAction::Leave(host)));
+            }
+            w.run_for(10 * SECOND);
+            assert!(members.iter().all(|host| w.hosts[*host].daemon.is_none()));
+            members.iter().for_each(|host| w.start_daemon(*host));
+            w.run_for(20 * SECOND);
+            w.set_property("maintenance-mode", "false");
+        });
+    }
+}
+
+#[test]
 fn hosts_under_repair_and_completed_recoveries_do_not_pause_fencing() {
     let mut world = cluster_with(RemoteFleet { hosts: 6, ..two_hosts() }, true);
     world.set_property("stonith-action", "off");

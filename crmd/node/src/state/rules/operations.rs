@@ -175,6 +175,7 @@ pub(crate) fn write_changed_rows_to_cib(
         return;
     }
     remote_nodes::mark_stopped_guests_fenced(state, at, state_changes);
+    remote_nodes::adopt_guest_connections(state);
     let changed = Instances::new(state).take_changes();
     changed.iter().for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
     // Report a missing probe first, so that the DC dispatches nothing more from its outdated transition.

@@ -235,6 +235,21 @@ fn may_be_fence_device(state: &ClusterState, instance: &str) -> bool {
     })
 }
 
+/// Adopts the connections of the guests whose parent is about to be probed. A member that leaves during maintenance
+/// loses its connection resources, while its guests keep their sessions.
+pub(super) fn adopt_guest_connections(state: &mut ClusterState) {
+    let Some(table) = state.instance_table().filter(|_| state.remotes.has_guests()) else { return };
+    let is_due = |key: &&Key| table.get(key).is_some_and(|row| row.probe_due.is_some());
+    let connections = table.changed_rows().filter(is_due).filter_map(|parent| {
+        let guest = state.guest_of_resource(&parent.name).filter(|it| state.is_online(*it))?;
+        unstarted_connection(state, guest, state.remote(guest)?.gateway?)
+    });
+    for key in connections.collect::<Vec<_>>() {
+        // This fails only without an instance table.
+        let _ = Instances::new(state).adopt_connection(&key);
+    }
+}
+
 fn is_configured(state: &ClusterState, instance: &str) -> bool {
     let id = instance.split_once(':').map_or(instance, |(id, _)| id);
     state.cib.config.resources.iter().flat_map(history_ids).any(|known| known == id)
