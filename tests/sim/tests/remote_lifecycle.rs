@@ -68,6 +68,17 @@ fn a_daemon_may_be_stopped_under_every_kind_of_maintenance() {
 }
 
 #[test]
+fn a_daemon_that_stops_in_maintenance_stops_no_dependent_resource() {
+    let mut world = cluster_with(two_hosts(), true);
+    add_constraints(&mut world, "<rsc_order id='order' first='svc1' then='vip'/>");
+    world.set_remote_maintenance(0, MaintenanceScope::Node, true);
+    world.run_for(3 * SECOND);
+    assert_no_disruption(&mut world, |w| w.shut_down_remote(0));
+    assert_eq!(world.active_nodes("vip").len(), 1, "{}", log_tail(&world));
+    assert_eq!(remote_state(&world, "r1").loss.unwrap().response, LossResponse::Maintenance);
+}
+
+#[test]
 fn a_daemon_that_stops_without_the_cluster_leaves_unmanaged_resources_running() {
     let mut world = cluster_with(two_hosts(), true);
     world.set_meta_flag("svc1", "is-managed", false);

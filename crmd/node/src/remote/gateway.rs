@@ -404,10 +404,11 @@ fn request_shutdown(
     context: &mut GatewayContext<'_>,
 ) {
     let (node, state) = (remote.node.id, context.state);
-    if remote.kind != Kind::Host && context.settings.maintenance.covers(remote, state) {
-        // The guest keeps its resources, and counts as unreachable until its daemon returns.
+    let (is_guest, is_idle) = (remote.kind != Kind::Host, state.services_on(node).is_empty());
+    if (is_guest || !is_idle) && context.settings.maintenance.covers(remote, state) {
+        // The node keeps its resources, and counts as unreachable until its daemon returns.
         send(stream, DownstreamMessage::Left, context);
-    } else if remote.kind != Kind::Host && state.services_on(node).is_empty() {
+    } else if is_guest && is_idle {
         context.entries.push(Entry::Remote(vec![RemoteEvent::Left { node, incarnation }]));
     } else if !cib::has_shutdown_request(&state.cib, node) {
         context.entries.push(Entry::Change(cib::request_shutdown(node, context.now.wall)));

@@ -68,7 +68,14 @@ fn update_runnable(world: &Assignment<'_>, act: &mut DraftAction, rid: ResourceI
         }
         return;
     }
-    if node.pending || (act.kind != ActionKind::Start && is_host_unfenceable(world, nid)) {
+    // While fencing is withheld, a resource is presumed to keep running, so its dependents are not stopped.
+    let keeps_running = node.is_fencing_withheld()
+        && matches!(act.kind, ActionKind::Start | ActionKind::Promote)
+        && !rsc.is_managed()
+        && rsc.running_on.contains(&nid);
+    if node.pending && !keeps_running
+        || (act.kind != ActionKind::Start && is_host_unfenceable(world, nid))
+    {
         act.runnable = false;
         return;
     }
