@@ -193,6 +193,11 @@ QUICK = (
 
 DELIBERATE = (
     Difference(
+        "When a remote or guest node shuts down, Rota moves its resources away first",
+        (Harm.RESTARTED,),
+        ("*/host-shutdown", "remote/daemon-stop"),
+    ),
+    Difference(
         "After a failed `migrate_to`, Rota probes the target",
         (Harm.RESTARTED,),
         ("migratable/colocate/migrate_to-hanging/multiple-active=block/busy",),
