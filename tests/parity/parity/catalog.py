@@ -205,7 +205,7 @@ DELIBERATE = (
     Difference(
         "`resource delete` needs `--force` for a blocked resource",
         (Harm.COMMAND_FAILED, Harm.LEFT_DOWN),
-        ("clone/recreate/monitor-rc6/on-fail=block/idle",),
+        ("*clone/recreate/monitor-rc6/on-fail=block/idle",),
     ),
     Difference(
         "`resource restart` is refused for a blocked resource",

@@ -47,9 +47,9 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     probe_order::order_probes(&world, &mut acts);
     let handovers = handover::Handovers::new(&world, &acts);
     handovers.add_requirements(&world, &mut acts);
-    probe_order::order_stops_after_probes(&world, &mut acts);
 
     acts.propagate_flags(&world);
+    probe_order::order_stops_after_probes(&world, &mut acts);
     create::keep_partial_stops(&mut acts);
     create::order_clone_after_members(&mut acts);
     create::keep_clone_min_starts(&world, &mut acts);

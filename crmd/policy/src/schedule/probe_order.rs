@@ -105,7 +105,7 @@ pub(crate) fn order_stops_after_probes(world: &Assignment<'_>, acts: &mut Action
         }
     }
     // A probe that waits for other actions may be waiting for this stop.
-    for edge in &acts.edges {
+    for edge in acts.edges.iter().filter(|it| !acts.acts[it.first].optional) {
         stops_by_probe.remove(&edge.then);
     }
     for (probe, stops) in stops_by_probe {
