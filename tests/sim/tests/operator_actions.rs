@@ -64,6 +64,18 @@ fn a_refresh_during_a_swap_does_not_let_the_start_overtake_the_stop() {
 }
 
 #[test]
+fn dependents_wait_for_the_probe_that_may_find_a_second_instance() {
+    let agent = Agent::new(Validation::Accurate, 6);
+    let mut scenario = scenario(agent, &[Shape::Promotable, Shape::Grouped]);
+    // Each refresh comes at another moment of the change.
+    for _ in 0..10 {
+        scenario.perform(Action::Reshape(Shape::Grouped), 0, Circumstance::Refresh);
+        scenario.perform(Action::Reshape(Shape::Promotable), 0, Circumstance::Idle);
+    }
+    assert_no_violation(&scenario.world);
+}
+
+#[test]
 fn a_swap_with_a_failed_stop_waits_for_the_fencing() {
     let mut scenario = scenario(Agent::new(Validation::Accurate, 6), &[Shape::Primitive; 2]);
     scenario.perform(Action::Swap, 0, Circumstance::FailedStop);

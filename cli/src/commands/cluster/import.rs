@@ -97,12 +97,16 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         })
     })?;
     out!("{size} were imported.");
-    if is_in_maintenance(&config) {
+    print_next_step(&config);
+    crate::transaction::wait_if_requested(&mut client, args)
+}
+
+fn print_next_step(config: &Config) {
+    if is_in_maintenance(config) {
         out!(
             "The cluster is in maintenance mode. Next: rota property unset maintenance-mode --dry-run"
         );
     }
-    crate::transaction::wait_if_requested(&mut client, args)
 }
 
 /// Leaves out the remote nodes that Pacemaker knew to be offline and clean.

@@ -49,7 +49,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     handovers.add_requirements(&world, &mut acts);
 
     acts.propagate_flags(&world);
-    probe_order::order_stops_after_probes(&world, &mut acts);
+    probe_order::await_decisive_probes(&world, &mut acts);
     create::keep_partial_stops(&mut acts);
     create::order_clone_after_members(&mut acts);
     create::keep_clone_min_starts(&world, &mut acts);

@@ -81,16 +81,16 @@ pub(crate) fn order_probes(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Orders stops after the probes whose results may make them unnecessary.
-pub(crate) fn order_stops_after_probes(world: &Assignment<'_>, acts: &mut Actions) {
+/// Orders actions after the probes whose results may make them unnecessary, or may undo them.
+pub(crate) fn await_decisive_probes(world: &Assignment<'_>, acts: &mut Actions) {
     // Simulations, in which no probe fails, keep Pacemaker's order.
     if world.options.observed.is_none() {
         return;
     }
-    let mut stops_by_probe = std::collections::BTreeMap::<ActionIdx, Vec<ActionIdx>>::new();
+    let mut waiting = std::collections::BTreeMap::<ActionIdx, Vec<ActionIdx>>::new();
     for (rid, rsc) in world.rscs.enumerate() {
         for probe in probes_for_second_instance(world, acts, rid) {
-            stops_by_probe.insert(probe, colocated_stops(world, acts, rid));
+            waiting.insert(probe, colocated_actions(world, acts, rid));
         }
         // The probe on the destination of a healthy resource may find that it cannot run there.
         if let ([source], Some(target)) = (&rsc.running_on[..], world.placement[rid].assigned)
@@ -101,15 +101,15 @@ pub(crate) fn order_stops_after_probes(world: &Assignment<'_>, acts: &mut Action
             && let Some(probe) = acts.find(rid, ActionKind::Monitor, Some(target))
             && let Some(stop) = acts.find(rid, ActionKind::Stop, Some(*source))
         {
-            stops_by_probe.entry(probe).or_default().push(stop);
+            waiting.entry(probe).or_default().push(stop);
         }
     }
-    // A probe that waits for other actions may be waiting for this stop.
+    // A probe that waits for other actions may be waiting for one of these.
     for edge in acts.edges.iter().filter(|it| !acts.acts[it.first].optional) {
-        stops_by_probe.remove(&edge.then);
+        waiting.remove(&edge.then);
     }
-    for (probe, stops) in stops_by_probe {
-        stops.into_iter().for_each(|stop| acts.order(probe, stop, edge::ORDER));
+    for (probe, actions) in waiting {
+        actions.into_iter().for_each(|then| acts.order(probe, then, edge::ORDER));
     }
 }
 
@@ -137,13 +137,13 @@ fn probes_for_second_instance(
     probes
 }
 
-/// The stops and demotions of a resource and of the resources that follow its placement.
-fn colocated_stops(world: &Assignment<'_>, acts: &Actions, rid: ResourceIdx) -> Vec<ActionIdx> {
-    let (mut open, mut seen, mut stops) = (vec![rid], FxHashSet::default(), Vec::new());
+/// The role changes of a resource and of the resources that follow its placement.
+fn colocated_actions(world: &Assignment<'_>, acts: &Actions, rid: ResourceIdx) -> Vec<ActionIdx> {
+    let (mut open, mut seen, mut found) = (vec![rid], FxHashSet::default(), Vec::new());
     while let Some(rid) = open.pop() {
         if seen.insert(rid) {
-            stops.extend(
-                [ActionKind::Demote, ActionKind::Stop]
+            found.extend(
+                [ActionKind::Demote, ActionKind::Stop, ActionKind::Start, ActionKind::Promote]
                     .map(|kind| acts.find_all(rid, kind))
                     .concat(),
             );
@@ -153,7 +153,7 @@ fn colocated_stops(world: &Assignment<'_>, acts: &Actions, rid: ResourceIdx) -> 
             );
         }
     }
-    stops
+    found
 }
 
 /// An unprobed instance may be promoted, so the admission check refuses another promotion until its probe has run.
