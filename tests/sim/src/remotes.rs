@@ -64,7 +64,7 @@ pub struct RemoteHost {
     pub unreachable: BTreeSet<usize>,
     /// Its software is frozen until then.
     pub paused_until: Time,
-    /// Its firewall drops the network checks.
+    /// Its firewall drops the checks of the management network. On a further network, that would be a loss.
     pub drops_checks: bool,
     /// Its firewall drops the streams to the members.
     pub drops_streams: bool,

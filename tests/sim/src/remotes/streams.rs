@@ -195,7 +195,7 @@ impl World {
             let [_, network, high, low] = ip.octets();
             let host = &self.remotes.hosts[usize::from(high) << 8 | usize::from(low)];
             host.daemon.is_some()
-                && !host.drops_checks
+                && !(host.drops_checks && network == 100)
                 && self.now >= host.paused_until
                 && !host.cut[usize::from(network - 100)]
                 && !host.unreachable.contains(&host_index)
