@@ -247,6 +247,25 @@ fn hosts_under_repair_and_completed_recoveries_do_not_pause_fencing() {
 }
 
 #[test]
+fn a_refresh_keeps_the_state_of_a_host_under_repair() {
+    let mut world = cluster_with(two_hosts(), true);
+    world.set_property("stonith-action", "off");
+    prefer(&mut world, "svc1", "r1");
+    prefer(&mut world, "svc2", "r2");
+    world.set_remote_maintenance(0, MaintenanceScope::Node, true);
+    world.run_for(3 * SECOND);
+    world.shut_down_remote(0);
+    world.run_for(20 * SECOND);
+    world.refresh_resources(&["svc1".into(), "svc2".into()]);
+    world.power_off_remote(1);
+    assert_within(&mut world, 30 * SECOND, "svc2 was not recovered", |w| {
+        w.active_nodes("svc2").len() == 1
+    });
+    assert_eq!(world.active_nodes("svc1"), ["r1".into()]);
+    assert_no_violation(&world);
+}
+
+#[test]
 fn three_hosts_that_fail_together_pause_fencing() {
     let mut world = cluster_with(RemoteFleet { hosts: 4, ..two_hosts() }, true);
     assert_no_disruption(&mut world, |w| {

@@ -271,9 +271,12 @@ impl<'a> Instances<'a> {
         key: &Key,
         change: &Change,
         at: WallTime,
+        is_node_unreachable: bool,
     ) -> Result<(), ApplyError> {
         let is_refresh =
             matches!(change, Change::ForgetOperations { filter: OperationFilter::All, .. });
+        let is_cleanup =
+            matches!(change, Change::ForgetOperations { filter: OperationFilter::Failed, .. });
         let has_rejected_probe = self.feature_level >= DEFINITION_LIFECYCLE
             && self
                 .table_mut()?
@@ -294,6 +297,10 @@ impl<'a> Instances<'a> {
         }
         if is_refresh && self.reader()?.is_unmanaged_orphan(key, at) {
             self.table_mut()?.remove(key);
+        } else if is_node_unreachable && (is_refresh || is_cleanup) {
+            // No probe could replace the records, and an unknown state would block the resource on all nodes. Marking
+            // the row as changed restores its CIB history.
+            self.table_mut()?.records_mut(key);
         } else {
             edit_row(self.table_mut()?, key, change);
         }

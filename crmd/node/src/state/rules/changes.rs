@@ -11,6 +11,7 @@ use super::scheduled_attributes::affects_scheduling;
 use crate::cib;
 use crate::protocol::cluster_settings::ClusterSetting;
 use crate::protocol::entry::{DampenedWrite, Entry};
+use crate::protocol::level::REMOTE_LIFECYCLE;
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
@@ -111,7 +112,12 @@ fn apply_client_change(
     if let Some(before) = before {
         CibStore::new(state).restore_witness_standby(change, before)?;
     }
-    rows.iter().try_for_each(|key| Instances::new(state).apply_status_edit(key, change, at))?;
+    for key in &rows {
+        let is_unreachable = state.reached >= REMOTE_LIFECYCLE
+            && state.remote(key.node).is_some()
+            && state.is_lost(key.node);
+        Instances::new(state).apply_status_edit(key, change, at, is_unreachable)?;
+    }
     if changed || !rows.is_empty() {
         state_changes.extend(classify_change(&state.cib, change));
     }
