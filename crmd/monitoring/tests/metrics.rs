@@ -5,14 +5,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
 use rota_monitoring::metrics::{Counters, render_metrics, render_with_health};
 use rota_monitoring::{Config, LogObserver};
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
+use rota_node::level::LATEST;
+use rota_node::remotes::RemoteEvent;
 use rota_node::report::StatusReport;
-use rota_node::state::ClusterState;
+use rota_node::state::{ClusterState, FIRST_REMOTE_ID};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{Node, Now, ObserverEvent};
 use rota_replica::{LogIndex, MemStore, Replica, StoreId};
@@ -88,8 +91,23 @@ fn single_node_snapshot() -> StatusSnapshot {
         cluster: "shop".into(),
     };
     let mut snapshot = StatusSnapshot::capture(&Node::new(config, replica, Now::default()));
-    snapshot.state.roster.insert(me, Member { id: me, name: "n1".into(), links: Vec::new() });
+    let member = Member { id: me, name: "n1".into(), links: vec![([10, 0, 0, 1], 7610).into()] };
+    let first = Entry::Found { cluster: "shop".into(), member, life: incarnation };
+    snapshot.state = ClusterState::bootstrap_at_level(&first, WallTime(0), LATEST);
+    add_unreported_fencing(&mut snapshot.state, incarnation);
     snapshot
+}
+
+fn add_unreported_fencing(state: &mut ClusterState, incarnation: Incarnation) {
+    let entry = Entry::Remote(vec![RemoteEvent::Added(vec![("r1".into(), Kind::Host)])]);
+    let mut proposal = Proposal { entry, ..*entry_with_events().proposal };
+    proposal.id.number += 100;
+    state.apply(&proposal);
+    state.ended.insert(FIRST_REMOTE_ID, incarnation);
+    let xml = "<cib><configuration><resources>\
+         <primitive id='notifier' class='systemd' type='rota-masakari-notifier'/>\
+         </resources></configuration><status/></cib>";
+    state.cib = Arc::new(rota_cib::xml::read(xml.as_bytes()).unwrap());
 }
 
 #[test]

@@ -193,6 +193,14 @@ QUICK = (
 
 DELIBERATE = (
     Difference(
+        "`multiple-active=stop_only` adds a fail count on each node, and the resource stays stopped",
+        (Harm.LEFT_DOWN,),
+        (
+            "guest/systemd/recreate/stop-hanging/multiple-active=stop_only/node-down",
+            "remote/primitive/fence/start-rc191/multiple-active=stop_only/busy",
+        ),
+    ),
+    Difference(
         "When a remote or guest node shuts down, Rota moves its resources away first",
         (Harm.RESTARTED,),
         ("*/host-shutdown", "remote/daemon-stop"),
@@ -223,7 +231,7 @@ DELIBERATE = (
     Difference(
         "When a parameter is corrected, Rota retries a failed start at once",
         (Harm.RESTARTED,),
-        ("group/typo/start-rc9/multiple-active=stop_start/busy",),
+        ("*group/typo/start-rc9/multiple-active=stop_start/busy",),
     ),
     Difference(
         "After an instance fails to promote, Rota prefers the other instances until the failure is cleared",
