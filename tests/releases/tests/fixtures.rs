@@ -109,7 +109,9 @@ fn slow_a_cluster_of_deba5c04_starts_and_is_finalized() {
 
 #[test]
 fn slow_a_cluster_of_f44fe766_starts_with_its_remote_node() {
-    let (mut cluster, expected) = unpack_fixture("f44fe766");
+    let (mut cluster, mut expected) = unpack_fixture("f44fe766");
+    // Clients get a remote node's name as its ID, where that release showed the stored number.
+    expected.config.nodes.iter_mut().find(|it| it.uname == "r1").unwrap().id = "r1".into();
     cluster.start(&hosts(&cluster));
     let service = cluster.path("services/r1.edge");
     wait_until("the remote node starts its service", || service.exists());
