@@ -248,7 +248,7 @@ fn hosts_under_repair_and_completed_recoveries_do_not_pause_fencing() {
 
 #[test]
 fn a_refresh_keeps_the_state_of_a_host_under_repair() {
-    let mut world = cluster_with(two_hosts(), true);
+    let mut world = cluster_with(RemoteFleet { services: 2, ..two_hosts() }, true);
     world.set_property("stonith-action", "off");
     prefer(&mut world, "svc1", "r1");
     prefer(&mut world, "svc2", "r2");
