@@ -40,7 +40,7 @@ pub fn no_gateway_error() -> Status {
 pub struct Upstream {
     link: GatewayTransport,
     current: CurrentGateway,
-    /// When the session last began or ended. Waits count from then, so an agent's calls do not each wait anew.
+    /// When the session last began or ended. All tool calls share one timeout, which starts at that time.
     changed_at: watch::Sender<Instant>,
     /// Shared by consecutive calls, which saves TLS handshakes.
     connection: watch::Sender<Option<Channel>>,
