@@ -58,6 +58,12 @@ pub fn set_attribute(attribute: &str, value: &str) -> Result<(), Failure> {
     run_checked(tool.args(["-p", "-n", attribute, "-U", value]), TOOL_TIMEOUT).map(drop)
 }
 
+/// Sets an attribute that constraints can use, so a change causes a new transition.
+pub(crate) fn set_public_attribute(attribute: &str, value: &str) -> Result<(), Failure> {
+    let mut tool = Command::new("attrd_updater");
+    run_checked(tool.args(["-n", attribute, "-U", value]), TOOL_TIMEOUT).map(drop)
+}
+
 /// Deletes the attribute on this node.
 ///
 /// # Errors

@@ -4,6 +4,8 @@ use std::io::{self, ErrorKind, Read as _};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::time::Duration;
 
+use rota_test_programs::write_program;
+
 use crate::hosts::{Host, create_hosts};
 
 /// The agent's instance on the node `a`.
@@ -11,8 +13,13 @@ struct Guard<'a>(&'a Host, tempfile::TempDir);
 
 impl Guard<'_> {
     fn call(&self, action: &str, more: &[(&str, &str)]) -> i32 {
+        let directory = self.1.path().to_str().unwrap();
+        let recorder = format!("#!/bin/sh\necho \"$@\" >>{directory}/updates\n");
+        write_program(&self.1.path().join("attrd_updater"), &recorder);
+        let search = format!("{directory}:/usr/sbin:/usr/bin:/sbin:/bin");
         let common = [
-            ("HA_RSCTMP", self.1.path().to_str().unwrap()),
+            ("PATH", search.as_str()),
+            ("HA_RSCTMP", directory),
             ("address_map", "a:10.0.0.1;b:10.0.0.2"),
             ("CRM_meta_on_node", "a"),
         ];
@@ -109,4 +116,24 @@ fn the_guard_rejects_cluster_ports_and_fails_without_its_link() {
     assert_eq!(guard.call("start", &[]), 0);
     a.run_ip("link set eth0 down");
     assert_eq!(["monitor", "stop", "start"].map(|action| guard.call(action, &[])), [1, 0, 1]);
+}
+
+#[test]
+fn only_a_lost_link_sets_the_node_attribute() {
+    let Some([a]) = create_hosts() else { return };
+    let guard = Guard(&a, tempfile::tempdir().unwrap());
+    let is_set = || {
+        let updates = std::fs::read_to_string(guard.1.path().join("updates")).unwrap();
+        updates.lines().last() == Some("-n tested-link-down -U true")
+    };
+    assert_eq!((guard.call("start", &[]), is_set()), (0, false));
+    a.run_ip("link set eth0 down");
+    assert_eq!((guard.call("monitor", &[]), is_set()), (1, true));
+    assert_eq!((guard.call("stop", &[]), is_set()), (0, true));
+
+    a.run_ip("link set eth0 up");
+    write_program(&guard.1.path().join("nft"), "#!/bin/sh\nexit 1\n");
+    // The kernel reports the carrier up to a second later.
+    std::thread::sleep(Duration::from_secs(2));
+    assert_eq!((guard.call("start", &[]), is_set()), (1, false));
 }

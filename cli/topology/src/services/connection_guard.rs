@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use super::{CommandBuilder, FAILURE_TIMEOUT_META};
 use crate::command::Command;
 
-pub(super) const GUARD_CLONE: &str = "connection-guard-clone";
+const GUARD_CLONE: &str = "connection-guard-clone";
+
+/// The node attribute that the guard sets while the host's service link is down.
+pub(super) const LINK_DOWN_ATTRIBUTE: &str = "connection-guard-link-down";
 
 /// MariaDB and its health check, RabbitMQ and memcached. Galera's replication is left to its own membership protocol.
 const INFRASTRUCTURE_PORTS: [u16; 6] = [3306, 4369, 5672, 9200, 11211, 25672];

@@ -1,6 +1,6 @@
 //! RabbitMQ, memcached and OpenStack itself.
 
-use super::connection_guard::GUARD_CLONE;
+use super::connection_guard::LINK_DOWN_ATTRIBUTE;
 use super::order::StartStage;
 use super::{CommandBuilder, FAILURE_TIMEOUT_META};
 use crate::catalog::{ETCD_UNIT, VOLUME_UNIT};
@@ -96,7 +96,7 @@ pub(super) fn create_clone(
 }
 
 /// Creates a resource that runs on one host of `tier`. It leaves a host where it keeps failing, and one whose link is
-/// down, which stops that host's connection guard.
+/// down. It is not colocated with the connection guard, whose other failures must not move it.
 pub(super) fn create_singleton(
     builder: &mut CommandBuilder<'_>,
     id: &str,
@@ -107,7 +107,9 @@ pub(super) fn create_singleton(
         "resource create {id} {agent} meta resource-stickiness=1000 migration-threshold=3 {FAILURE_TIMEOUT_META}"
     ));
     builder.place_resource(id, tier);
-    builder.push_command(&format!("constraint colocation add {id} with {GUARD_CLONE} score=2000"));
+    builder.push_command(&format!(
+        "constraint location {id} rule score=2000 not_defined {LINK_DOWN_ATTRIBUTE}"
+    ));
 }
 
 /// Adds a single-instance resource, because two instances would work on the same volumes. Returns its ID.

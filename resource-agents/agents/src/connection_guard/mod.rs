@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::network::{address_map, ports};
-use crate::node_attributes::log_and_ignore;
+use crate::node_attributes::{delete_attribute, log_and_ignore, set_public_attribute};
 use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, ResourceState};
 use crate::state_file::StateFile;
 use crate::vip::{Host, responds_to_ping};
@@ -52,15 +52,16 @@ impl Agent for ConnectionGuard {
             lost.iter().for_each(|ip| drop(responds_to_ping(*ip, None, Duration::ZERO)));
             write_lost(call, &lost)?;
         }
-        check_link(call).or_else(|_| {
+        if !matches!(link_down_reason(call), Ok(None)) {
             thread::sleep(LINK_GRACE);
-            check_link(call)
-        })?;
+            check_and_report_link(call)?;
+        }
         Ok(ResourceState::Running)
     }
 
     fn start(&self, call: &AgentCall) -> Result<(), Failure> {
-        check_link(call)?;
+        check_and_report_link(call)?;
+        log_and_ignore(delete_attribute(&link_attribute(call)));
         self.reload_agent(call)?;
         write_lost(call, &read_lost(call).unwrap_or_default())
     }
@@ -133,16 +134,29 @@ fn answers(ip: IpAddr, ports: &[u16]) -> bool {
         })
 }
 
-/// Fails if the interface with this node's address is down.
-fn check_link(call: &AgentCall) -> Result<(), Failure> {
+/// The node attribute that is set while the link is down. Constraints can use it to tell a lost link from the other
+/// failures of this agent, which are no reason to move a service.
+fn link_attribute(call: &AgentCall) -> String {
+    format!("{}-link-down", call.resource())
+}
+
+/// Sets the node attribute and fails if the link is down.
+fn check_and_report_link(call: &AgentCall) -> Result<(), Failure> {
+    let Some(reason) = link_down_reason(call)? else { return Ok(()) };
+    log_and_ignore(set_public_attribute(&link_attribute(call), "true"));
+    Err(Failure::generic(reason))
+}
+
+/// Why the interface with this node's address is down; `None` if it is up.
+fn link_down_reason(call: &AgentCall) -> Result<Option<String>, Failure> {
     let (host, local) = (Host::read_interfaces()?, call.node());
     let own = address_map(call)?.into_iter().filter(|(node, _)| *node == local);
     for address in host.assigned_addresses(&own.map(|(_, ip)| ip).collect::<Vec<_>>(), None)? {
         if let Some(reason) = host.link(address.link_index)?.down_reason() {
-            return Err(Failure::generic(reason));
+            return Ok(Some(reason));
         }
     }
-    Ok(())
+    Ok(None)
 }
 
 fn state_file(call: &AgentCall) -> StateFile {
