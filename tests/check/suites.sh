@@ -350,7 +350,7 @@ suite_whole_cloud() {
         neutron-{api,rpc-server,l3-agent,dhcp-agent,openvswitch-agent} openvswitch-switch keepalived busybox \
         openstack-dashboard-apache ceph-{mon,mgr,osd,common} swift-{proxy,account,container,object} etcd-server \
         xfsprogs python3-{memcache,pymemcache,rbd,etcd3gw}
-    require_python "$tools/oslo-messaging" oslo.messaging==18.3.1
+    require_python "$tools/oslo-messaging" oslo.messaging==18.3.1 eventlet==0.41.4
     [ -d "$tools/rabbitmq4" ] ||
         micromamba create -q -y -p "$tools/rabbitmq4" --override-channels -c conda-forge rabbitmq-server=4 ||
         skip_suite "micromamba could not install RabbitMQ 4"
