@@ -5,6 +5,7 @@ import json
 import re
 import ssl
 import subprocess
+import urllib.error
 import urllib.parse
 import urllib.request
 from typing import Any
@@ -33,7 +34,11 @@ class Tenant(Api):
         headers = {"Content-Type": kind, "X-Auth-Token": self._token, "X-OpenStack-Nova-API-Version": "2.53"}
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         url = f"https://{PUBLIC}:{port}{path.format(project=self._project)}"
-        with self._opener.open(urllib.request.Request(url, data, headers, method=method), timeout=120) as response:
+        try:
+            response = self._opener.open(urllib.request.Request(url, data, headers, method=method), timeout=120)
+        except urllib.error.HTTPError as error:
+            raise RuntimeError(f"HTTP {error.code} from port {port}: {error.read()[:250]!r}") from None
+        with response:
             content = response.read()
             return json.loads(content) if content and "json" in response.headers.get_content_type() else content
 
@@ -115,6 +120,8 @@ class Tenant(Api):
             ip -n guest address add {port["fixed_ips"][0]["ip_address"]}/20 dev guest
             ip -n guest route add default via 10.30.0.1""",
         )
+        # The agent may have cached the port before it was bound. Any update makes it read the port again.
+        self.call(9696, f"/v2.0/ports/{port['id']}", {"port": {"name": "guest"}}, "PUT")
         wait_until("the guest is reachable and gets a lease", lambda: self.ping() and self.lease())
 
     def router_host(self) -> str:

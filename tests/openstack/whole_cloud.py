@@ -1,5 +1,6 @@
 """Three controllers and two compute hosts with all services, installed from the unedited generated files."""
 
+import json
 import re
 from collections.abc import Iterable
 
@@ -24,6 +25,13 @@ SERVICES = {
     "masakari": "masakari-api masakari-engine masakari-notifier",
     "monitors": "masakari-instance-monitor masakari-process-monitor",
     "swift": "swift-proxy",
+}
+#: The topics that each controller serves.
+RPC_TOPICS = {
+    "cinder": "cinder-scheduler",
+    "neutron": "q-plugin",
+    "nova": "conductor scheduler",
+    "masakari": "ha_engine",
 }
 
 
@@ -101,7 +109,16 @@ class WholeCloud(Cloud):
         active = [one.get("id") for one in self.resources(self.members[0]) if one.get("active") == "true"]
         has_guards = active.count("connection-guard") == len(self.members) + sum(map(self.hosts.has_power, COMPUTES))
         has_brokers = all(self.hosts.run(host, "ss -Hltn sport = :5672") for host in self.members)
-        return has_guards and has_brokers and wanted - {"etcd"} <= set(active)
+        return has_guards and has_brokers and wanted - {"etcd"} <= set(active) and self.has_consumers()
+
+    def has_consumers(self) -> bool:
+        """Whether the RPC servers listen. A unit is active much earlier, and a cast to an undeclared queue is lost."""
+        topics = [topic for service in self.running for topic in RPC_TOPICS.get(service, "").split()]
+        if not topics:
+            return True
+        queues = json.loads(self.hosts.run(self.members[0], "rabbitmqctl -q list_consumers --formatter json"))
+        consumed = {one["queue_name"] for one in queues}
+        return all(f"{topic}.{host}" in consumed for topic in topics for host in self.members)
 
     def leave_out(self, host: str) -> None:
         """Sends no further commands to a controller."""

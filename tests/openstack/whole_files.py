@@ -53,16 +53,10 @@ ip link set wire up
 NEUTRON = {
     "/etc/lab-wire": f"mkdir -p /dev/net; mknod /dev/net/tun c 10 200\n{WIRE}",
     # The userspace datapath needs no kernel module.
-    "/etc/systemd/system/openvswitch-switch.service": """[Unit]
-Requires=ovsdb-server.service
-After=ovsdb-server.service
-[Service]
-ExecStartPre=/bin/sh /etc/lab-wire
+    "/etc/systemd/system/ovs-vswitchd.service.d/lab.conf": """[Service]
+ExecStartPre=-/bin/sh /etc/lab-wire
 ExecStartPre=ovs-vsctl --no-wait set-manager ptcp:6640:127.0.0.1 -- --may-exist add-br br-ex \\
     -- set bridge br-ex datapath_type=netdev -- --may-exist add-port br-ex wire
-ExecStart=ovs-vswitchd --disable-system --pidfile
-[Install]
-WantedBy=multi-user.target
 """,
     # rootwrap would start a Python interpreter for each command.
     "/etc/sudoers.d/lab": "neutron ALL = (root) NOPASSWD: ALL\n",
