@@ -23,6 +23,26 @@ use crate::program::run;
 /// The timeout of a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The longest timeout of a status query on an overloaded host.
+const OVERLOADED_QUERY_TIMEOUT: Duration = Duration::from_secs(50);
+
+const CPU_PRESSURE_FILE: &str = "/proc/pressure/cpu";
+
+/// The host is overloaded if processes wait for a CPU during at least this percentage of the time.
+const OVERLOADED_PERCENT: f64 = 90.0;
+
+/// The timeout of a status query. On an overloaded host, a late answer does not show that the server is hung, and a
+/// restart would add to the load. `time_left` must suffice for a second attempt.
+fn status_timeout(cpu_pressure: &str, time_left: Duration) -> Duration {
+    let percent = cpu_pressure.split_whitespace().find_map(|word| word.strip_prefix("avg10="));
+    match percent.and_then(|text| text.parse::<f64>().ok()) {
+        Some(percent) if percent >= OVERLOADED_PERCENT => {
+            (time_left / 3).clamp(QUERY_TIMEOUT, OVERLOADED_QUERY_TIMEOUT)
+        }
+        _ => QUERY_TIMEOUT,
+    }
+}
+
 /// The MariaDB server of one Galera resource.
 pub struct Server<'a> {
     call: &'a AgentCall,
@@ -271,7 +291,8 @@ impl<'a> Server<'a> {
     /// # Errors
     /// If the server does not respond.
     pub fn status(&self) -> Result<Status, Failure> {
-        self.query_status(QUERY_TIMEOUT)
+        let pressure = fs::read_to_string(CPU_PRESSURE_FILE).unwrap_or_default();
+        self.query_status(status_timeout(&pressure, self.call.time_left()))
     }
 
     /// Runs a statement and returns the result rows.
@@ -376,4 +397,23 @@ impl LaunchedServer<'_> {
 fn first_error(output: &str) -> Option<String> {
     let (_, error) = output.lines().find_map(|line| line.split_once("[ERROR] "))?;
     Some(error.trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, status_timeout};
+
+    #[test]
+    fn only_an_overloaded_host_waits_longer_for_the_status() {
+        for (pressure, time_left, expected) in [
+            ("some avg10=99.45 avg60=40.00\nfull avg10=0.00", 120, 40),
+            ("some avg10=99.45 avg60=40.00\nfull avg10=0.00", 20, 10),
+            ("some avg10=99.45 avg60=40.00\nfull avg10=0.00", 86_400, 50),
+            ("some avg10=35.00 avg60=99.00\nfull avg10=0.00", 120, 10),
+            ("", 120, 10),
+        ] {
+            let timeout = status_timeout(pressure, Duration::from_secs(time_left));
+            assert_eq!(timeout.as_secs(), expected, "{pressure}");
+        }
+    }
 }
