@@ -346,7 +346,7 @@ suite_openstack() {
 suite_whole_cloud() {
     require_service_packages
     require_packages mariadb-backup socat keystone glance-api cinder-{api,scheduler} placement-api \
-        nova-{api,conductor,scheduler,compute-ironic} masakari-{api,engine,instance-monitor,process-monitor} \
+        nova-{api,conductor,scheduler,compute-ironic} masakari-{api,engine,process-monitor} \
         neutron-{api,rpc-server,l3-agent,dhcp-agent,openvswitch-agent} openvswitch-switch keepalived busybox \
         openstack-dashboard-apache ceph-{mon,mgr,osd,common} swift-{proxy,account,container,object} etcd-server \
         xfsprogs python3-{memcache,pymemcache,rbd,etcd3gw}

@@ -23,7 +23,7 @@ SERVICES = {
     "routers": "neutron-openvswitch-agent neutron-l3-agent neutron-dhcp-agent",
     "horizon": "apache2",
     "masakari": "masakari-api masakari-engine masakari-notifier",
-    "monitors": "masakari-instance-monitor masakari-process-monitor",
+    "monitors": "masakari-process-monitor",
     "swift": "swift-proxy",
 }
 #: The topics that each controller serves.

@@ -37,7 +37,8 @@ control = "off"
 [volumes]
 mode = "{volume_mode}"
 [masakari]
-monitors = ["instance", "process"]
+# The instance monitor exits without libvirtd, which these hosts lack.
+monitors = ["process"]
 [swift]
 """
 

@@ -85,6 +85,19 @@ fn dvr_runs_routers_on_the_compute_hosts() {
 }
 
 #[test]
+fn the_process_monitor_gets_every_key_that_it_reads() {
+    let plan = plan(
+        &[COMPUTES],
+        "[compute]\nremote = true\nmanaged = true\n[masakari]\nmonitors = ['process']",
+    );
+    let list = plan.files.iter().find(|file| file.path.ends_with("rota-processes.yaml")).unwrap();
+    for key in ["pre_start", "start", "post_start", "pre_restart", "restart", "post_restart"] {
+        assert!(list.text.contains(&format!("\n  {key}_command:")), "{key}");
+    }
+    assert!(list.text.contains(" restart_command: /usr/bin/pgrep -x nova-compute\n"));
+}
+
+#[test]
 fn only_the_chosen_roles_stay_off_with_either_device() {
     let spec = example(Topology::Mixed)
         .replace("[71-79]\"", "[71-79]\", bmcs = '10.0.1.[71-79]', outlets = '[11-19]'");

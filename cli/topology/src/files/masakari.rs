@@ -6,11 +6,16 @@ use crate::spec::Distribution;
 
 const PROCESS_LIST_PATH: &str = "/etc/masakarimonitors/rota-processes.yaml";
 
+/// The monitor requires every key, and reports a process only after `restart_command` has failed repeatedly.
 const PROCESS_LIST: &str = "\
 # The cluster restarts nova-compute. The monitor only reports it if it stays down.
 - process_name: nova-compute
   start_command: /bin/true
-  restart_command: /bin/true
+  pre_start_command:
+  post_start_command:
+  restart_command: /usr/bin/pgrep -x nova-compute
+  pre_restart_command:
+  post_restart_command:
   run_as_root: false
 ";
 
