@@ -111,7 +111,9 @@ instances = -1
 cores = -1
 [vnc]
 enabled = false
-[cinder]
+[service_user]
+send_service_user_token = true
+{LOGIN}[cinder]
 catalog_info = volumev3::internalURL
 {LOGIN}[placement]
 {LOGIN}[neutron]
@@ -144,7 +146,8 @@ rbd_ceph_conf = /etc/ceph/ceph.conf
 rbd_user = admin
 [nova]
 interface = internal
-{LOGIN}{AUTHTOKEN}"""
+{LOGIN}{AUTHTOKEN}service_token_roles = admin
+"""
 
 HORIZON = f"""OPENSTACK_KEYSTONE_URL = "http://{INTERNAL}:5000/v3"
 OPENSTACK_ENDPOINT_TYPE = "internalURL"
