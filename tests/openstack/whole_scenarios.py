@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from xml.etree import ElementTree
 
 import storage
 from hosts import address, in_parallel, log, wait_until
@@ -110,7 +111,9 @@ class Judge:
             self.cloud.take_back(host)
 
     def cut_link(self) -> None:
-        host = self.cloud.location("vip-internal")
+        self.cut_link_of(self.cloud.location("vip-internal"))
+
+    def cut_link_of(self, host: str) -> None:
         with self.under_load(f"service link of {self.described(host)} cut") as workload:
             with self.failover(workload):
                 self.cloud.leave_out(host)
@@ -129,22 +132,26 @@ class Judge:
         for host in CONTROLLERS:
             self.standby_of(host)
 
+    def starts(self, prefix: str = "") -> set[tuple[str, str, str]]:
+        """The node, key and call ID of each recorded start and promotion."""
+        return {
+            (node.attrib["uname"], operation.attrib["operation_key"], operation.attrib["call-id"])
+            for node in ElementTree.fromstring(self.cloud.rota("cluster cib")).iter("node_state")
+            for operation in node.iter("lrm_rsc_op")
+            if operation.get("operation") in ("start", "promote") and operation.attrib["id"].startswith(prefix)
+        }
+
     @contextmanager
     def undisturbed(self, name: str, seconds: int) -> Iterator[None]:
         """Holds a database session through HAProxy for `seconds`. It must survive, and nothing may restart or move."""
-
-        def history() -> list[str]:
-            cib = self.cloud.rota("cluster cib").splitlines()
-            return sorted(line for line in cib if 'operation="start"' in line or 'operation="promote"' in line)
-
         login = f"MYSQL_PWD={shlex.quote(PASSWORDS['DB_PASSWORD'])} mariadb -h{INTERNAL} -ukeystone"
-        before, query = history(), f"{login} -Ne 'SELECT SLEEP({seconds}) + 42' 2>&1 || true"
+        before, query = self.starts(), f"{login} -Ne 'SELECT SLEEP({seconds}) + 42' 2>&1 || true"
         with ThreadPoolExecutor() as pool:
             session = pool.submit(self.hosts.run, STORAGE, query)
             time.sleep(2)
             yield
             self.expect(session.result().strip() == "42", f"{name}: the database session survives")
-        self.expect(before and before == history(), f"{name}: no resource is restarted or moved")
+        self.expect(before and before == self.starts(), f"{name}: no resource is restarted or moved")
 
     def slow_database(self) -> None:
         pause = "pid=$(pgrep -f 'galera-health [s]erve'); kill -STOP $pid; sleep 25; kill -CONT $pid"
@@ -152,9 +159,25 @@ class Judge:
             in_parallel(lambda host: self.hosts.run(host, pause), CONTROLLERS)
 
     def overload(self) -> None:
-        burn = "for _ in $(seq $((4 * $(nproc)))); do timeout 300 sh -c 'while :; do :; done' & done; wait"
+        # The kernel may share the CPU between sessions first, so each loop needs its own to compete with the services.
+        burn = "for _ in $(seq $(nproc --all)); do setsid -w timeout 300 sh -c 'while :; do :; done' & done; wait"
         with self.under_load("five minutes of CPU overload"), self.undisturbed("overload", 310):
             in_parallel(lambda host: self.hosts.run(host, burn), CONTROLLERS)
+
+    def guard_failure(self) -> None:
+        """A guard that cannot start must not move cinder-volume, whereas a lost link must."""
+        host, guard = self.cloud.location("cinder-volume"), "connection-guard"
+        with self.under_load(f"connection guard broken on {self.described(host)}"):
+            before = self.starts("cinder-volume")
+            self.hosts.run(host, f"mount --bind /bin/false /usr/sbin/nft; rm $(find /run -name '*{guard}*' -type f)")
+            wait_until("the guard has stopped", lambda: host not in self.cloud.locations(guard), 60, 1)
+            time.sleep(10)
+            self.cloud.rota("wait --timeout 600")
+            self.expect(host not in self.cloud.locations(guard), "the guard fails to start")
+            self.expect(before and before == self.starts("cinder-volume"), "cinder-volume is not restarted or moved")
+            self.hosts.run(host, "umount /usr/sbin/nft")
+        self.cut_link_of(host)
+        self.expect(self.cloud.location("cinder-volume") != host, "cinder-volume has left the host without a link")
 
     def router_power_cut(self) -> None:
         self.cut_power(self.tenant.router_host())
@@ -202,7 +225,14 @@ class Judge:
         self.cut_power(self.cloud.location("vip-public"))
 
     def evacuation(self) -> None:
-        (other, victim), controller = COMPUTES, self.cloud.location("masakari-notifier")
+        controller = self.cloud.location("masakari-notifier")
+        log(f"power cut of {self.described(controller)} with the notifier")
+        self.cloud.cut_power(controller)
+        self.evacuate(*COMPUTES)
+        self.hosts.power_on(COMPUTES[1])
+        self.cloud.power_on(controller)
+
+    def evacuate(self, other: str, victim: str) -> None:
         # Masakari evacuates only the marked server, and not the hundreds of the other scenarios.
         server = self.tenant.boot("evacuee", availability_zone=f"nova:{victim}", metadata={"HA_Enabled": "True"})
 
@@ -214,10 +244,12 @@ class Judge:
             found = self.tenant.call(9696, f"/v2.0/ports?device_id={server}")["ports"]
             return [(one["id"], one["binding:host_id"], one["binding:vif_type"]) for one in found]
 
+        for host in COMPUTES:
+            errors = self.hosts.run(host, "sed -n '/Exception caught/p' /var/log/masakari/masakari-process-monitor.log")
+            self.expect(not errors, f"the process monitor has not crashed on {host} {errors}")
         wait_until("the server is built", lambda: is_active_on(victim))
         ((port, _, _),) = ports()
-        log(f"power cut of {self.described(controller)} with the notifier, then of the compute host {victim}")
-        self.cloud.cut_power(controller)
+        log(f"power cut of the compute host {victim}")
         begun = time.monotonic()
         self.cloud.cut_power(victim)
         log(f"  fenced after {time.monotonic() - begun:.0f} s")
@@ -226,8 +258,6 @@ class Judge:
         log(f"  ACTIVE on {other} after {time.monotonic() - begun:.0f} s")
         self.expect(ports() == [(port, other, "ovs")], "its port is bound on the new host")
         self.expect(self.tenant.server(server)["os-extended-volumes:volumes_attached"], "it has its volume")
-        self.hosts.power_on(victim)
-        self.cloud.power_on(controller)
 
 
 SERVERS = {"cinder", "neutron", "glance", "placement", "nova"}
@@ -237,6 +267,7 @@ SCENARIOS: dict[str, tuple[set[str], Callable[[Judge], None]]] = {
     "swift": ({"swift"}, Judge.swift_power_cut),
     "slow-database": ({"cinder"}, Judge.slow_database),
     "overload": ({"cinder"}, Judge.overload),
+    "guard-failure": ({"cinder"}, Judge.guard_failure),
     "active-passive": ({"cinder"}, Judge.volume_power_cut),
     "kill-l3-agent": (ROUTERS, Judge.kill_l3_agent),
     "router-power-cut": (ROUTERS, Judge.router_power_cut),
