@@ -196,6 +196,57 @@ fn a_new_host_gets_its_fence_device_before_it_joins_and_a_dry_run_shows_restarts
 }
 
 #[test]
+fn a_spec_that_conflicts_with_what_it_leaves_behind_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = write_spec(directory.path(), "collapsed");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
+    let write = |names: &str, last_bytes: &str, tail: &str| {
+        let hosts = format!(
+            "[hosts]\ncompute = {{ names = \"{names}\", addresses = \"10.3.1.{last_bytes}\", bmcs = \"10.0.1.{last_bytes}\" }}\n"
+        );
+        let spec = documented_spec("collapsed");
+        let mut lines: Vec<&str> = spec.lines().collect();
+        lines.retain(|line| {
+            !["distribution", "compute", "[compute]", "remote"]
+                .iter()
+                .any(|it| line.starts_with(it))
+        });
+        let spec = lines.join("\n").replace("[hosts]\n", &hosts);
+        fs::write(
+            &path,
+            format!("distribution = \"rhel\"\n{spec}\n[compute]\nremote = true\n{tail}"),
+        )
+        .unwrap();
+    };
+    let assert_refused = |reason: &str| {
+        let before = fs::read(&cib).unwrap();
+        let args = [
+            "-f",
+            &cib,
+            "topology",
+            "generate",
+            "collapsed",
+            "--spec",
+            &path,
+            "--apply",
+            "--force",
+        ];
+        let output = Command::new(env!("CARGO_BIN_EXE_rota")).args(args).output().unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && errors.contains(reason), "{errors}");
+        assert_eq!(fs::read(&cib).unwrap(), before);
+    };
+    write("cmp[1-2]", "[21-22]", "");
+    apply("collapsed", &path, &cib);
+    write("cmp[2-3]", "[21-22]", "");
+    assert_refused("the wrong host could be fenced");
+    write("cmp[1-2]", "[21-22]", "[volumes]\nmode = \"active-active\"\n");
+    assert_refused("could run twice");
+    write("cmp1", "21", "");
+    assert!(apply("collapsed", &path, &cib).contains("rota cluster node remove-remote cmp2"));
+}
+
+#[test]
 fn disabled_stops_only_new_openstack_services() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");

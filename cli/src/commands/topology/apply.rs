@@ -12,7 +12,7 @@ use rota_cib::{Cib, Config, Text};
 use rota_topology::{Cluster, DeploymentPlan, Migration, OPENSTACK_TAG, TAG};
 
 use super::agent_cache::CachedAgents;
-use super::{EXAMPLE_PASSWORD, example_password_error};
+use super::{EXAMPLE_PASSWORD, example_password_error, leftovers};
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::document::diff;
@@ -79,7 +79,7 @@ fn prepare_change(
         return Err(example_password_error());
     }
     let wanted = merge_plan(cluster, cib, args)?;
-    report_hosts(cluster, &cib.config);
+    report_unjoined_hosts(cluster, &cib.config);
     let edits = diff(&cib.config, &wanted);
     if edits.is_empty() {
         out!("nothing to change: '{}' is configured as the spec says", cluster.name);
@@ -131,8 +131,8 @@ fn unjoined_hosts<'c>(cluster: &'c Cluster, config: &Config) -> Vec<&'c str> {
     cluster.members.iter().map(String::as_str).filter(|name| !has_joined(name)).collect()
 }
 
-/// Names the hosts that must still join, and the fence devices of removed hosts.
-fn report_hosts(cluster: &Cluster, config: &Config) {
+/// Names the hosts that must still join.
+fn report_unjoined_hosts(cluster: &Cluster, config: &Config) {
     let pending = unjoined_hosts(cluster, config);
     if !pending.is_empty() {
         out!(
@@ -140,22 +140,6 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
              apply the spec again. Until then, Galera cannot bootstrap after a full outage",
             pending.join(" ")
         );
-    }
-    let is_in_spec = |host: &str| {
-        let creates = |words: Vec<String>| {
-            words.starts_with(&["stonith", "create", &format!("bmc-{host}")].map(str::to_owned))
-        };
-        cluster.commands.iter().map(rota_topology::Command::args).any(creates)
-    };
-    let devices = config.resources.iter().flat_map(Resource::primitives);
-    for device in devices.filter(|one| one.class == Some(AgentClass::Stonith)) {
-        let id = &device.id;
-        if id.strip_prefix("bmc-").is_some_and(|host| !is_in_spec(host)) {
-            out!(
-                "no longer in the spec: {id}. The fence device stays configured; to remove it: rota \
-             stonith delete {id}"
-            );
-        }
     }
 }
 
@@ -212,7 +196,8 @@ fn merge_plan(cluster: &Cluster, cib: &Cib, args: &CommandArgs<'_>) -> Result<Co
         }
     }
     let planned = planned.config;
-    check_same_shape(&planned, &cib.config)?;
+    leftovers::check(&planned, &cib.config, tag_members(&cib.config, TAG).unwrap_or_default())?;
+    leftovers::report_hosts(&planned, &cib.config);
     let mut edits = diff(&empty, &planned);
     // Drop the placeholder entries of unjoined hosts: a node is created only when its host joins.
     edits.retain(|edit| {
@@ -284,18 +269,6 @@ fn preserve_threshold(new: &mut [NvSet], old: &[NvSet]) {
     let old = old.iter().flat_map(|set| &set.pairs).find(|pair| is_threshold(pair));
     if let (Some(new), Some(old)) = (new, old) {
         new.value.clone_from(&old.value);
-    }
-}
-
-/// Refuses to turn a single instance into a clone or back, which needs a migration of the service's data.
-fn check_same_shape(planned: &Config, config: &Config) -> Result<(), Error> {
-    let owner =
-        |config: &Config| config.top_level_resource("cinder-volume").map(|it| it.id().clone());
-    match (owner(planned), owner(config)) {
-        (Some(new), Some(old)) if new != old => Err(Error::Refused(format!(
-            "the spec would replace the resource {old} with {new}; follow \"Volume mode\" in docs/topologies/changes.md"
-        ))),
-        _ => Ok(()),
     }
 }
 

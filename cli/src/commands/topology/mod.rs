@@ -5,6 +5,7 @@ pub(super) mod agent_cache;
 mod apply;
 mod check;
 mod files;
+mod leftovers;
 
 use std::path::Path;
 
