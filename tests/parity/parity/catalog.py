@@ -236,7 +236,7 @@ DELIBERATE = (
     Difference(
         "After an instance fails to promote, Rota prefers the other instances until the failure is cleared",
         (Harm.RESTARTED,),
-        ("promotable/reshape/promote-rc9/on-fail=demote/node-down",),
+        ("*promotable/reshape/promote-rc9/on-fail=demote/node-down",),
     ),
 )
 
