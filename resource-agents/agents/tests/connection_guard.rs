@@ -14,7 +14,7 @@ struct Guard<'a>(&'a Host, tempfile::TempDir);
 impl Guard<'_> {
     fn call(&self, action: &str, more: &[(&str, &str)]) -> i32 {
         let directory = self.1.path().to_str().unwrap();
-        let recorder = format!("#!/bin/sh\necho \"$@\" >>{directory}/updates\n");
+        let recorder = format!("#!/bin/sh\nprintf '%s\\n' \"$*\" >>{directory}/updates\n");
         write_program(&self.1.path().join("attrd_updater"), &recorder);
         let search = format!("{directory}:/usr/sbin:/usr/bin:/sbin:/bin");
         let common = [
