@@ -26,7 +26,6 @@ mod rpc;
 mod scheduler_inputs;
 mod scheduler_thread;
 mod storage;
-mod tie_breaker;
 mod warning;
 
 use std::path::PathBuf;

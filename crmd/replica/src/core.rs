@@ -36,7 +36,6 @@ mod quarantine;
 mod receive;
 mod sole_voter;
 mod timing;
-mod voters;
 
 /// One replica of the Raft log. The crate documentation describes how to drive it.
 pub struct Replica<S: LogStore> {

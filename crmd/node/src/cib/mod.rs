@@ -9,7 +9,6 @@ mod remotes;
 mod scenario;
 mod scores;
 mod standby;
-mod tickets;
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::nvset::{NvPair, NvSet};
@@ -27,7 +26,6 @@ pub use remotes::*;
 pub use scenario::*;
 pub use scores::*;
 pub use standby::*;
-pub use tickets::*;
 
 pub use rota_cib::query::*;
 pub use rota_executor::record::FEATURE_SET;

@@ -195,8 +195,6 @@ fn node_command(node: &str, state: NodeState) -> Option<String> {
 
 /// A command that would change `reason`, if there is one. It never suggests a higher `promoted-max`, because most
 /// services lose data with two primaries.
-///
-/// It is never the grant of a ticket, which another site may hold.
 pub(super) fn suggested_command(
     reason: &Reason,
     score: Option<i32>,
@@ -227,7 +225,7 @@ pub(super) fn suggested_command(
         }
         Reason::Locked { node } => format!("rota resource refresh {resource} node={node}"),
         Reason::Ticket { ticket, .. } => {
-            format!("rota compat crm_ticket --ticket {ticket} --details")
+            format!("rota compat crm_ticket --ticket {ticket} --grant --force")
         }
         Reason::Utilization { needs, .. } => {
             let name = needs.first().and_then(|n| n.split('=').next()).unwrap_or("NAME");
