@@ -22,9 +22,8 @@ pub(super) fn check(
     for old in dropped.clone().filter(|it| generated.contains(it.id()) || it.id() == VOLUME_SERVICE)
     {
         let replacement = added().find(|new| runs_volume_service(new));
-        if let Some(new) =
-            replacement.or_else(|| added().next().filter(|_| runs_volume_service(old)))
-        {
+        let was_volume_service = runs_volume_service(old) && generated.contains(old.id());
+        if let Some(new) = replacement.or_else(|| added().next().filter(|_| was_volume_service)) {
             return Err(Error::Refused(format!(
                 "the spec would add {} while {} stays configured, so {VOLUME_SERVICE} could run twice; follow \"Volume \
                  mode\" in docs/topologies/changes.md, or delete the old resource first",
