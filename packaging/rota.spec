@@ -53,7 +53,7 @@ fi
 # An upgrade leaves the daemon running. A removal moves the resources away first.
 if [ "$1" = 0 ]; then
     # One unit at a time: systemctl does nothing if any is missing, and rota-remote has no rotad.service.
-    for unit in rotad.service rota-remoted.service; do
+    for unit in rotad.service rota-remoted.service rota-arbiter.service; do
         if [ -d /run/systemd/system ] && [ -e "/usr/lib/systemd/system/$unit" ]; then
             systemctl disable --now "$unit" || true
         fi

@@ -12,6 +12,7 @@ mod history;
 mod import;
 mod node_names;
 mod thread_priority;
+mod tickets;
 mod waits;
 mod watchdog;
 

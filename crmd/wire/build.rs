@@ -7,6 +7,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "proto/admin.proto",
         "proto/remote.proto",
         "proto/storage.proto",
+        "proto/arbiter.proto",
     ];
     for file in files {
         println!("cargo:rerun-if-changed={file}");

@@ -32,6 +32,7 @@ pairs             full           lab: two nodes, with and without a witness
 fleet             full           lab: 100 remote nodes lose their gateway; one has 1.2 MB of parameters
 bundles           full           lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
 remote-databases  full           lab: Redis and Galera on remote nodes, through a controller outage and a power cut
+booth             full           lab: two sites with booth, under isolation, a power cut and a frozen boothd
 rolling           full           lab: a rolling reboot with Galera under a writer; one host does not return
 nine              full           lab: nine nodes
 siege             full           lab: floods of connections and requests
@@ -53,7 +54,7 @@ client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
 side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker
-model             full           the models of instances and of remote nodes, with up to three faults
+model             full           the models of instances, remote nodes and votes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           7,000 simulator seeds, and 1,000 with remote nodes
 advisories        -              RustSec advisories (downloads the database)"
@@ -164,6 +165,8 @@ suite_clippy() {
 suite_model() {
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance ::a_ -- --nocapture
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-node remote_model:: -- --nocapture
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-membership pair_model:: -- --nocapture
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-sim voting_model:: -- --nocapture
 }
 
 suite_quick() { nextest --profile quick; }
@@ -239,9 +242,10 @@ suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^s
 suite_ansible() { lab_module ansible; }
 suite_tutorial() { lab_module tutorial; }
 suite_recover() { lab_module recover; }
-suite_pairs() { lab_module two_nodes; }
+suite_pairs() { lab_module '(two_nodes|tie_breaker)'; }
 suite_fleet() { lab_module many_remote_nodes; }
 suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_module bundles; }
+suite_booth() { require_packages booth-pacemaker && lab_module booth; }
 suite_nine() { lab_module nine_nodes; }
 suite_siege() { lab_module unauthorised_clients; }
 

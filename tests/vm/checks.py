@@ -1,7 +1,9 @@
-"""Assertions and progress output."""
+"""Assertions, progress output and the commands under test."""
 
+import re
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 STARTED = time.monotonic()
 
@@ -27,3 +29,12 @@ def until(what: str, condition: Callable[[], object], interval: float = 2) -> No
     while not condition():
         require(time.monotonic() < deadline, f"timed out waiting until {what}")
         time.sleep(interval)
+
+
+def guide_commands(guide: str, heading: str) -> str:
+    """The shell blocks in one section of a service guide."""
+    text = (Path(__file__).resolve().parents[2] / "docs/services" / guide).read_text()
+    section = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    blocks = re.findall(r"^```(?:ba)?sh\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
+    require(blocks, f"{guide} has no commands under '{heading}'")
+    return "".join(blocks)

@@ -19,7 +19,7 @@ class Cluster:
         state.mkdir()
         (state / "control").symlink_to(Path(__file__).resolve().with_name("chassis"))
         with open(state / "shared.img", "wb") as disk:
-            disk.truncate(64 << 20)
+            disk.truncate(256 << 20)
         for index, network in enumerate(NETWORKS):
             ip("link", "add", network, "address", f"52:54:00:00:0{index}:ff", "up", "type", "bridge")
             ip("address", "add", f"10.10.{index}.1/24", "dev", network)

@@ -4,28 +4,19 @@ import re
 import time
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
-from checks import log, require, until
+from checks import guide_commands, log, require, until
 from cluster import Cluster, node_status, wait_until_idle
 from guest import Guest
 from writer import Writer
 
-RECIPE = Path(__file__).resolve().parents[2] / "docs/services/drbd-mariadb.md"
+commands = partial(guide_commands, "drbd-mariadb.md")
 CONSTRAINT = "drbd-fence-by-handler"
 SCHEMA = """CREATE DATABASE ledger; CREATE TABLE ledger.entries (id INT PRIMARY KEY) ENGINE=InnoDB;
 CREATE USER writer; GRANT ALL ON ledger.* TO writer; FLUSH TABLES"""
 
 # Longer than the limit for an ordinary commit: 30 s, plus the increase of the detection time.
 LATE_CONFIRMATION_S = 40
-
-
-def commands(heading: str) -> str:
-    """The shell blocks in one section of the recipe."""
-    section = RECIPE.read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    blocks = re.findall(r"^```(?:ba)?sh\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
-    require(blocks, f"the recipe has no commands under '{heading}'")
-    return "".join(blocks)
 
 
 def drbd_state(node: Guest) -> str:

@@ -1,11 +1,10 @@
 """Watchdog fencing with real drivers. It protects a file system on a shared LVM volume."""
 
-import socket
-import threading
 import time
 from collections.abc import Callable
 from functools import partial
 
+from beacons import Beacons
 from checks import log, require, until
 from cluster import Cluster, node_status, wait_until_idle
 from guest import Guest
@@ -43,10 +42,7 @@ class Watchdog:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.node, self.peer = cluster.nodes
-        self._starts: list[tuple[str, float]] = []
-        self._beacons = socket.socket(type=socket.SOCK_DGRAM)
-        self._beacons.bind(("10.10.2.1", 7001))
-        threading.Thread(target=self._record_starts, daemon=True).start()
+        self._beacons = Beacons()
 
     def scenarios(self) -> dict[str, Callable[[], str]]:
         """One for each driver."""
@@ -62,7 +58,7 @@ class Watchdog:
         # With 'freeze', an isolated node keeps its resources, so that only the reset makes recovery safe.
         self.peer.run("rota property set stonith-watchdog-timeout=30s no-quorum-policy=freeze")
         for node in self.cluster.nodes:
-            self.wait_until_armed(node)
+            wait_until_armed(node)
         self.require_refusal("is using the watchdog")
         self.peer.run(RESOURCES)
         wait_until_idle(self.peer)
@@ -81,7 +77,7 @@ class Watchdog:
         self.reboot()
         self.without_reset("stop", "systemctl stop rotad")
         self.node.run("systemctl start rotad")
-        self.wait_until_armed(self.node)
+        wait_until_armed(self.node)
         wait_until_idle(self.peer)
         self.peer.run(f"rota resource move storage {self.node.name} --wait=280; rota resource clear storage")
         self.require_refusal(f"{self.node.name} runs")
@@ -102,7 +98,7 @@ class Watchdog:
         listed = self.node.run("rota stonith watchdog list")
         require(f": {DRIVERS[driver][1]} (selected for rotad" in listed, f"{driver} is not listed: {listed}")
         self.expect_reset(lambda: self.node.detach("rota stonith watchdog test --force"))
-        self.wait_until_armed(self.node)
+        wait_until_armed(self.node)
         wait_until_idle(self.peer)
         log(f"{driver}: the test command reset the host")
 
@@ -110,7 +106,7 @@ class Watchdog:
         """The shutdown takes longer than the watchdog's timeout, and must complete."""
         self.node.run("systemctl start slow-shutdown; sync")
         self.expect_reset(lambda: self.node.detach("systemctl reboot"))
-        self.wait_until_armed(self.node)
+        wait_until_armed(self.node)
         require(self.node.attempt("test -e /var/lib/shutdown-completed")[0] == 0, "reset during the shutdown")
         wait_until_idle(self.peer)
         log("no reset on reboot")
@@ -126,18 +122,16 @@ class Watchdog:
     def isolate(self, driver: str) -> str:
         """The node that has the volume is reset before its peer starts anything of that group."""
         self.node.run(f"mountpoint /srv/shared; echo {driver} >/srv/shared/written; sync")
-        self._starts.clear()
+        self._beacons.clear()
         began = time.monotonic()
         reset = self.expect_reset(lambda: self.node.disconnect("cluster"))
-        recovered = f"beacon {self.peer.name}"
-        until("the peer recovers the group", lambda: recovered in dict(self._starts))
-        recovery = next(at for start, at in self._starts if start == recovered)
+        recovery = self._beacons.wait_for(f"beacon {self.peer.name}")
         require(reset < recovery, f"recovery began {reset - recovery:.1f} s before the reset")
         self.peer.run("rota status wait 280")
         require(self.peer.run("cat /srv/shared/written").strip() == driver, "the shared volume lost a write")
         self.node.wait_for_boot()
         self.node.connect("cluster")
-        self.wait_until_armed(self.node)
+        wait_until_armed(self.node)
         wait_until_idle(self.peer)
         return f"isolated: reset after {reset - began:.1f} s, recovery after {recovery - began:.1f} s"
 
@@ -153,20 +147,16 @@ class Watchdog:
         code, output = self.node.attempt("rota stonith watchdog test --force")
         require(code == 1 and reason in output, f"expected a refusal with '{reason}', got {code}: {output}")
 
-    def wait_until_armed(self, node: Guest) -> None:
-        """Waits until the cluster relies on the node's watchdog."""
-        node.wait_for_boot()
 
-        def is_armed() -> bool:
-            entry = node_status(node, node.name)
-            return entry.get("state") == "online" and entry.get("watchdog_s") is not None
+def wait_until_armed(node: Guest) -> None:
+    """Waits until the cluster relies on the node's watchdog."""
+    node.wait_for_boot()
 
-        until(f"{node.name} has armed its watchdog", is_armed)
+    def is_armed() -> bool:
+        entry = node_status(node, node.name)
+        return entry.get("state") == "online" and entry.get("watchdog_s") is not None
 
-    def _record_starts(self) -> None:
-        while True:
-            start = self._beacons.recv(100).decode().strip()
-            self._starts.append((start, time.monotonic()))
+    until(f"{node.name} has armed its watchdog", is_armed)
 
 
 def load_driver(node: Guest, driver: str) -> None:

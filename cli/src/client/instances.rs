@@ -2,7 +2,9 @@
 
 use rota_ids::Text;
 use rota_wire::admin::instances_client::InstancesClient;
-use rota_wire::admin::{ConfirmStoppedRequest, StoppedRequest};
+use rota_wire::admin::{
+    AgentNodesRequest, ConfirmStoppedRequest, StoppedRequest, agent_nodes_reply,
+};
 use tonic::{Code, Response};
 
 use super::Client;
@@ -17,6 +19,19 @@ impl Client {
         let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
         let reply = self.call_write(async |_| instances.confirm_stopped(request).await)?;
         if reply.refused.is_empty() { Ok(()) } else { Err(Error::Refused(reply.refused)) }
+    }
+
+    /// The activity of an OCF agent on each member.
+    pub(crate) fn agent_nodes(
+        &self,
+        (provider, agent): (&str, &str),
+    ) -> Result<Vec<agent_nodes_reply::Node>, Error> {
+        self.call_read(async |_| {
+            let user = ActingUser(crate::host::acting_user());
+            let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
+            let request = AgentNodesRequest { provider: provider.into(), agent: agent.into() };
+            Ok(instances.agent_nodes(request).await?.map(|reply| reply.nodes))
+        })
     }
 
     /// Whether these configured resources are stopped everywhere, with no probe or start pending. `None` if the daemon

@@ -11,6 +11,8 @@ mod history;
 mod idle;
 mod instances;
 pub mod linked_commits;
+mod quorum_devices;
+mod tickets;
 mod tokens;
 
 use std::path::{Path, PathBuf};
@@ -326,7 +328,8 @@ fn parse_status(response: &Response<StatusReply>) -> Result<(StatusReport, Condi
         .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))?;
     let sent = response.metadata().get_bin(Conditions::METADATA_KEY);
     let sent = sent.and_then(|json| serde_json::from_slice(&json.to_bytes().ok()?).ok());
-    let conditions = sent.unwrap_or_else(|| Conditions::from_text(&report));
+    let mut conditions = sent.unwrap_or_else(|| Conditions::from_text(&report));
+    conditions.include(serde_json::from_str(&response.get_ref().json).unwrap_or_default());
     Ok((report, conditions))
 }
 

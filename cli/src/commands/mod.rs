@@ -1,6 +1,7 @@
 //! Commands that talk to the daemon or manage hosts. Those that only read or edit the CIB are in [`crate::edit`].
 
 mod api_tokens;
+mod arbiter;
 pub mod backup;
 pub mod cib;
 pub mod cluster;
@@ -9,6 +10,7 @@ mod desired_state;
 pub(crate) mod health;
 pub mod history;
 pub mod pcs_output;
+mod quorum;
 pub mod resource_debug;
 pub mod simulate;
 pub mod status;
@@ -39,6 +41,8 @@ pub const COMMAND_GROUPS: &[&[Command]] = &[
     cluster::rolling::COMMANDS,
     cluster::report::COMMANDS,
     status::subcommands::COMMANDS,
+    quorum::COMMANDS,
+    arbiter::COMMANDS,
     api_tokens::COMMANDS,
     backup::COMMANDS,
     cib::COMMANDS,

@@ -10,19 +10,19 @@ const NO_SYNC_NEEDED: &str = "Nothing to do: the configuration is replicated to 
 const NO_SCHEMA_UPGRADE_NEEDED: &str = "Nothing to do: Rota needs no schema upgrade.";
 const PROMOTE_ADVICE: &str = "the cluster assigns roles; to promote on another node: rota resource move ID NODE \
          --promoted";
-const QUORUM_ADVICE: &str = "quorum is always a majority. In a two-node cluster the survivor continues after \
-         fencing its peer. To add a tie-breaker: rota cluster join … --witness";
-const QUORUM_UNBLOCK_ADVICE: &str = "quorum cannot be overridden. Start the missing nodes, or run 'rota cluster recover' if \
-         the majority is permanently lost. With quorum, confirm that an unclean node is off: \
-         rota stonith confirm NODE";
+const QDEVICE_ADVICE: &str = "Rota has its own arbiter in place of qnetd: run 'systemctl enable --now rota-arbiter', \
+         then 'rota arbiter token ADDRESS'";
+const DEVICE_UPDATE_ADVICE: &str = "a tie-breaker has no options or heuristics. To replace it, run 'rota quorum device \
+         remove', then 'rota quorum device add'";
+const EXPECTED_VOTES_ADVICE: &str = "the number of votes cannot be overridden. One of two nodes continues with 'rota \
+         quorum unblock'. Otherwise start the missing nodes, or run 'rota cluster recover' if they are permanently lost";
 const RENAME_ADVICE: &str = "rename the node in one step: rota cluster node rename OLD NEW";
 const PCSD_ADVICE: &str =
     "Rota has no pcsd and no accounts; 'rota cluster token' prints a join token";
 const NO_DEAUTH_NEEDED: &str = "Nothing to do: Rota stores no credentials for other hosts.";
 const NO_HISTORY_CLEANUP_NEEDED: &str =
     "Nothing to do: the fencing history is replicated, and old entries expire.";
-const MULTI_SITE_ADVICE: &str = "multi-site clusters are not supported; to grant a ticket manually: rota compat \
-         crm_ticket --grant";
+const MULTI_SITE_ADVICE: &str = "set up booth with its own tools, as docs/two-sites.md describes";
 const RELOCATE_ADVICE: &str =
     "'rota resource why ID' explains the placement, and 'rota resource move ID' changes it";
 
@@ -143,11 +143,10 @@ pub(super) const PCS_COMMANDS: &[Command] = &[
     Command::unsupported("pcsd", PCSD_ADVICE),
     Command::unsupported("client", PCSD_ADVICE),
     Command::unsupported("cluster node rename-corosync", RENAME_ADVICE),
-    Command::unsupported("quorum update", QUORUM_ADVICE),
-    Command::unsupported("quorum device", QUORUM_ADVICE),
-    Command::unsupported("quorum expected-votes", QUORUM_UNBLOCK_ADVICE),
-    Command::unsupported("quorum unblock", QUORUM_UNBLOCK_ADVICE),
-    Command::unsupported("qdevice", QUORUM_ADVICE),
+    Command::unsupported("quorum device update", DEVICE_UPDATE_ADVICE),
+    Command::unsupported("quorum device heuristics", DEVICE_UPDATE_ADVICE),
+    Command::unsupported("quorum expected-votes", EXPECTED_VOTES_ADVICE),
+    Command::unsupported("qdevice", QDEVICE_ADVICE),
     Command::unsupported("booth", MULTI_SITE_ADVICE),
     Command::unsupported("dr", MULTI_SITE_ADVICE),
     Command::unsupported("resource relocate", RELOCATE_ADVICE),

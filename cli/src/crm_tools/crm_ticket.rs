@@ -1,16 +1,18 @@
 //! `crm_ticket`: tickets of a site.
 
-use rota_cib::Text;
 use rota_cib::change::{Change, TicketAction};
 use rota_cib::constraint::Constraint;
 use rota_cib::status::TicketState;
 use rota_cib::value::parse_bool;
+use rota_cib::{Cib, Text};
+use rota_protocol::ticket::{TicketUpdate, resulting_grant};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;
 use super::cibadmin::load_document;
 use super::crm_mon::text;
 use super::failure::{EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
+use crate::client::OpHistory;
 use crate::host::clock::ctime;
 use rota_xml::Element;
 
@@ -62,12 +64,28 @@ pub fn run(argv: &[String]) -> ToolResult {
         let known = cib.status.tickets.iter().find(|ticket| ticket.id == id);
         actions.iter().try_for_each(|action| check_allowed(action, known, id))?;
     }
-    for action in actions {
-        let is_cleanup = action == TicketAction::Forget;
-        source.commit_change(&Change::Ticket { id: id.into(), action })?;
-        if is_cleanup {
-            out!("Cleaned up {id}");
-        }
+    let is_cleanup = actions.contains(&TicketAction::Forget);
+    commit_actions(&mut source, id, actions)?;
+    if is_cleanup {
+        out!("Cleaned up {id}");
+    }
+    Ok(())
+}
+
+fn commit_actions(source: &mut CibSource, id: &str, actions: Vec<TicketAction>) -> ToolResult {
+    let Some(client) = source.client() else {
+        return actions.into_iter().try_for_each(|action| {
+            source.commit_change(&Change::Ticket { id: id.into(), action })
+        });
+    };
+    let revokes = resulting_grant(&actions) == Some(false);
+    client.update_ticket(TicketUpdate::new(id.into(), actions))?;
+    let lacks_quorum = |(cib, _): (Cib, _)| cib.header.have_quorum == Some(false);
+    if revokes && client.cib_and_local_node(OpHistory::Omit).is_ok_and(lacks_quorum) {
+        eprintln!(
+            "crm_ticket: warning: there is no quorum, so '{id}' is revoked only on the members that this node can \
+             reach, and only while its daemon runs. The revocation is committed when quorum returns"
+        );
     }
     Ok(())
 }

@@ -23,6 +23,7 @@ mod crm_ticket;
 mod crm_verify;
 mod crmadmin;
 mod daemon_metadata;
+mod dlm_stonith;
 mod failure;
 mod ineffective_options;
 mod install;
@@ -72,6 +73,7 @@ const TOOLS: &[ToolEntry] = &[
     ("crm_ticket", crm_ticket::OPTION_SPECS, crm_ticket::run),
     ("crm_verify", crm_verify::OPTION_SPECS, crm_verify::run),
     ("crmadmin", crmadmin::OPTION_SPECS, crmadmin::run),
+    ("dlm_stonith", dlm_stonith::OPTION_SPECS, dlm_stonith::run),
     ("iso8601", iso8601::OPTION_SPECS, iso8601::run),
     ("pacemaker-based", daemon_metadata::OPTION_SPECS, daemon_metadata::run_pacemaker_based),
     ("pacemaker-controld", daemon_metadata::OPTION_SPECS, daemon_metadata::run_pacemaker_controld),
@@ -188,9 +190,13 @@ pub const COMMANDS: &[Command] = &[
     .with_raw_args(),
     Command::with_exit_code(
         "compat corosync.conf",
-        "",
-        "Print a corosync.conf for programs that read the node list from it",
-        |_| Ok(exit_code(corosync::print_corosync_conf())),
+        "[--dlm]",
+        "Print a corosync.conf for programs that read the node list from it, or with --dlm for a real Corosync",
+        |args| match args.positionals() {
+            [] => Ok(exit_code(corosync::print_corosync_conf())),
+            ["--dlm"] => Ok(exit_code(corosync::print_dlm_conf())),
+            _ => Err(Error::Usage("the only option is --dlm".to_owned())),
+        },
     )
     .with_raw_args(),
     Command::with_exit_code(

@@ -5,13 +5,10 @@ use std::collections::BTreeMap;
 use rota_cib::Config;
 use rota_cib::acl::AclRole;
 use rota_cib::nvset::NvSet;
-use rota_cib::options::{CLUSTER, find};
 use rota_cib::validate::{Severity, validate};
-use rota_status::votes;
 use serde_json::{Value, json};
 
 use super::command::CibCommand;
-use super::nvsets::first_value;
 use super::resource::{operation_defaults, resource_defaults};
 use super::session::EditSession;
 use super::{acl, alert, constraint, export, json, property, show, stonith, tag};
@@ -32,12 +29,6 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "[--full]",
         "Check the configuration for errors, and with --full for warnings",
         verify_config,
-    ),
-    CibCommand::query(
-        "quorum config",
-        "",
-        "Show the number of votes and the no-quorum policy",
-        show_quorum_config,
     ),
 ];
 
@@ -145,22 +136,6 @@ fn config_json(config: &Config, show_secrets: bool) -> Value {
         redact_secrets(&mut all);
     }
     all
-}
-
-fn show_quorum_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
-    let count = session.config.nodes.len();
-    let policy = find(CLUSTER, "no-quorum-policy");
-    let default = policy.map(|known| known.default).unwrap_or_default();
-    let policy =
-        first_value(&session.config.properties, "no-quorum-policy").map_or(default, |set| set);
-    let policy = policy.to_owned();
-    let (voters, majority) = (votes::voter_count(count), votes::majority(count));
-    session.write_line(format!("Nodes: {count}; {voters} vote, and quorum needs {majority}"));
-    if voters == 2 {
-        session.write_line("One node continues alone after the other has left or is fenced");
-    }
-    session.write_line(format!("Without quorum: no-quorum-policy={policy}"));
-    Ok(())
 }
 
 fn verify_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {

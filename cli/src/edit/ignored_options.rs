@@ -1,7 +1,10 @@
 //! Pacemaker options that Rota ignores. They are accepted with a warning, because scripts set them.
 
+use rota_cib::Config;
 use rota_cib::value::{parse_bool, parse_duration};
+use rota_protocol::watchdog;
 
+use super::nvsets::first_value;
 use super::session::EditSession;
 
 pub use crate::compat::edit_ignored_options_aliases::*;
@@ -9,7 +12,6 @@ pub use crate::compat::edit_ignored_options_aliases::*;
 /// Each ignored option, and what Rota does instead.
 pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
     ("cluster-delay", "each action uses only its own timeout"),
-    ("dc-deadtime", "Raft elects a DC within a second"),
     ("election-timeout", "Raft elects a DC within a second"),
     ("enable-startup-probes", "a joining node is always probed"),
     ("interval-origin", "a recurring operation runs at intervals from its first run"),
@@ -22,6 +24,7 @@ pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
         "a node joins through the Raft log, without a separate join phase",
     ),
     ("load-threshold", "'batch-limit' limits the concurrent actions"),
+    ("node-pending-timeout", "a node joins through the Raft log, without a separate join phase"),
     ("pe-error-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
     ("pe-input-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
     ("pe-warn-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
@@ -32,31 +35,41 @@ pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
 
 /// Warns about each given option that Rota ignores.
 pub(super) fn warn_about_ignored(session: &mut EditSession<'_>, pairs: &[(&str, &str)]) {
+    let has_watchdog = has_watchdog(&session.config, pairs);
     for (name, value) in pairs {
-        if let Some(reason) = ignored_reason(name, value) {
+        if let Some(reason) = ignored_reason(name, value, has_watchdog) {
             session.add_message(format!("warning: '{name}' has no effect here: {reason}"));
         }
     }
 }
 
+/// Whether watchdog fencing is configured, once these properties are set.
+pub(super) fn has_watchdog(config: &Config, new: &[(&str, &str)]) -> bool {
+    let value = |name: &&str| {
+        let given = new.iter().find(|it| it.0 == *name).map(|it| it.1);
+        given.or_else(|| first_value(&config.properties, name).map(AsRef::as_ref))
+    };
+    watchdog::TIMEOUT_PROPERTIES
+        .iter()
+        .find_map(value)
+        .and_then(watchdog::parse_fencing_wait)
+        .is_some()
+}
+
 /// What Rota does instead, if this setting is ignored.
-pub(super) fn ignored_reason(name: &str, value: &str) -> Option<&'static str> {
+pub(super) fn ignored_reason(name: &str, value: &str, has_watchdog: bool) -> Option<&'static str> {
     if name == "startup-fencing" && parse_bool(value) == Some(false) {
-        return Some(
-            "a node that has joined and is absent without a clean shutdown is always fenced",
-        );
+        return Some("a node that has joined and is absent after a cold start is always fenced");
     }
     match (name, value.to_ascii_lowercase().as_str()) {
         ("no-quorum-policy", "ignore") => {
             return Some("'ignore' acts as 'freeze', because nothing starts without quorum");
         }
-        ("no-quorum-policy", "fence" | "suicide") => {
-            return Some("this value acts as 'stop', because fencing needs quorum");
+        ("no-quorum-policy", "fence" | "suicide") if !has_watchdog => {
+            return Some("this value acts as 'stop' until stonith-watchdog-timeout is set");
         }
-        ("node-pending-timeout", _)
-            if parse_duration(value).is_some_and(|time| !time.is_zero()) =>
-        {
-            return Some("a node joins through the Raft log, without a separate join phase");
+        ("node-pending-timeout", _) if parse_duration(value).is_none_or(|time| time.is_zero()) => {
+            return None;
         }
         _ => {}
     }

@@ -47,8 +47,12 @@ pub fn adapt_pacemaker_config(
         let (name, value) =
             (pair.name.as_deref().unwrap_or_default(), pair.value.as_deref().unwrap_or_default());
         messages.extend(
-            ignored_options::ignored_reason(name, value)
-                .map(|behaviour| format!("no effect: {name}={value}: {behaviour}")),
+            ignored_options::ignored_reason(
+                name,
+                value,
+                ignored_options::has_watchdog(&imported, &[]),
+            )
+            .map(|behaviour| format!("no effect: {name}={value}: {behaviour}")),
         );
     }
     let used: BTreeSet<_> = imported.all_primitives().filter_map(resource::agent_spec).collect();

@@ -32,6 +32,7 @@ mod nvsets;
 mod preview;
 mod promotion_scores;
 mod property;
+mod quorum;
 mod references;
 mod relations;
 mod remote_nodes;
@@ -85,6 +86,7 @@ pub fn cib_commands() -> impl Iterator<Item = &'static CibCommand> + Clone {
         node::CIB_COMMANDS,
         remote_nodes::CIB_COMMANDS,
         property::CIB_COMMANDS,
+        quorum::CIB_COMMANDS,
         tag::CIB_COMMANDS,
         acl::CIB_COMMANDS,
         alert::CIB_COMMANDS,

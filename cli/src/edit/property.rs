@@ -12,7 +12,7 @@ use super::command::{CibCommand, CibScope};
 use super::fencing_guard::{disable_fencing_refusal, disables_fencing};
 use super::nvsets::{first_value, remove_value, set_in_first};
 use super::session::{EditSession, OutputFormat};
-use super::{export, ignored_options, json, name_value};
+use super::{export, ignored_options, json, name_value, quorum};
 use crate::error::UserError;
 
 /// The default property set.
@@ -109,6 +109,7 @@ pub(super) fn set_properties(
             None => session.fail_unless_forced(unknown_property_message(name))?,
         }
     }
+    quorum::check_preferred_nodes(session, &pairs)?;
     ignored_options::warn_about_ignored(session, &pairs);
     explain_watchdog_timeout(session, &pairs);
     if pairs.iter().any(|(name, _)| *name == "cluster-name") {
@@ -162,11 +163,14 @@ fn explain_watchdog_timeout(session: &mut EditSession<'_>, pairs: &[(&str, &str)
     }
 }
 
-/// How much of the CIB `property set` reads: nothing, unless it removes a property or disables fencing.
+/// How much of the CIB `property set` reads: nothing, unless it removes a property or its checks need more.
 pub(super) fn required_cib_scope(args: &[&str]) -> CibScope {
-    let turns_fencing_off =
-        name_value::parse_pairs(args).is_ok_and(|pairs| disables_fencing(&pairs));
-    if turns_fencing_off || args.iter().any(|word| word.ends_with('=')) {
+    let needs_checks = name_value::parse_pairs(args).is_ok_and(|pairs| {
+        disables_fencing(&pairs)
+            || quorum::names_nodes(&pairs)
+            || pairs.iter().any(|it| it.0 == "no-quorum-policy")
+    });
+    if needs_checks || args.iter().any(|word| word.ends_with('=')) {
         CibScope::Configuration
     } else {
         CibScope::Nothing

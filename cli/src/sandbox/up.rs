@@ -105,7 +105,7 @@ fn build_cluster(sandbox: &Sandbox, roles: MemberRoles) -> Result<(), Error> {
         write_sandbox_settings(sandbox, host)?;
         power::power_on(sandbox, host)?;
         let name = host.name();
-        wait_until(&format!("{name} is a voting member"), || is_member(sandbox, &name))?;
+        wait_until(&format!("{name} is a member"), || is_member(sandbox, &name))?;
     }
     print_step("fencing and services are configured");
     let mut client = Client::connect_to(&sandbox.socket_path(Host(1)))?;
@@ -284,8 +284,10 @@ fn agent_env(sandbox: &Sandbox, host: Host) -> Result<BTreeMap<String, String>, 
 fn is_member(sandbox: &Sandbox, name: &str) -> bool {
     show::host_status(sandbox, Host(1)).is_some_and(|(report, _)| {
         let member = report.nodes.iter().find(|node| node.name.as_str() == name);
-        let online = member.is_some_and(|node| node.is_healthy() && node.votes);
-        report.quorum && report.dc.is_some() && online
+        let online = member.is_some_and(|node| node.is_healthy());
+        let voters = report.nodes.iter().filter(|node| node.votes).count();
+        let has_all_votes = voters >= rota_status::votes::odd_voter_count(report.nodes.len());
+        report.quorum && report.dc.is_some() && online && has_all_votes
     })
 }
 

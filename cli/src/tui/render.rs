@@ -210,7 +210,7 @@ fn render_resources(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'stat
         let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
         let text = format!(
             "  {name:<column$}  {}{reason}",
-            status::describe_resource(resource, absent_nodes)
+            status::describe_resource_with(resource, absent_nodes, &screen.conditions)
         );
         lines.push(theme.list_row(
             text,

@@ -169,7 +169,7 @@ impl Screen {
                 format!(
                     "{} {}",
                     qualified_name(resource),
-                    status::describe_resource(resource, &absent)
+                    status::describe_resource_with(resource, &absent, &self.conditions)
                 )
             };
             (!self.problems_only || resource.health(&absent).needs_attention())

@@ -126,7 +126,7 @@ property set batch-limit=5 --force
 property unset stonith-enabled
 quorum config
 quorum device add model net host=q algorithm=ffsplit
-quorum update wait_for_all=1
+quorum update auto_tie_breaker=1 last_man_standing=1
 resource list pacemaker --nodesc
 resource describe ocf:heartbeat:IPaddr2 --full
 resource op add web monitor interval=60s

@@ -17,7 +17,8 @@ fn the_comparison_with_pcs_has_every_editing_verb() {
     for verb in cib_commands() {
         let path = Vec::from_iter(verb.syntax.path());
         let is_edit = EditRequest { verb, arguments: Arguments::default() }.is_change();
-        if is_edit && !needs_cluster.contains(&path[1]) {
+        // pcs keeps the quorum options outside the CIB.
+        if is_edit && path[0] != "quorum" && !needs_cluster.contains(&path[1]) {
             assert!(templates.contains(&format!("\n{}", path.join(" "))), "{path:?}");
         }
     }

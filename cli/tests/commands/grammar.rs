@@ -69,12 +69,12 @@ fn cluster_commands_refuse_a_cib_file() {
 }
 
 #[test]
-fn quorum_unblock_suggests_alternatives() {
+fn quorum_expected_votes_suggests_alternatives() {
     let cib = Cib::default();
     let context = super::file_context(&cib);
-    let message =
-        run(&split_args("quorum unblock"), &context).expect_err("it is no command of ours");
-    for way in ["cluster recover", "stonith confirm"] {
+    let message = run(&split_args("quorum expected-votes 1"), &context)
+        .expect_err("it is no command of ours");
+    for way in ["cluster recover", "quorum unblock"] {
         assert!(message.to_string().contains(way), "{message}");
     }
 }

@@ -12,7 +12,8 @@ use rota_cli::edit::ignored_options::IGNORED_OPTIONS;
 const INFORMATIONAL_OPTIONS: [&str; 2] = ["dc-version", "last-lrm-refresh"];
 
 /// In the plans that `crm_simulate` shows; no node acts upon them.
-const DISPLAY_ONLY_OPTIONS: [&str; 2] = ["cluster-delay", "enable-startup-probes"];
+const DISPLAY_ONLY_OPTIONS: [&str; 3] =
+    ["cluster-delay", "enable-startup-probes", "node-pending-timeout"];
 
 /// Whether a source file counts as using the options that it names. Tests and option tables do not.
 fn is_option_consumer(path: &Path) -> bool {

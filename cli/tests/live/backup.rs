@@ -27,12 +27,12 @@ fn detection_time_is_set_in_rota_and_pcs_syntax() {
 fn unsupported_features_are_refused_with_advice() {
     let Some(cluster) = Cluster::start() else { return };
     for (line, way) in [
-        ("quorum update two_node=1", "--witness"),
-        ("quorum update wait_for_all=0 last_man_standing=1", "--witness"),
+        ("quorum update two_node=1", "auto_tie_breaker"),
+        ("quorum update wait_for_all=0 last_man_standing=1", "dc-deadtime"),
         ("quorum expected-votes 1", "cluster recover"),
-        ("quorum device add model net host=q algorithm=ffsplit", "--witness"),
-        ("qdevice setup model net --enable --start", "--witness"),
-        ("quorum unblock --force", "cluster recover"),
+        ("quorum device add model net host=q algorithm=ffsplit", "rota-arbiter"),
+        ("qdevice setup model net --enable --start", "rota-arbiter"),
+        ("quorum unblock --force", "it has quorum"),
         ("cluster node rename-corosync n1 n9", "node rename OLD NEW"),
         ("cluster link update 0 options transport=sctp", "link_priority"),
         ("cluster link add n1=127.0.0.2 options ping_interval=5", "link remove"),

@@ -13,7 +13,7 @@ resource stop a | not-here | rota resource disable a
 cluster standby n1 | not-here | rota node standby n1
 configure edit | not-here | rota cluster cib FILE
 stonith sbd enable | not-here | stonith-watchdog-timeout
-quorum device add | not-here | --witness
+quorum device add | usage | model disk
 crm_mon -1 | usage | rota compat crm_mon -1
 resource create x | usage | rota resource create ID
 resource unclone a b | usage | rota resource unclone ID

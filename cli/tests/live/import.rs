@@ -22,7 +22,7 @@ fn pacemaker_cib(runs_on: &str, maintenance: bool) -> String {
     format!(
         "<cib validate-with='pacemaker-3.9' epoch='7' have-quorum='1'><configuration><crm_config>
            <cluster_property_set id='p'><nvpair id='p1' name='maintenance-mode' value='{maintenance}'/>
-             <nvpair id='p2' name='dc-deadtime' value='60s'/></cluster_property_set></crm_config>
+             <nvpair id='p2' name='election-timeout' value='60s'/></cluster_property_set></crm_config>
            <nodes><node id='n1' uname='n1'/><node id='n2' uname='n2'/></nodes>
            <resources><primitive id='web' class='ocf' provider='shop' type='Web'/>
              <primitive id='far' class='ocf' provider='pacemaker' type='remote'/></resources>
@@ -53,7 +53,7 @@ fn import_reports_differences_and_prevents_double_starts() {
     for line in [
         "needs rota-remoted: far",
         "left out: 'far-web'",
-        "no effect: dc-deadtime",
+        "no effect: election-timeout",
         "ocf:shop:Web",
         "n2 has not joined",
     ] {
@@ -73,6 +73,38 @@ fn import_reports_differences_and_prevents_double_starts() {
     assert!(why.contains("the remote node far is unreachable"), "{why}");
     cluster.run_ok("property set batch-limit=7");
     cluster.assert_fails(import, "has a configuration already");
+}
+
+#[test]
+fn commands_and_status_account_for_an_imported_remote_node() {
+    let Some(cluster) = Cluster::start() else { return };
+    let cib = "<cib><configuration><crm_config><cluster_property_set id='o'>
+        <nvpair id='m' name='maintenance-mode' value='true'/></cluster_property_set></crm_config>
+        <nodes><node id='1' uname='n1'/></nodes>
+        <resources><primitive id='far' class='ocf' provider='pacemaker' type='remote'/>
+        <primitive id='web' class='ocf' provider='shop' type='Web'/>
+        <primitive id='local' class='ocf' provider='shop' type='Local'/></resources>
+        <constraints><rsc_location id='l' rsc='local' node='far' score='-INFINITY' resource-discovery='never'/>
+        </constraints></configuration><status><node_state id='far' uname='far' remote_node='true' in_ccm='true'/>
+        </status></cib>";
+    std::fs::write(cluster.path("old.xml"), cib).unwrap();
+    cluster.run_ok("cluster import --cib old.xml");
+    cluster.run_ok("wait 60");
+
+    let status = cluster.run("status").1;
+    let line = |agent: &str| status.lines().find(|line| line.contains(agent)).unwrap();
+    assert!(line("ocf:shop:Web ").contains("Unknown"), "{status}");
+    assert!(line("ocf:shop:Local ").contains("Stopped"), "{status}");
+    assert!(status.contains("far: state unknown, and in maintenance"), "{status}");
+    assert!(
+        !status.contains("stonith fence") && !status.contains("web is not running"),
+        "{status}"
+    );
+
+    cluster.assert_fails("cluster stop far", "far is a remote node");
+    cluster.assert_fails("cluster stop near", "there is no node 'near'");
+    let output = cluster.run_ok("cluster keys rotate");
+    assert!(output.contains("Remote and guest nodes keep their own keys"), "{output}");
 }
 
 #[test]

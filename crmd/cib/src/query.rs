@@ -7,6 +7,7 @@ use crate::evaluate::{ResolvedValues, RuleContext, resolve};
 use crate::index::Index;
 use crate::nvset::NvPair;
 use crate::options::FENCING_ENABLED;
+use crate::options::TypedOption;
 use crate::resource::Resource;
 use crate::value::parse_bool;
 use crate::zone::Zone;
@@ -25,6 +26,16 @@ pub fn parse_node_uuid(uuid: &str) -> Option<NodeId> {
 /// time zone.
 pub fn cluster_property(cib: &Cib, name: &str, now: WallTime, zone: &Zone) -> Option<Text> {
     with_properties(cib, now, zone, |all| all.get(name).cloned())
+}
+
+/// The parsed value of a cluster property, or its default.
+pub fn typed_property<T: Default>(
+    cib: &Cib,
+    option: &TypedOption<T>,
+    now: WallTime,
+    zone: &Zone,
+) -> T {
+    with_properties(cib, now, zone, |all| option.get_or_default(all))
 }
 
 fn with_properties<T>(

@@ -5,7 +5,7 @@
 
 mod marks;
 
-use rota_ids::OpKind;
+use rota_ids::{OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
 pub use crate::compat::status_aliases::*;
@@ -229,6 +229,40 @@ pub struct TicketState {
     /// XML attributes that have no typed field, kept verbatim.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other: Vec<(Text, Text)>,
+}
+
+impl TicketState {
+    /// The attribute in which booth writes the Unix time at which a grant ends.
+    pub const EXPIRES: &str = "expires";
+
+    /// Whether the ticket is recorded as granted, even if it has expired.
+    pub fn is_granted(&self) -> bool {
+        self.granted == Some(true)
+    }
+
+    /// When the current owner's grant ends. `ignore-expiry=true` disables that, because booth writes a meaningless
+    /// time for its manual tickets.
+    pub fn expires(&self) -> Option<WallTime> {
+        if self.attribute("ignore-expiry").and_then(|it| crate::value::parse_bool(it)) == Some(true)
+        {
+            return None;
+        }
+        self.attribute(Self::EXPIRES)?.parse().ok().filter(|at| *at > 0).map(WallTime)
+    }
+
+    /// Whether the ticket has an expiry that has passed.
+    pub fn has_expired(&self, now: WallTime) -> bool {
+        self.expires().is_some_and(|at| at <= now)
+    }
+
+    /// booth's ID of the site that owns the ticket. booth writes -1 or 0 if no site does.
+    pub fn owner(&self) -> Option<&Text> {
+        self.attribute("owner").filter(|owner| !["-1", "0"].contains(&owner.as_str()))
+    }
+
+    fn attribute(&self, name: &str) -> Option<&Text> {
+        self.other.iter().find(|(known, _)| known == name).map(|(_, value)| value)
+    }
 }
 
 /// Caches each resource's index in a node's history list. Entries are verified on use, because the list can be changed

@@ -101,6 +101,10 @@ fn timeout_value(_: &OptionSpec, text: &str) -> Option<Duration> {
     parse_timeout(text)
 }
 
+fn list_value(_: &OptionSpec, text: &str) -> Option<Vec<Text>> {
+    Some(text.split([',', ' ']).filter(|word| !word.is_empty()).map(Text::from).collect())
+}
+
 fn role_value(_: &OptionSpec, text: &str) -> Option<Role> {
     Role::parse(text)
 }
@@ -116,6 +120,21 @@ fn choice_value(spec: &OptionSpec, text: &str) -> Option<&'static str> {
 /// `no-quorum-policy`.
 pub const NO_QUORUM_POLICY: TypedOption<&'static str> =
     TypedOption::new(CLUSTER, &["no-quorum-policy"], choice_value);
+/// `dc-deadtime`.
+pub const DC_DEADTIME: TypedOption<Duration> =
+    TypedOption::new(CLUSTER, &["dc-deadtime"], duration_value);
+/// `quorum-auto-tie-breaker`.
+pub const AUTO_TIE_BREAKER: TypedOption<bool> =
+    TypedOption::new(CLUSTER, &["quorum-auto-tie-breaker"], bool_value);
+/// `quorum-auto-tie-breaker-node`.
+pub const AUTO_TIE_BREAKER_NODES: TypedOption<Vec<Text>> =
+    TypedOption::new(CLUSTER, &["quorum-auto-tie-breaker-node"], list_value);
+/// `quorum-last-man-standing`.
+pub const LAST_MAN_STANDING: TypedOption<bool> =
+    TypedOption::new(CLUSTER, &["quorum-last-man-standing"], bool_value);
+/// `quorum-last-man-standing-window`.
+pub const LAST_MAN_STANDING_WINDOW: TypedOption<Duration> =
+    TypedOption::new(CLUSTER, &["quorum-last-man-standing-window"], duration_value);
 /// `fencing-enabled`.
 pub const FENCING_ENABLED: TypedOption<bool> =
     TypedOption::new(CLUSTER, &["fencing-enabled", "stonith-enabled"], bool_value);

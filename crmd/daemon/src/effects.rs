@@ -41,6 +41,7 @@ use crate::storage::consistency::{self, DigestWorker};
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
 use crate::storage::versions;
+use crate::tie_breaker::TieBreakerClient;
 use rota_host::{runtime, systemd};
 
 /// Owns the I/O components and routes each of the node's effects to one of them.
@@ -55,8 +56,10 @@ pub struct EffectDispatcher {
     pub network_checks: NetworkChecks,
     /// Fence devices.
     pub fence_devices: FenceDeviceRunner,
-    /// The tie-breaker of a two-node fence race.
+    /// The ARP check of a two-node fence race.
     pub arp_check: ArpCheck,
+    /// The shared disk or arbiter of a pair.
+    pub tie_breaker: TieBreakerClient,
     /// The hardware watchdog.
     pub watchdog: watchdog::Watchdog,
     /// The scheduler thread.

@@ -12,6 +12,7 @@ use rota_membership::Report;
 use rota_node::event_loop::{self, BATCH_MAX, Environment};
 use rota_node::{Effect, Event, Node, Now, ObserverEvent, RequestId, StreamId};
 use rota_protocol::extension::Extension;
+use rota_protocol::quorum_device::Exchange;
 use rota_protocol::refusal::Refusal;
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
@@ -153,7 +154,16 @@ impl Environment for EventLoop {
     }
 
     fn observe_extended(&mut self, event: ObserverEvent, extension: Extension) {
+        if matches!(extension, Extension::QuorumDevice(None, _))
+            && self.node.state().quorum_device().is_none()
+        {
+            self.effects.tie_breaker.close();
+        }
         self.effects.observer.submit_extended(event, Some(extension));
+    }
+
+    fn access_tie_breaker(&mut self, exchange: Exchange) {
+        self.effects.tie_breaker.begin(exchange);
     }
 
     fn notify_remote(&mut self, stream: StreamId, notice: GatewayNotice) {

@@ -26,6 +26,7 @@ mod rpc;
 mod scheduler_inputs;
 mod scheduler_thread;
 mod storage;
+mod tie_breaker;
 mod warning;
 
 use std::path::PathBuf;

@@ -10,7 +10,7 @@ mod message;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, OpKind, Text};
+use rota_ids::{Incarnation, Moment, NodeId, NodeName, OpKind, Text, strip_instance_suffix};
 use rota_instance::{Op, ProbeCause};
 use rota_transition::{OpKey, ResourceOp};
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ use crate::persistent_state::PersistentState;
 use dialer::{DialDecision, Dialer};
 pub use message::{
     DownstreamMessage, Gateway, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT,
-    PING_INTERVAL, UnmanagedResources, UpstreamMessage,
+    PING_INTERVAL, TicketDeadline, UnmanagedResources, UpstreamMessage,
 };
 
 /// The timeout of a stop that no DC has scheduled.
@@ -32,6 +32,9 @@ const LOCAL_STOP_TIMEOUT_MS: u32 = 60_000;
 /// A node that is shutting down stops its managed resources itself after this time without a gateway.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// How long a node without a gateway waits before it repeats the stop of a resource whose ticket has ended.
+const TICKET_STOP_RETRY: Duration = Duration::from_secs(5);
+
 /// What a remote node keeps across a restart of its daemon, until the host reboots.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RemoteSavedState {
@@ -39,6 +42,8 @@ pub struct RemoteSavedState {
     reprobe: Option<ProbeCause>,
     #[serde(default)]
     unmanaged: UnmanagedResources,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    ticket_deadlines: Vec<TicketDeadline>,
 }
 
 /// An effect that `rota-remoted` must perform. Effects must be performed in the order they are returned.
@@ -108,6 +113,9 @@ pub struct RemoteNode {
     /// During a graceful shutdown, since when the node has had no session.
     detached_since: Option<Moment>,
     unmanaged: UnmanagedResources,
+    ticket_deadlines: Vec<TicketDeadline>,
+    /// From when the deadlines are enforced; none while the node has a session.
+    next_ticket_check: Option<Moment>,
     /// Whether the cluster's session count differs from this node's, as after a recovery from an older state.
     has_epoch_changed: bool,
     version: Text,
@@ -124,7 +132,8 @@ impl RemoteNode {
         version: Text,
     ) -> Self {
         let was_lost = saved.is_none() && incarnation.start.0 > 1;
-        let RemoteSavedState { executor, reprobe, unmanaged } = saved.unwrap_or_default();
+        let RemoteSavedState { executor, reprobe, unmanaged, ticket_deadlines } =
+            saved.unwrap_or_default();
         let last_run = RunId(u64::from(incarnation.start.0) << 32);
         Self {
             incarnation,
@@ -138,6 +147,8 @@ impl RemoteNode {
             shutdown_mode: ShutdownMode::NotRequested,
             detached_since: None,
             unmanaged,
+            ticket_deadlines,
+            next_ticket_check: None,
             has_epoch_changed: false,
             version,
             is_dirty: true,
@@ -211,9 +222,16 @@ impl RemoteNode {
 
     /// Handles a notice from the gateway member.
     pub fn on_notice(&mut self, notice: GatewayNotice) {
-        let GatewayNotice::Unmanaged(unmanaged) = notice;
-        self.is_dirty |= self.unmanaged != unmanaged;
-        self.unmanaged = unmanaged;
+        match notice {
+            GatewayNotice::Unmanaged(unmanaged) => {
+                self.is_dirty |= self.unmanaged != unmanaged;
+                self.unmanaged = unmanaged;
+            }
+            GatewayNotice::TicketDeadlines(deadlines) => {
+                self.is_dirty |= self.ticket_deadlines != deadlines;
+                self.ticket_deadlines = deadlines;
+            }
+        }
     }
 
     /// Processes the result of an agent call.
@@ -274,6 +292,7 @@ impl RemoteNode {
         {
             self.stop_locally(now, &self.unmanaged.clone());
         }
+        self.enforce_tickets(now);
         if self.dialer.has_timed_out(now.moment) {
             self.effects.push(RemoteEffect::Disconnect);
             self.on_disconnected(now);
@@ -301,6 +320,7 @@ impl RemoteNode {
                 executor: self.executor.persistent_state().clone(),
                 reprobe: self.reprobe,
                 unmanaged: self.unmanaged.clone(),
+                ticket_deadlines: self.ticket_deadlines.clone(),
             };
             self.effects.insert(0, RemoteEffect::Save(Box::new(saved)));
         }
@@ -356,24 +376,57 @@ impl RemoteNode {
         self.dialer.on_refused(now.moment);
     }
 
-    fn stop_resources(&mut self, now: Now, kept: &UnmanagedResources) {
-        let stopping = self.executor.unlogged_requests().filter_map(|order| order.operation());
-        let stopping: BTreeSet<Text> = stopping.map(|op| op.resource.clone()).collect();
-        let running =
-            self.executor.persistent_state().running.keys().filter(|it| !kept.contains(it));
-        for resource in running.filter(|it| !stopping.contains(*it)).cloned().collect::<Vec<_>>() {
-            let stop = ResourceOp {
-                key: OpKey {
-                    resource: resource.clone(),
-                    operation: OpKind::Stop.into(),
-                    interval: 0,
-                },
-                resource,
-                operation: OpKind::Stop.into(),
-                timeout_ms: LOCAL_STOP_TIMEOUT_MS,
-                ..ResourceOp::default()
-            };
-            self.executor.run_unlogged(now, Op::Stop, stop, FencingToken::default());
+    /// Stops the resources whose tickets have ended, unless the node has a gateway: the DC then stops them in order.
+    fn enforce_tickets(&mut self, now: Now) {
+        if self.is_attached {
+            self.next_ticket_check = None;
+            return;
         }
+        // Leave time to connect first, because a gateway may know of a renewal.
+        if now.moment < *self.next_ticket_check.get_or_insert(now.moment + IDLE_TIMEOUT) {
+            return;
+        }
+        let state = self.executor.persistent_state();
+        let has_ended = |instance: &Text| {
+            self.ticket_deadlines.iter().any(|it| {
+                it.at <= now.wall
+                    && it.resource == strip_instance_suffix(instance)
+                    && (!it.promoted_only || state.may_be_promoted(instance))
+            })
+        };
+        let mut due = self.instances_to_stop(&self.unmanaged);
+        due.retain(has_ended);
+        for instance in due {
+            if self.executor.persistent_state().may_be_promoted(&instance) {
+                self.run_locally(now, (Op::Demote, OpKind::Demote), instance.clone());
+            }
+            self.run_locally(now, (Op::Stop, OpKind::Stop), instance);
+            self.next_ticket_check = Some(now.moment + TICKET_STOP_RETRY);
+        }
+    }
+
+    fn stop_resources(&mut self, now: Now, kept: &UnmanagedResources) {
+        for instance in self.instances_to_stop(kept) {
+            self.run_locally(now, (Op::Stop, OpKind::Stop), instance);
+        }
+    }
+
+    /// The instances that may be running, except those in `kept` and those that this node is already stopping.
+    fn instances_to_stop(&self, kept: &UnmanagedResources) -> Vec<Text> {
+        let stopping = self.executor.unlogged_requests().filter_map(|order| order.operation());
+        let stopping: BTreeSet<&Text> = stopping.map(|op| &op.resource).collect();
+        let running = self.executor.persistent_state().running.keys();
+        running.filter(|it| !kept.contains(it) && !stopping.contains(it)).cloned().collect()
+    }
+
+    fn run_locally(&mut self, now: Now, (op, kind): (Op, OpKind), resource: Text) {
+        let request = ResourceOp {
+            key: OpKey { resource: resource.clone(), operation: kind.into(), interval: 0 },
+            resource,
+            operation: kind.into(),
+            timeout_ms: LOCAL_STOP_TIMEOUT_MS,
+            ..ResourceOp::default()
+        };
+        self.executor.run_unlogged(now, op, request, FencingToken::default());
     }
 }

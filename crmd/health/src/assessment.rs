@@ -6,7 +6,7 @@ use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_policy::{Options, status_tree};
-use rota_status::votes::even_votes_warning;
+use rota_status::votes::{TieBreakerReport, even_votes_warning};
 use rota_status::{NodeCondition, RemoteKind, StatusReport, split_remedy};
 
 use crate::report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
@@ -31,6 +31,8 @@ pub struct Assessment<'a> {
     pub fencing: BTreeMap<NodeName, FencingAbility>,
     /// The members that cannot write their Raft log, and whose votes therefore do not count.
     pub stalled_nodes: BTreeSet<NodeName>,
+    /// The tie-breaker, if the cluster is a pair that has one.
+    pub tie_breaker: Option<TieBreakerReport>,
     pub(crate) status: &'a StatusReport,
     pub(crate) cib: &'a Cib,
     pub(crate) now: WallTime,
@@ -47,6 +49,7 @@ impl<'a> Assessment<'a> {
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
+            tie_breaker: None,
             services: services::collect(&tree, &absent_nodes(status)),
             is_maintenance_mode: tree.maintenance,
             status,

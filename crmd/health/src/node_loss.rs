@@ -45,13 +45,19 @@ impl Assessment<'_> {
         if (total, remaining) != (2, 1) {
             return Some(format!("{remaining} of {total} votes remain, and it takes {needed}"));
         }
+        if let Some(tie_breaker) = &self.tie_breaker {
+            let blocked =
+                voters().filter(is_working).find(|it| !tie_breaker.is_usable_by(&it.name));
+            return blocked.map(|node| format!("{} cannot use the tie-breaker", node.name));
+        }
         // The survivor of two keeps its resources for as long as it tries to power off its peer.
         let has_power_device = matches!(
             self.fencing.get(&lost.name),
             Some(FencingAbility::Power | FencingAbility::Failing(_))
         );
-        (!self.status.fencing || !has_power_device)
-            .then(|| "one of two nodes can continue only with power fencing".to_owned())
+        (!self.status.fencing || !has_power_device).then(|| {
+            "one of two nodes can continue only with power fencing or a tie-breaker".to_owned()
+        })
     }
 
     fn fencing_problem(&self, lost: &NodeReport) -> Option<String> {

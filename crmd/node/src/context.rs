@@ -1,5 +1,7 @@
 //! What all components of a node share: the facts that they read, and the queues for their output.
 
+use std::collections::BTreeSet;
+
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
@@ -43,6 +45,8 @@ pub(crate) struct Context<S: LogStore> {
     /// The replicated cluster state, which changes only by applying the Raft log.
     pub state: ClusterState,
     pub peers: Peers,
+    /// The nodes that cannot use the pair's tie-breaker, and so cannot continue alone.
+    pub without_tie_breaker: BTreeSet<NodeId>,
     pub replica: Replica<S>,
     pub proposals: Proposals,
     pub retries: RetryTimers,
@@ -58,6 +62,7 @@ impl<S: LogStore> Context<S> {
             zone: Zone::default(),
             state: ClusterState::default(),
             peers: Peers::new(config.me, config.life),
+            without_tie_breaker: BTreeSet::new(),
             replica,
             proposals: Proposals::new(config.me, config.life),
             retries: RetryTimers::default(),
@@ -70,6 +75,13 @@ impl<S: LogStore> Context<S> {
     /// Whether this incarnation is in the committed membership.
     pub fn is_member(&self) -> bool {
         self.state.is_member(self.config.me, self.config.life)
+    }
+
+    /// Whether the committed membership has this daemon, or an earlier one of this boot.
+    pub fn is_member_in_this_boot(&self) -> bool {
+        let (me, boot) = (self.config.me, self.config.life.boot);
+        self.state.view.members.get(&me).is_some_and(|it| it.boot == boot)
+            && !self.state.has_boot_ended(me, boot)
     }
 
     /// Whether this node is a member and in contact with a Raft majority.
@@ -100,11 +112,16 @@ impl<S: LogStore> Context<S> {
 
     /// Whether the other nodes keep their majority when this node leaves.
     pub fn others_keep_quorum(&self) -> bool {
-        let stays = |node| node != self.config.me && self.is_staying_member(node);
+        self.is_quorate()
+            && self.keep_quorum(|node| node != self.config.me && self.is_staying_member(node))
+    }
+
+    /// Whether the nodes that stay keep quorum when the others leave gracefully.
+    pub fn keep_quorum(&self, stays: impl Fn(NodeId) -> bool) -> bool {
         let members = self.replica.members();
         // One of two voters can continue alone.
-        let is_pair = members.voters.len() == 2 && members.voters.iter().any(|node| stays(*node));
-        self.is_quorate() && (is_pair || members.is_quorum(stays))
+        let mut survivors = members.voters.difference(&self.without_tie_breaker);
+        members.voters.len() == 2 && survivors.any(|node| stays(*node)) || members.is_quorum(stays)
     }
 
     /// The lowest fencing token of the current term and membership.

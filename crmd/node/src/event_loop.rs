@@ -2,6 +2,7 @@
 
 use rota_executor::remote::GatewayNotice;
 use rota_protocol::extension::Extension;
+use rota_protocol::quorum_device::Exchange;
 use rota_protocol::refusal::Refusal;
 use rota_protocol::stream::StreamId;
 use rota_replica::LogStore;
@@ -40,6 +41,10 @@ pub trait Environment {
     /// Sends a notice to a remote node. The default drops it, as a remote node of release 0.2.0 does.
     fn notify_remote(&mut self, _stream: StreamId, _notice: GatewayNotice) {}
 
+    /// Begins an exchange with the pair's tie-breaker. [`Node::tie_breaker_replied`] must follow once, when its write
+    /// has ended. The default never replies, so the tie-breaker counts as unusable.
+    fn access_tie_breaker(&mut self, _exchange: Exchange) {}
+
     /// Notifies the observers of an applied entry that has an extension. The default delivers only the event.
     fn observe_extended(&mut self, event: ObserverEvent, _extension: Extension) {
         self.carry_out(Effect::Log(event));
@@ -72,6 +77,9 @@ pub fn run_round(environment: &mut impl Environment) -> Result<(), Error> {
     }
     for (stream, notice) in environment.node().map(Node::take_remote_notices).unwrap_or_default() {
         environment.notify_remote(stream, notice);
+    }
+    if let Some(exchange) = environment.node().and_then(Node::take_tie_breaker_exchange) {
+        environment.access_tie_breaker(exchange);
     }
     Ok(())
 }

@@ -29,6 +29,7 @@ use crate::{cib, controller, legacy};
 use runtime_state::RuntimeState;
 use table_backend::TableBackend;
 
+pub(crate) use runtime_state::SavedTakeover;
 pub(crate) use stopping::schedule_alone;
 pub(crate) use table_backend::Conditions;
 
@@ -93,6 +94,17 @@ impl Execution {
             }
         };
         (Self { backend, completed_requests: BTreeSet::new() }, power_ons)
+    }
+
+    /// What the runtime state says about this node's right to continue without its only peer.
+    pub fn saved_takeover(&self) -> Option<SavedTakeover> {
+        if let Backend::Table(backend, _) = &self.backend { backend.takeover() } else { None }
+    }
+
+    pub fn save_takeover(&mut self, takeover: Option<SavedTakeover>) {
+        if let Backend::Table(backend, _) = &mut self.backend {
+            backend.set_takeover(takeover);
+        }
     }
 
     /// Switches to the backend that the cluster's feature level calls for.
@@ -388,6 +400,18 @@ impl Execution {
     /// The transition that `no-quorum-policy` calls for. A node that `is_leaving` or is fenced stops everything.
     pub fn plan_without_quorum(&mut self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
         on_backend!(&mut self.backend, plan_without_quorum(is_leaving, cx))
+    }
+
+    /// The transition that the loss of these tickets calls for; none without the instance table.
+    pub fn plan_ticket_loss(
+        &self,
+        tickets: &BTreeSet<Text>,
+        cx: &Context<impl LogStore>,
+    ) -> Option<Graph> {
+        match &self.backend {
+            Backend::Table(backend, _) => Some(backend.plan_ticket_loss(tickets, cx)),
+            Backend::Legacy(_) => None,
+        }
     }
 
     /// Starts a stop or demotion without quorum. Returns the id of the agent call, if one is needed.

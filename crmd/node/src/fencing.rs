@@ -1,7 +1,7 @@
 //! The fencing subsystem of a node. [`Fencing`] routes each [`Input`] to the components that handle it.
 //!
 //! Every node runs [`devices`] and keeps the queue of [`manual`] requests. The DC also runs [`jobs`] and
-//! [`unfencing`]. In a pair, [`two_node`] and [`restart`] decide when one node may continue alone.
+//! [`unfencing`]. In a pair, [`two_node`] fences the peer without a DC.
 
 mod admission;
 pub mod configured;
@@ -12,8 +12,8 @@ mod jobs;
 mod manual;
 mod node_names;
 mod power_on;
+mod power_status;
 mod progress;
-mod restart;
 mod results;
 mod targets;
 mod two_node;
@@ -23,7 +23,6 @@ pub mod wrong_target;
 use std::collections::BTreeSet;
 
 use rota_fencing::arp_check::IsolatedHost;
-use rota_fencing::two_node::LogState;
 use rota_fencing::{AttemptId, Event, FenceCause, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
 use rota_replica::{LogIndex, LogStore};
@@ -38,28 +37,28 @@ use crate::protocol::message::FenceDeviceRequest;
 use crate::remote::Remotes;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
-use crate::shutdown::Shutdown;
 use crate::state::{ClusterState, RemoteChange, StateChange};
 use devices::DeviceRunner;
 use jobs::{JobContext, Jobs};
 use manual::ManualQueue;
-use restart::RestartCheck;
+use power_status::PowerQueries;
 use two_node::TwoNode;
 use unfencing::Unfencing;
 
 pub(crate) use manual::request_entry;
 pub use power_on::SavedPowerOns;
+pub(crate) use power_status::PowerStatus;
 pub use progress::progress;
-pub(crate) use restart::{AwaitedPeer, WaitReason};
 pub(crate) use results::uncommitted_proof;
+pub(crate) use two_node::RaceTarget;
 
 /// An event for [`Fencing::step`].
 pub(crate) enum Input<'a> {
-    /// Advances the check of whether a restarted node that is the only voter has a current Raft log.
-    AdvanceRestartCheck,
-    /// Begins, advances or cancels the two-node fence race.
-    AdvanceRace,
-    /// Performs all due fencing work other than the restart check and the two-node race.
+    /// Keeps querying the power status of these absent nodes.
+    QueryPower(&'a BTreeSet<NodeId>),
+    /// Begins or advances the two-node fence race against this peer, or cancels it.
+    AdvanceRace(Option<RaceTarget>),
+    /// Performs all due fencing work other than power status queries and the two-node race.
     Advance,
     /// Retries failed jobs. This follows the controller's turn, so that retries cannot starve a recovery.
     Retry,
@@ -91,10 +90,6 @@ pub(crate) enum Input<'a> {
     PowerStatus(Vec<ObservedPowerStatus>),
     /// The result of the ARP reachability check in a two-node fence race.
     ArpChecked(AttemptId, IsolatedHost),
-    /// A restarted sole voter asks for the state of this node's log.
-    LogQuery(NodeId),
-    /// A peer's reply to a `LogQuery`, with the state of its Raft log.
-    LogReply(NodeId, LogState),
 }
 
 /// The other components that fencing consults.
@@ -102,7 +97,6 @@ pub(crate) struct Dependencies<'a> {
     pub controller: Option<&'a mut Controller>,
     pub remotes: &'a Remotes,
     pub health: &'a ReplicaHealth,
-    pub shutdown: &'a Shutdown,
 }
 
 enum Phase {
@@ -119,7 +113,7 @@ pub(crate) struct Fencing {
     manual: ManualQueue,
     unfencing: Unfencing,
     two_node: TwoNode,
-    restart: RestartCheck,
+    power: PowerQueries,
 }
 
 /// The parts of [`Fencing`] that act only on the DC.
@@ -130,14 +124,14 @@ struct DcParts<'a, S: LogStore> {
 }
 
 impl Fencing {
-    pub fn new(saved: SavedPowerOns, cx: &mut Context<impl LogStore>) -> Self {
+    pub fn new(saved: SavedPowerOns, cx: &Context<impl LogStore>) -> Self {
         Self {
             phase: Phase::Follower,
             devices: DeviceRunner::new(saved, cx.now),
             manual: ManualQueue::default(),
             unfencing: Unfencing::default(),
             two_node: TwoNode::default(),
-            restart: RestartCheck::new(cx),
+            power: PowerQueries::new(cx),
         }
     }
 
@@ -150,8 +144,8 @@ impl Fencing {
     ) {
         let (devices, two_node) = (&mut self.devices, &mut self.two_node);
         match input {
-            Input::AdvanceRestartCheck => self.restart.advance(cx, devices, two_node),
-            Input::AdvanceRace => two_node.advance(cx, devices, deps.health, deps.shutdown),
+            Input::QueryPower(nodes) => self.power.advance(nodes, cx, devices, two_node),
+            Input::AdvanceRace(target) => two_node.advance(target, cx, devices, deps.health),
             Input::Advance => self.advance(cx, deps),
             Input::Retry => self.retry_failed(cx, deps),
             Input::LeaderChanged { leader, dc_term } => {
@@ -187,7 +181,7 @@ impl Fencing {
             Input::CancelDevice(attempt) => devices.cancel(cx.config.me, attempt, cx),
             Input::LocalReply(attempt, reply) => {
                 if devices.run_ended(attempt, &reply, cx) {
-                    self.restart.device_replied(attempt, &reply, cx.now.moment);
+                    self.power.device_replied(attempt, &reply, cx.now.moment);
                     self.device_replied(attempt, reply, cx, deps);
                 }
             }
@@ -201,8 +195,6 @@ impl Fencing {
                 }
             }
             Input::ArpChecked(race, result) => two_node.arp_checked(cx.now.moment, race, result),
-            Input::LogQuery(peer) => self.restart.answer_query(peer, cx),
-            Input::LogReply(peer, theirs) => self.restart.compare_logs(peer, theirs, cx),
         }
         debug_assert_eq!(
             self.dc_term(),
@@ -211,24 +203,14 @@ impl Fencing {
         );
     }
 
-    /// Handles an administrator's confirmation that a node is off. Returns the fencing result to commit, if any.
+    /// The fencing result to commit for an administrator's confirmation that an unclean node is off.
     pub fn confirm(
-        &mut self,
         target: &NodeName,
         administrator: Text,
-        cx: &mut Context<impl LogStore>,
+        cx: &Context<impl LogStore>,
         remotes: &Remotes,
-    ) -> Result<Option<Verdict>, RequestError> {
-        let was_awaited = self.restart.confirm_peer_down(target, cx);
-        match confirmation::verdict(target, administrator, cx, &self.two_node, remotes) {
-            Ok(verdict) => {
-                self.two_node.continue_without(target, cx, &mut self.devices);
-                Ok(Some(verdict))
-            }
-            // Nothing to commit: the Raft log already records the node as stopped or fenced.
-            Err(_) if was_awaited => Ok(None),
-            Err(error) => Err(error),
-        }
+    ) -> Result<Verdict, RequestError> {
+        confirmation::verdict(target, administrator, cx, remotes)
     }
 
     /// Whether this node has to delay its shutdown, because no other node would power a fenced host on.
@@ -279,14 +261,24 @@ impl Fencing {
         self.two_node.progress(state)
     }
 
-    /// Whether this node may elect itself as the only voter.
-    pub const fn has_passed_restart_check(&self) -> bool {
-        self.restart.has_passed()
+    /// Whether a device could decide a two-node fence race against this peer.
+    pub fn can_win_race(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+        self.two_node.has_device_for(peer, cx)
     }
 
-    /// The peer that this node, the only voter, waits for before electing itself, and the reason.
-    pub fn awaited_peer(&self, state: &ClusterState) -> Option<AwaitedPeer> {
-        self.restart.awaited_peer(state)
+    /// Whether the configuration favours this node over its only peer.
+    pub fn is_preferred_survivor(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+        self.two_node.is_preferred_survivor(peer, cx)
+    }
+
+    /// Whether this node has powered off this incarnation of its only peer. The log may not have that yet.
+    pub fn has_powered_off(&self, peer: NodeId, incarnation: Incarnation) -> bool {
+        self.two_node.has_powered_off(peer, incarnation)
+    }
+
+    /// The latest result of [`Input::QueryPower`] for a node.
+    pub fn power_status(&self, node: NodeId) -> Option<&PowerStatus> {
+        self.power.status(node)
     }
 
     fn dc_jobs(&self) -> Option<&Jobs> {

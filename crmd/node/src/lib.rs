@@ -39,7 +39,9 @@ mod shutdown;
 pub mod state;
 pub mod status_snapshot;
 pub mod table;
+mod tickets;
 mod upgrade;
+mod voting;
 mod watchdogs;
 
 use rota_protocol as protocol;
@@ -61,8 +63,8 @@ pub use planner::{SchedulerJob, SchedulerResult, unreachable};
 pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
 pub use protocol::{
-    cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions, timing,
-    watchdog,
+    cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions,
+    quorum_device, ticket, timing, watchdog,
 };
 pub use restore::{RestoreError, beyond_lost_log};
 pub use rota_executor::{action_request, notifications};

@@ -2,7 +2,6 @@
 //! acknowledges the leader's messages.
 
 pub mod follower_progress;
-mod voters;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,7 +9,7 @@ use std::time::Duration;
 use rota_fencing::Phase as JobPhase;
 use rota_ids::{Moment, NodeId};
 use rota_membership::{JoinKind, Report};
-use rota_replica::{self as replica, LogStore, Role, StoreId};
+use rota_replica::{self as replica, LogStore, Role};
 
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
@@ -22,15 +21,12 @@ use crate::peers::MembershipDecision;
 use crate::protocol::entry::Entry;
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
+use crate::voting::Voting;
 use follower_progress::{FollowerProgress, LeaderLog};
 
 /// An event for [`Membership::step`].
 pub(crate) enum Input<'a> {
     RoleChanged(Role),
-    /// Nodes were added to or removed from the roster (the list of configured cluster nodes).
-    RosterChanged,
-    /// The Raft configuration may no longer match the roster.
-    ReconcileVoters,
     /// A peer's message has arrived, which may acknowledge a request.
     Received(NodeId, &'a Message),
     /// The queued messages are about to be sent, so their reply deadlines start.
@@ -38,12 +34,6 @@ pub(crate) enum Input<'a> {
     ScaleTimeouts,
     CheckFollowers,
     ProposeMembership,
-    /// Asks to be added to Raft, if this node's store is empty.
-    RequestRaftMembership,
-    /// A peer asks to be added to Raft, and gives the ID of its empty log store.
-    StoreIsNew(NodeId, StoreId),
-    /// A peer rejected the ID of this node's empty log store, and gives the lowest ID that it accepts.
-    StoreIsStale(NodeId, StoreId),
 }
 
 /// The other components that membership consults.
@@ -51,6 +41,7 @@ pub(crate) struct Dependencies<'a> {
     pub controller: Option<&'a Controller>,
     pub fencing: &'a Fencing,
     pub health: &'a ReplicaHealth,
+    pub voting: &'a Voting,
 }
 
 #[derive(Default)]
@@ -79,18 +70,10 @@ impl Membership {
     ) {
         let is_dc = deps.controller.is_some();
         match input {
-            Input::RoleChanged(Role::Leader) | Input::ReconcileVoters if is_dc => {
-                voters::reconcile(cx)
-            }
-            Input::ReconcileVoters => {}
+            Input::RoleChanged(Role::Leader) if is_dc => {}
             Input::RoleChanged(role) => {
                 debug_assert!(role != Role::Leader && !is_dc, "only the leader has a controller");
                 self.phase = Phase::Follower;
-            }
-            Input::RosterChanged => {
-                // Publish only the latest roster: an old one from a log replay would disconnect newer nodes.
-                cx.effects.retain(|effect| !matches!(effect, Effect::Roster(_)));
-                cx.effects.push(Effect::Roster(cx.state.roster.values().cloned().collect()));
             }
             Input::Received(from, message) => {
                 if let Phase::Leader(followers) = &mut self.phase {
@@ -103,10 +86,8 @@ impl Membership {
             Input::CheckFollowers | Input::ProposeMembership
                 if deps.health.is_cluster_stalled() => {}
             Input::CheckFollowers => self.check_followers(cx),
+            Input::ProposeMembership if deps.voting.delays_membership() => {}
             Input::ProposeMembership => self.propose_membership(cx, deps),
-            Input::RequestRaftMembership => voters::request_raft_membership(cx),
-            Input::StoreIsNew(from, store) => voters::add_empty_store(from, store, is_dc, cx),
-            Input::StoreIsStale(from, minimum) => voters::renumber_store(from, minimum, cx),
         }
     }
 
@@ -138,6 +119,7 @@ impl Membership {
                 .collect(),
             fencing_failed: failed.map(|job| job.target.clone()).collect(),
             raft_members: cx.replica.members(),
+            without_tie_breaker: cx.without_tie_breaker.clone(),
         }
     }
 
@@ -243,14 +225,14 @@ pub(crate) fn receive_raft_message(
     from: NodeId,
     message: Vec<u8>,
     cx: &mut Context<impl LogStore>,
-    fencing: &Fencing,
+    voting: &Voting,
 ) -> Result<(), replica::Error> {
     let is_ignored = matches!(cx.replica.role(), Role::Follower | Role::Candidate)
         && cx.peers.is_lost_to_majority(from, &cx.replica.members());
     if is_ignored || cx.state.was_removed(from) {
         return Ok(());
     }
-    let was_in_charge = cx.replica.is_sole_voter() && fencing.has_passed_restart_check();
+    let was_in_charge = voting.is_in_charge_alone(cx);
     match cx.replica.step(replica::Input::Received { from, message }) {
         // This node has committed entries as the sole voter, so its log has forked and is not just stale.
         Err(replica::Error::Inconsistent(_)) if was_in_charge => {

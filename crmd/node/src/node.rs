@@ -25,11 +25,14 @@ use crate::membership::{self, Membership};
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::Extension;
+use crate::protocol::quorum_device::{DeviceKey, ExchangeResult};
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
 use crate::replica_health::ReplicaHealth;
 use crate::shutdown::Shutdown;
+use crate::tickets::Tickets;
 use crate::upgrade;
+use crate::voting::{self, Voting};
 use crate::watchdogs::{Watchdog, WatchdogExpiry};
 
 pub use crate::context::Config;
@@ -41,12 +44,14 @@ pub struct Node<S: LogStore> {
     health: ReplicaHealth,
     proposer: Proposer,
     membership: Membership,
+    voting: Voting,
     /// The transition controller, which exists only while this node is the DC.
     controller: Option<Controller>,
     execution: Execution,
     fencing: Fencing,
     remotes: Remotes,
     quorum_loss: QuorumLoss,
+    tickets: Tickets,
     watchdog: Watchdog,
     watchdog_expiry: WatchdogExpiry,
     shutdown: Shutdown,
@@ -69,11 +74,13 @@ impl<S: LogStore> Node<S> {
             health: ReplicaHealth::new(&cx.config),
             proposer: Proposer::default(),
             membership: Membership::default(),
+            voting: Voting::new(execution.saved_takeover(), &mut cx),
             controller: None,
             execution,
-            fencing: Fencing::new(power_ons, &mut cx),
+            fencing: Fencing::new(power_ons, &cx),
             remotes: Remotes::default(),
             quorum_loss: QuorumLoss::new(&cx.config, now.moment),
+            tickets: Tickets::default(),
             watchdog: Watchdog::new(now.moment),
             watchdog_expiry: WatchdogExpiry::default(),
             shutdown: Shutdown::default(),
@@ -106,7 +113,7 @@ impl<S: LogStore> Node<S> {
         match event {
             Event::Tick => cx.replica.step(replica::Input::Tick)?,
             Event::Raft { from, message } => {
-                membership::receive_raft_message(from, message, cx, &self.fencing)?
+                membership::receive_raft_message(from, message, cx, &self.voting)?
             }
             Event::Peer { from, message } => self.route_message(from, message),
             Event::Unreachable(peer) => cx.replica.step(replica::Input::PeerUnreachable(peer))?,
@@ -115,6 +122,7 @@ impl<S: LogStore> Node<S> {
             Event::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
             Event::AgentEnded { run, outcome } => {
                 self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
+                self.tickets.agent_ended(now, run, &outcome, &self.execution);
                 self.execution.agent_ended(run, outcome, cx);
             }
             Event::MayHaveEnded(resource) => self.execution.monitor_now(&resource, cx),
@@ -152,6 +160,12 @@ impl<S: LogStore> Node<S> {
             }]),
         }
         Ok(())
+    }
+
+    /// Handles the result of the exchange that [`crate::event_loop::Environment::access_tie_breaker`] has begun.
+    pub fn tie_breaker_replied(&mut self, now: Now, key: DeviceKey, result: ExchangeResult) {
+        self.cx.now = now;
+        self.step_voting(voting::Input::Exchanged(key, result));
     }
 
     /// Returns the messages with the leader's new entries, which may be sent before they are durable locally so that
@@ -210,6 +224,7 @@ impl<S: LogStore> Node<S> {
                 break;
             }
         }
+        self.execution.save_takeover(self.voting.takeover_to_save());
         self.execution.finish_flush(self.fencing.power_ons_to_save(&self.cx), &mut self.cx);
         self.write_snapshot()?;
         self.step_membership(membership::Input::Sending);
@@ -246,21 +261,25 @@ impl<S: LogStore> Node<S> {
     }
 
     fn step_fencing(&mut self, input: fencing::Input<'_>) {
-        let Self { remotes, health, shutdown, .. } = self;
-        let mut deps = fencing::Dependencies {
-            controller: self.controller.as_mut(),
-            remotes,
-            health,
-            shutdown,
-        };
+        let Self { remotes, health, .. } = self;
+        let mut deps =
+            fencing::Dependencies { controller: self.controller.as_mut(), remotes, health };
         self.fencing.step(input, &mut self.cx, &mut deps);
     }
 
     fn step_membership(&mut self, input: membership::Input<'_>) {
-        let Self { fencing, health, .. } = self;
-        let deps =
-            membership::Dependencies { controller: self.controller.as_ref(), fencing, health };
+        let Self { fencing, health, voting, .. } = self;
+        let deps = membership::Dependencies {
+            controller: self.controller.as_ref(),
+            fencing,
+            health,
+            voting,
+        };
         self.membership.step(input, &mut self.cx, &deps);
+    }
+
+    fn step_voting(&mut self, input: voting::Input) {
+        self.voting.step(input, self.controller.is_some(), &mut self.cx);
     }
 
     fn step_remotes(&mut self, input: remote::Input<'_>) {

@@ -146,6 +146,11 @@ impl Peers {
         matches!(self.statuses.get(&peer), Some(PeerStatus::Reachable(_)))
     }
 
+    /// Whether this daemon has ever received the peer's heartbeats.
+    pub fn has_been_seen(&self, peer: NodeId) -> bool {
+        self.statuses.get(&peer).is_some_and(|it| *it != PeerStatus::Absent)
+    }
+
     /// Whether this node and the peer each receive the other's heartbeats.
     pub fn is_mutually_reachable(&self, peer: NodeId) -> bool {
         self.is_reachable(peer)

@@ -29,7 +29,7 @@ use crate::cib;
 pub use crate::compat::planner_aliases::*;
 use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
-use crate::protocol::level::DEFINITION_LIFECYCLE;
+use crate::protocol::level::{DEFINITION_LIFECYCLE, TICKET_LIFECYCLE};
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
 use failure_times::FailureTimes;
@@ -352,6 +352,10 @@ impl SchedulerJob {
             cib::define_guest(&mut cib, guest, parent);
         }
         cib::force_probes(&mut cib);
+        if self.lately.feature_level >= TICKET_LIFECYCLE {
+            // The expiry may not be committed yet.
+            cib::revoke_tickets(&mut cib, &cib::expired_tickets(&self.cib, self.now));
+        }
         let mut expected: Vec<&ExpectedResult> = self.expected.iter().collect();
         // Sort requests of earlier DCs and of the node itself by ID. Sorting by rank would make a start followed by a
         // no-quorum stop look like a restart.

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::NodeId;
+use rota_ids::{Moment, NodeId};
 use rota_replica::{LogIndex, LogStore, Role};
 
 use crate::consensus::proposals::ProposalPurpose;
@@ -14,14 +14,16 @@ use crate::consensus::validation::ValidationQueue;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::RequestId;
-use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX};
+use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX, RESEND_PROPOSAL};
 use crate::protocol::entry::{Entry, ProposalId};
 use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::Lease;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
+use crate::retries::Retry;
 use crate::upgrade;
+use crate::voting::removal_must_wait;
 
 /// The proposals that wait for validation or for a leadership check.
 #[derive(Default)]
@@ -31,6 +33,8 @@ pub(crate) struct Proposer {
     pending_reads: BTreeMap<u64, PendingRead>,
     /// Local changes that the leader found to be no-ops, each with the log index at which it checked.
     confirmed_no_ops: Vec<(LogIndex, ProposalId)>,
+    /// The node whose removal has to wait, and when that was last requested.
+    delayed_removal: Option<(NodeId, Moment)>,
 }
 
 /// A request that waits for the leadership check.
@@ -177,6 +181,13 @@ impl Proposer {
         }
     }
 
+    /// The node whose removal waits for it to lose its vote. The proposal is resent until then.
+    pub fn delayed_removal(&self, cx: &Context<impl LogStore>) -> Option<NodeId> {
+        let (node, at) = self.delayed_removal?;
+        (cx.now.moment.since(at) < 5 * RESEND_PROPOSAL && cx.state.check_removable(node).is_ok())
+            .then_some(node)
+    }
+
     /// Sends this node's proposals. Returns whether anything was appended to its own log.
     pub fn send_proposals(
         &mut self,
@@ -223,6 +234,13 @@ impl Proposer {
             && (upgrade::check_finalize(level, cx, health).is_err()
                 || controller.has_unlogged_actions(&cx.state))
         {
+            return false;
+        }
+        if let Entry::Removed { node, .. } = proposal.base.entry
+            && removal_must_wait(node, cx)
+        {
+            self.delayed_removal = Some((node, cx.now.moment));
+            cx.retries.make_due(Retry::ReconcileVoters);
             return false;
         }
         self.validation.append(proposal, &cx.state, &mut cx.replica)

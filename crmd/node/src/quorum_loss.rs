@@ -17,7 +17,8 @@ use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE};
 use crate::log_event::LogEvent;
 use crate::replica_health::{ReplicaHealth, STALL_TIMEOUT};
 use crate::shutdown::{Shutdown, answer_shutdown_requests};
-use local_transition::LocalTransition;
+use crate::voting::Voting;
+pub(crate) use local_transition::LocalTransition;
 
 enum Phase {
     /// This incarnation has never had quorum, so it has started nothing.
@@ -35,6 +36,7 @@ pub(crate) struct Dependencies<'a> {
     pub fencing: &'a mut Fencing,
     pub shutdown: &'a mut Shutdown,
     pub health: &'a ReplicaHealth,
+    pub voting: &'a Voting,
 }
 
 /// This node's handling of quorum loss.
@@ -59,6 +61,11 @@ impl QuorumLoss {
         matches!(self.phase, Phase::Alone(_))
     }
 
+    /// Whether resources may have been started in this boot.
+    pub const fn is_armed(&self) -> bool {
+        !matches!(self.phase, Phase::Unarmed)
+    }
+
     /// Handles an agent's result; call it before `execution` handles that result. Dependent actions begin at the next
     /// [`Self::advance`].
     pub fn agent_ended(
@@ -80,7 +87,7 @@ impl QuorumLoss {
         cx: &mut Context<impl LogStore>,
         deps: Dependencies<'_>,
     ) {
-        let Dependencies { execution, fencing, shutdown, health } = deps;
+        let Dependencies { execution, fencing, shutdown, health, voting } = deps;
         let (is_leaving, was_alone) = (shutdown.is_requested(), self.is_alone());
         let leaves_during_stall = is_leaving
             && health.commit_stall().is_some_and(|it| it.has_lasted(cx.now.moment, STALL_TIMEOUT));
@@ -88,6 +95,7 @@ impl QuorumLoss {
             && (quorate
                 || is_about_to_rejoin(cx)
                 || fencing.is_racing()
+                || voting.awaits_tie_breaker(cx)
                 || self.keeps_resources_during_stall(cx, health));
         if keeps_resources {
             cx.effects.extend(was_alone.then_some(Effect::Tale(LogEvent::QuorumBack)));
@@ -181,10 +189,7 @@ impl QuorumLoss {
 /// Whether this daemon has just restarted, as in an upgrade, and follows a leader. It then waits to join and stops
 /// nothing.
 fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
-    let (me, boot) = (cx.config.me, cx.config.life.boot);
-    cx.replica.is_quorate()
-        && cx.state.view.members.get(&me).is_some_and(|it| it.boot == boot)
-        && !cx.state.has_boot_ended(me, boot)
+    cx.replica.is_quorate() && cx.is_member_in_this_boot()
 }
 
 /// How long quorum may be absent before `no-quorum-policy` applies.

@@ -30,7 +30,7 @@ use crate::state::{ClusterState, RemoteChange};
 use crate::table::Key;
 use gateway::Gateway;
 use gateway_ranking::GatewayPreferences;
-use maintenance::Maintenance;
+pub(crate) use maintenance::Maintenance;
 use network_checks::NetworkChecks;
 use settings::RemoteSettings;
 use supervisor::{Supervisor, SupervisorInput};
@@ -241,7 +241,7 @@ impl Remotes {
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
             self.checks.mark_outdated();
-            self.gateway.announce_unmanaged(&cx.state, &self.configuration);
+            self.gateway.send_notices(&cx.state, &self.configuration);
         }
     }
 
@@ -283,7 +283,7 @@ impl Remotes {
             self.next_maintenance_check = cx.now.moment + MAINTENANCE_RECHECK;
             self.configuration.maintenance = Maintenance::read(&cx.state, cx.now.wall, &cx.zone);
         }
-        self.gateway.announce_unmanaged(&cx.state, &self.configuration);
+        self.gateway.send_notices(&cx.state, &self.configuration);
         let is_edited = std::mem::take(&mut self.is_edited);
         let is_reordered = self.preferences.refresh(
             (&cx.state, &self.configuration),

@@ -1,5 +1,6 @@
 //! Builds the status report, which `rota_status` defines, from a node's state.
 
+mod agent_activity;
 mod build;
 mod degraded;
 mod denials;
@@ -19,6 +20,7 @@ mod watchdogs;
 pub use crate::compat::awaits_powered_peer;
 pub use crate::compat::report_aliases::*;
 pub use crate::fencing::progress as fencing;
+pub use agent_activity::{AgentActivity, agent_activity};
 pub use build::{StatusDraft, status};
 pub use degraded::alert_attribute;
 pub use denials::{DENIALS_ATTRIBUTE, with_denial};

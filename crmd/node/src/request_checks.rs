@@ -12,6 +12,9 @@ use crate::context::Context;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::ExtendedEntry;
+use crate::protocol::level::DYNAMIC_VOTES;
+use crate::protocol::level::TICKET_LIFECYCLE;
+use crate::protocol::ticket::requested_grant;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::ApplyError;
@@ -40,7 +43,12 @@ pub(crate) fn check_entry(
     if is_alone && entry.writes_transient_attribute() {
         return Err(RequestError::TransientWithoutQuorum);
     }
-    health.check_entry(entry, cx)?;
+    // Tickets wait for stalled disks: a refused renewal would let one expire, and a revocation applies at once.
+    if cx.state.reached < TICKET_LIFECYCLE
+        || requested_grant(entry, extended.extension.as_ref()).is_none()
+    {
+        health.check_entry(entry, cx)?;
+    }
     if cx.state.is_unversioned() {
         check_at_level_zero(entry, cx)?;
     }
@@ -109,6 +117,22 @@ pub(crate) fn check_join(
     } else {
         Ok(())
     }
+}
+
+/// Returns the two nodes, if a tie-breaker may be added now.
+pub(crate) fn check_quorum_device(
+    cx: &Context<impl LogStore>,
+) -> Result<[NodeId; 2], RequestError> {
+    if cx.state.reached < DYNAMIC_VOTES {
+        return Err(RequestError::NotFinalized);
+    }
+    let nodes: Vec<NodeId> = cx.state.roster.keys().copied().collect();
+    let nodes = nodes.try_into().map_err(|_| ApplyError::QuorumDeviceNeedsPair)?;
+    cx.state.check_new_quorum_device(nodes)?;
+    if !cx.is_quorate() || !cx.replica.members().voters.iter().eq(&nodes) {
+        return Err(ApplyError::QuorumDeviceNeedsBothNodes.into());
+    }
+    Ok(nodes)
 }
 
 /// Returns the ID of a node that may be removed. A running node may not, because it would keep its resources.

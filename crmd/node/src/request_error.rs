@@ -30,6 +30,8 @@ pub(crate) enum RequestError {
     TooLarge,
     #[error("too many changes are already waiting for quorum; see 'rota status'")]
     TooManyChanges,
+    #[error("ticket {0} was revoked before this grant was committed")]
+    GrantSuperseded(Text),
     #[error("too many clients are waiting for the cluster to be idle")]
     TooManyWaiters,
 

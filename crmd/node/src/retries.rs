@@ -12,6 +12,9 @@ use crate::limits::{
     RESEND_RAFT_JOIN, WATCHDOG_FEED_INTERVAL,
 };
 
+/// How often the voters and the peers' rosters are checked without a cause.
+const RECONCILE_INTERVAL: Duration = Duration::from_millis(500);
+
 /// A periodic task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
@@ -27,6 +30,10 @@ pub enum Retry {
     ProbeOrphans,
     /// Ask the peer of a restarted sole voter for the state of its log.
     QueryLog,
+    /// Check whether the right nodes vote.
+    ReconcileVoters,
+    /// Send this node's addresses to absent nodes.
+    Introduce,
     /// Announce this node's feature level.
     AnnounceLevel,
     /// Record the devices that control the wrong host.
@@ -38,6 +45,7 @@ impl Retry {
         match self {
             Self::IdleQuery | Self::HandOver => RESEND_ACTION_REQUEST,
             Self::JoinRaft | Self::QueryLog => RESEND_RAFT_JOIN,
+            Self::ReconcileVoters | Self::Introduce => RECONCILE_INTERVAL,
             Self::FeedWatchdog => WATCHDOG_FEED_INTERVAL,
             Self::ProbeOrphans => ORPHAN_SCAN_INTERVAL,
             Self::AnnounceLevel => RESEND_LEVEL,

@@ -55,8 +55,8 @@ pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};
 pub use recovery::RemovedNode;
-pub(crate) use remotes::UNSEEN_START;
 pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
+pub(crate) use remotes::{UNSEEN_START, unseen_incarnation};
 pub use rota_fencing::lifecycle::ManualFenceRequest;
 pub use watchdogs::Watchdogs;
 
@@ -65,6 +65,7 @@ use crate::protocol::entry::{CodecError, Entry, Member, Proposal, ProposalId, Ro
 use crate::protocol::extension::Extension;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
+use crate::protocol::quorum_device::QuorumDevice;
 use crate::table::InstanceTable;
 use rota_executor::PlugsByNode;
 use rota_executor::action_request::ActionRequestId;
@@ -148,6 +149,10 @@ pub struct ClusterState {
     /// The tokens of the HTTP API.
     #[serde(default, skip_serializing_if = "api_tokens::ApiTokens::is_empty")]
     api_tokens: api_tokens::ApiTokens,
+    /// After every member's daemon was replaced: the members that stayed in their boot, and have not said yet whether
+    /// they were shut down. The granted tickets depend on their answers.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    possible_ticket_holders: BTreeSet<NodeId>,
     /// The latest key rotation.
     #[serde(default)]
     pub keys: Option<KeyRotation>,
@@ -169,6 +174,9 @@ pub struct ClusterState {
         skip_serializing_if = "crate::protocol::cluster_settings::LinkMode::is_passive"
     )]
     pub link_mode: crate::protocol::cluster_settings::LinkMode,
+    /// The tie-breaker of a pair.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    quorum_device: Option<Arc<QuorumDevice>>,
     /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,

@@ -13,12 +13,12 @@ use rota_replica::LogStore;
 use crate::cib;
 use crate::consensus::consistency::ReplicaStatus;
 use crate::consensus::stall::CommitStall;
-use crate::fencing::AwaitedPeer;
 use crate::node::Node;
 use crate::protocol::entry::OperationResult;
 use crate::protocol::pending_actions::PendingActions;
 use crate::remote::RemoteObservations;
 use crate::state::ClusterState;
+use crate::voting::Obstacle;
 
 pub use crate::compat::status_snapshot_aliases::*;
 
@@ -51,11 +51,13 @@ pub struct StatusSnapshot {
     uncommitted_results: Vec<OperationResult>,
     /// Whether a two-node fence race is undecided.
     pub(crate) is_in_fence_race: bool,
-    /// The peer that keeps this node, the only voter, from electing itself, and the reason.
-    pub(crate) awaited_peer: Option<AwaitedPeer>,
+    /// The absent nodes that keep this node from gaining quorum, and the reason.
+    pub(crate) obstacle: Option<Obstacle>,
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
     pub(crate) remotes: RemoteObservations,
+    /// The tickets that this node treats as revoked, although the log may record them as granted.
+    lost_tickets: BTreeSet<Text>,
 }
 
 impl StatusSnapshot {
@@ -85,9 +87,10 @@ impl StatusSnapshot {
             replicas,
             uncommitted_results,
             is_in_fence_race: node.is_in_fence_race(),
-            awaited_peer: node.awaited_peer(),
+            obstacle: node.obstacle(),
             commit_stall: node.commit_stall().cloned(),
             remotes: node.remote_observations(),
+            lost_tickets: node.lost_tickets(),
         }
     }
 
@@ -116,6 +119,16 @@ impl StatusSnapshot {
         if self.doings.orders.iter().any(|request| request.begun.is_some()) {
             self.doings.add_pending_records(Arc::make_mut(&mut cib));
         }
+        if !self.lost_tickets.is_empty() {
+            cib::revoke_tickets(Arc::make_mut(&mut cib), &self.lost_tickets);
+        }
+        cib
+    }
+
+    /// The committed CIB without operation history, with the revocations of tickets that this node cannot commit.
+    pub fn cib_without_history(&self) -> Cib {
+        let mut cib = self.state.cib.without_history();
+        cib::revoke_tickets(&mut cib, &self.lost_tickets);
         cib
     }
 

@@ -16,9 +16,7 @@ use crate::execution::Execution;
 use crate::limits::WATCHDOG_RESET_GRACE;
 use crate::protocol::entry::Entry;
 use crate::protocol::level::WATCHDOGS;
-use crate::protocol::watchdog::{
-    self, ArmedWatchdogRecord, Lease, VOTERS_MIN, WatchdogReport, lease_duration,
-};
+use crate::protocol::watchdog::{self, ArmedWatchdogRecord, Lease, WatchdogReport, lease_duration};
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
 
@@ -194,7 +192,7 @@ impl Watchdog {
         let timeout = self.fencing_timeout?;
         let is_useful = !shutdown.is_departing()
             && cx.state.feature_level() >= WATCHDOGS
-            && cx.replica.members().voters.len() >= VOTERS_MIN
+            && cx.state.supports_watchdogs(cx.replica.members().voters.len())
             && !cx.state.is_witness(cx.config.me)
             && !cib::is_in_maintenance(&cx.state.cib, &cx.config.name)
             && quorum_survives_shutdowns(cx);
@@ -225,7 +223,11 @@ impl Watchdog {
         self.is_fed_without_lease =
             self.is_fed_without_lease || is_lease_late && is_node_empty(cx, execution);
         let must_expire = logged.is_some_and(|it| it.is_doomed) || cx.is_fenced();
-        if self.is_fed_without_lease && !must_expire && !execution.may_run_a_service() {
+        if self.is_fed_without_lease
+            && !must_expire
+            && !execution.may_run_a_service()
+            && !fences_itself(cx)
+        {
             self.feed(timeout_s, cx.now.moment + lease_duration(timeout_s), cx);
         }
     }
@@ -261,6 +263,11 @@ impl Watchdog {
     }
 }
 
+/// Whether `no-quorum-policy` calls for the reset of a node without quorum, even if it runs nothing.
+fn fences_itself(cx: &Context<impl LogStore>) -> bool {
+    watchdog::resets_without_quorum(&cx.state.cib, cx.now.wall, &cx.zone)
+}
+
 /// This boot's watchdog, if the log records it as armed.
 fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<ArmedWatchdogRecord> {
     cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.life.boot)
@@ -268,7 +275,7 @@ fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<ArmedWatchdogRecord> {
 
 /// Whether quorum remains after all pending shutdowns. If not, watchdogs are disarmed while that can be committed.
 fn quorum_survives_shutdowns(cx: &Context<impl LogStore>) -> bool {
-    cx.replica.members().is_quorum(|node| cx.is_staying_member(node))
+    cx.keep_quorum(|node| cx.is_staying_member(node))
 }
 
 /// Whether no resource can be running on this node.

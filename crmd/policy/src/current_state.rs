@@ -7,9 +7,10 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 
-use crate::input::unpack_state;
+use crate::input::{SchedulerInput, unpack_state};
 use crate::model::{NativeRemoteConnection, ResourceIdx, WorkingSet};
 use crate::options::Options;
+use crate::schedule::probe::{is_discovery_enabled, is_state_known};
 use crate::status_tree::text::pending_label;
 
 /// The current state of a primitive or clone instance, according to the operation history.
@@ -92,6 +93,31 @@ pub fn instance_statuses_with(cib: &Cib, now: WallTime, options: &Options) -> Ve
         spare: false,
     }));
     found
+}
+
+/// The IDs of the instances that are not known to be active, but still have to be probed on one of `nodes`.
+pub fn unprobed_instances(
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+    nodes: &BTreeSet<NodeName>,
+) -> BTreeSet<Text> {
+    if nodes.is_empty() {
+        return BTreeSet::new();
+    }
+    let input = SchedulerInput::with_constraints(unpack_state(cib, now, options), options);
+    let world = crate::assign::initial_assignment(&input);
+    let mut nodes: Vec<_> =
+        nodes.iter().filter_map(|name| input.node_by_name.get(&name.0).copied()).collect();
+    nodes.retain(|&nid| input.nodes[nid].discovery_enabled);
+    let unprobed = input.rscs.enumerate().filter(|&(rid, rsc)| {
+        rsc.is_primitive()
+            && rsc.running_on.is_empty()
+            && nodes.iter().any(|&nid| {
+                !is_state_known(&world, rid, nid) && is_discovery_enabled(&world, rid, nid)
+            })
+    });
+    unprobed.map(|(_, rsc)| rsc.id.clone()).collect()
 }
 
 /// Whether to list inactive anonymous instances. They are omitted if another instance runs.

@@ -36,7 +36,7 @@ pub use cancel::{Cancellation, Cancelled};
 pub use compat::{check, is_found};
 pub use current_state::{
     InstanceStatus, in_standby_by_failure, instance_statuses, instance_statuses_with, lacks_fencer,
-    unclean_nodes,
+    unclean_nodes, unprobed_instances,
 };
 pub use graph::agent_params;
 pub use history::multiple_active::failure_to_count;

@@ -5,13 +5,15 @@
 
 pub use rota_fencing::FenceCause;
 use rota_fencing::HistoryEntry;
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub use crate::api_token::ApiTokenChange;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
 use crate::limits::PROPOSAL_HEAD_BYTES;
+use crate::quorum_device::QuorumDevice;
+use crate::ticket::TicketUpdate;
 
 /// A state change that [`Entry`] cannot express.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -19,12 +21,20 @@ use crate::limits::PROPOSAL_HEAD_BYTES;
 pub enum Extension {
     /// The user who requested the base entry, for the history. It does not change the entry's effect.
     RequestedBy(Text),
+    /// Changes to a ticket, and the user who made them.
+    Ticket(TicketUpdate, Text),
+    /// A ticket has reached this expiry time on the proposer's clock. It is revoked unless it was renewed meanwhile.
+    TicketExpired(Text, WallTime),
     /// A change to the API tokens, and the user who made it.
     ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.
     ConfirmStopped(ConfirmStopped),
     /// An entry for the fencing history, with its cause.
     FencingResult(Box<HistoryEntry>, FenceCause),
+    /// These nodes left gracefully, and are absent after a cold start. They become unclean, with this incarnation.
+    AbsentAtColdStart(Vec<NodeId>, Incarnation),
+    /// Adds the tie-breaker of a pair, or removes it. The text names the user.
+    QuorumDevice(Option<Box<QuorumDevice>>, Text),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

@@ -137,9 +137,16 @@ pub const EXTENSIBLE_ENTRIES: u32 = 33;
 /// failure is cleared, and service identity decides which probes the stop of another resource invalidates.
 pub const DEFINITION_LIFECYCLE: u32 = 33;
 
+/// From this feature level on, tickets expire, end with a restart of the whole cluster, and are changed atomically.
+pub const TICKET_LIFECYCLE: u32 = 33;
+
 /// From this feature level on, a remote node can be enrolled in an unknown state, a guest's session starts its
 /// connection resource, and a cleanup ends `reconnect_interval`.
 pub const REMOTE_LIFECYCLE: u32 = 33;
+
+/// From this feature level on, votes move to the nodes that are online, a pair can have a tie-breaker, and a graceful
+/// shutdown proves nothing after a cold start.
+pub const DYNAMIC_VOTES: u32 = 33;
 
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
@@ -152,10 +159,12 @@ impl Extension {
     /// The lowest feature level that can apply this extension.
     pub const fn level(&self) -> u32 {
         match self {
+            Self::Ticket(..) | Self::TicketExpired(..) => TICKET_LIFECYCLE,
             Self::RequestedBy(_)
             | Self::ApiToken(..)
             | Self::ConfirmStopped(_)
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
+            Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
         }
     }
 }

@@ -6,8 +6,9 @@ use rota_ids::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::disk::DiskReport;
-use crate::entry::{CodecError, ProposalId};
+use crate::entry::{CodecError, Member, ProposalId};
 use crate::pending_actions::PendingActions;
+use crate::quorum_device::DeviceHealth;
 use crate::watchdog::Lease;
 use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
 
@@ -200,12 +201,21 @@ pub struct ReplicaStatus {
     /// Whether stalled disks have delayed one of the sender's recovery steps for too long.
     #[serde(default, skip_serializing_if = "is_default")]
     pub recovery_overdue: bool,
+    /// The tickets whose revocation the sender has accepted, but not committed yet.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub revoked_tickets: std::collections::BTreeSet<Text>,
     /// The health of the sender's disk.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk: DiskReport,
     /// The power-offs that devices have recently confirmed to the sender, while it has no majority to commit them.
     #[serde(default, skip_serializing_if = "is_default")]
     pub power_offs: Vec<(NodeName, Incarnation, rota_fencing::DeviceProof)>,
+    /// The result of the sender's last access to the tie-breaker, if there is one.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub quorum_device: Option<DeviceHealth>,
+    /// The sender's name and addresses, for a peer that may have been down since before the sender joined.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub introduction: Option<Member>,
 }
 
 impl ReplicaStatus {
@@ -221,8 +231,11 @@ impl ReplicaStatus {
             forked_stores: Vec::new(),
             disk_stalled: false,
             recovery_overdue: false,
+            revoked_tickets: Default::default(),
             disk: DiskReport::default(),
             power_offs: Vec::new(),
+            quorum_device: None,
+            introduction: None,
         }
     }
 }

@@ -32,7 +32,7 @@ pub const WAIT_AUTOMATIC: Duration = Duration::from_secs(30);
 /// Allows for clock drift and for the reset itself.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// The fewest voters for watchdog fencing. With fewer, the survivor loses quorum and resets itself too.
+/// The fewest voters for watchdog fencing without a tie-breaker. With fewer, the survivor resets itself too.
 pub const VOTERS_MIN: usize = 3;
 
 /// A logged change of a node's watchdog.
@@ -102,6 +102,14 @@ pub fn fencing_wait(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let wait =
         parse_fencing_wait(&query::property_by_aliases(cib, &TIMEOUT_PROPERTIES, now, zone)?)?;
     query::schedules_fencing(cib, now, zone).then_some(wait)
+}
+
+/// Whether `no-quorum-policy` is `fence`, so that an armed watchdog resets every node without quorum.
+pub fn resets_without_quorum(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
+    matches!(
+        query::typed_property(cib, &rota_cib::options::NO_QUORUM_POLICY, now, zone),
+        "fence" | "suicide"
+    )
 }
 
 /// Whether a resource may be active on this node without its knowledge: an unmanaged one may have been started by hand,

@@ -36,6 +36,7 @@ mod quarantine;
 mod receive;
 mod sole_voter;
 mod timing;
+mod voters;
 
 /// One replica of the Raft log. The crate documentation describes how to drive it.
 pub struct Replica<S: LogStore> {

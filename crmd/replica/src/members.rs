@@ -184,6 +184,21 @@ pub(crate) fn next_conf_change(
     builder.into_change()
 }
 
+/// The change that makes exactly these members the voters, if they are not.
+pub(crate) fn change_of_voters(
+    config: &MemberConfig,
+    voters: &BTreeSet<u64>,
+) -> Option<ConfChange> {
+    let mut builder = ConfChangeBuilder::default();
+    let current = config.conf.voters.iter().copied().collect();
+    for node in voters.symmetric_difference(&current) {
+        let votes = voters.contains(node);
+        builder.push(if votes { ChangeType::AddVoter } else { ChangeType::AddLearner }, *node);
+        builder.context.people.push(MemberRecord { votes, ..*config.records.get(node)? });
+    }
+    builder.into_change()
+}
+
 /// Whether the voters that answer stay a majority when `removed` is gone.
 pub(crate) fn keeps_quorum(
     config: &MemberConfig,

@@ -6,6 +6,8 @@ use rota_ids::{NodeName, Text};
 use rota_protocol::extension::FenceCause;
 use serde::{Deserialize, Serialize};
 
+use crate::TicketReport;
+
 /// Structured data that [`crate::StatusReport`] holds only as text, because that type cannot gain fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -17,6 +19,15 @@ pub struct Conditions {
     pub lacks_fence_device: bool,
     /// The peer that this restarted sole voter is waiting for, if that peer is known to be powered on.
     pub powered_peer: Option<NodeName>,
+    /// The absent nodes without which this node could continue, once they are confirmed to be off.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub awaited_nodes: Vec<NodeName>,
+    /// Whether the awaited node is running, but has lost its Raft log.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_awaited_node_wiped: bool,
+    /// The tie-breaker of a pair.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tie_breaker: Option<crate::votes::TieBreakerReport>,
     /// The members that are the subject of a warning.
     pub warned_nodes: BTreeSet<NodeName>,
     /// The entries of the fencing history in which all devices failed.
@@ -29,6 +40,13 @@ pub struct Conditions {
     /// The fenced incarnation of each host whose fencing Masakari has not accepted. Not in the metadata either.
     #[serde(skip)]
     pub unreported_fencings: BTreeMap<NodeName, Text>,
+    /// The tickets. Not in the metadata either; see [`ReportExtension`].
+    #[serde(skip)]
+    pub tickets: Vec<TicketReport>,
+    /// The instances that are reported as stopped, but may be running on a node whose state is unknown. Not in the
+    /// metadata either.
+    #[serde(skip)]
+    pub unknown_resources: BTreeSet<Text>,
 }
 
 impl Conditions {
@@ -41,8 +59,25 @@ impl Conditions {
             report,
             fencing_causes: &self.fencing_causes,
             unreported_fencings: &self.unreported_fencings,
+            tie_breaker: self.tie_breaker.as_ref(),
+            tickets: &self.tickets,
+            unknown_resources: &self.unknown_resources,
         }
     }
+
+    /// Adds the conditions that a status reply carries in its body.
+    pub fn include(&mut self, extension: ReportExtension) {
+        self.tickets = extension.tickets;
+        self.unknown_resources = extension.unknown_resources;
+    }
+}
+
+/// The fields that [`Conditions::extend_report`] adds to the JSON report, and that clients read back.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct ReportExtension {
+    tickets: Vec<TicketReport>,
+    unknown_resources: BTreeSet<Text>,
 }
 
 #[derive(Serialize)]
@@ -52,4 +87,10 @@ struct ExtendedReport<'a> {
     fencing_causes: &'a [Option<FenceCause>],
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     unreported_fencings: &'a BTreeMap<NodeName, Text>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tie_breaker: Option<&'a crate::votes::TieBreakerReport>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    tickets: &'a [TicketReport],
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    unknown_resources: &'a BTreeSet<Text>,
 }

@@ -16,11 +16,12 @@ pub mod removed_node_settings;
 mod report;
 mod resource;
 mod scheduler_context;
+mod ticket;
 pub mod votes;
 
 pub use crate::compat::root_aliases::*;
 pub use compat::split_remedy;
-pub use conditions::Conditions;
+pub use conditions::{Conditions, ReportExtension};
 pub use fencing::FencingReport;
 pub use health::{Health, Severity};
 pub use network::{DatagramReport, KeysReport, LinkReport};
@@ -30,3 +31,4 @@ pub use report::{NO_FENCE_DEVICE_WARNING, StatusReport};
 pub use resource::{FailureReport, ResourceReport};
 pub use rota_protocol::pending_actions::PendingFencing;
 pub use scheduler_context::{SchedulerContext, SchedulerContextSource};
+pub use ticket::{TicketCondition, TicketReport};

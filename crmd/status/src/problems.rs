@@ -1,14 +1,14 @@
 //! The list of problems, worst first, each with the command that fixes it.
 
 use rota_cib::zone::Zone;
-use rota_ids::Text;
+use rota_ids::{Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 pub use crate::compat::problems_aliases::*;
 pub use crate::compat::troubles as of;
 use crate::{
-    Conditions, FailureReport, NodeCondition, ResourceReport, SchedulerContext, StatusReport,
-    split_remedy,
+    Conditions, FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext,
+    StatusReport, TicketCondition, split_remedy,
 };
 
 /// Something that needs attention.
@@ -41,7 +41,15 @@ pub fn list_problems(
         report.warnings.iter().map(|warning| StatusProblem::new(warning.as_str())).collect();
     problems.extend(lost_node_problems(report, conditions));
     for resource in report.resources.iter().filter(|item| needs_attention(item)) {
-        let problem = resource_problem(resource, &report.restraint);
+        if runs_at_another_site(resource, conditions) {
+            continue;
+        }
+        let problem = if conditions.unknown_resources.contains(&resource.id) {
+            let id = strip_instance_suffix(&resource.id);
+            StatusProblem::new(format!("{id} may be running on a node whose state is unknown"))
+        } else {
+            resource_problem(resource, &report.restraint)
+        };
         // Instances of a clone have the same reasons.
         if !problems.contains(&problem) {
             problems.push(problem);
@@ -49,6 +57,16 @@ pub fn list_problems(
     }
     problems.extend(report.failures.iter().map(|item| failure_problem(item, zone)));
     problems
+}
+
+/// Whether the resource is stopped as it should be, because another site holds its ticket.
+fn runs_at_another_site(resource: &ResourceReport, conditions: &Conditions) -> bool {
+    let id = strip_instance_suffix(&resource.id);
+    resource.health(&[]) == Health::Down
+        && conditions
+            .tickets
+            .iter()
+            .any(|it| it.state == TicketCondition::Elsewhere && it.resources.contains(id))
 }
 
 fn lost_node_problems(

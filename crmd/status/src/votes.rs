@@ -1,9 +1,36 @@
 //! The number of votes in a cluster.
 
-use rota_ids::Text;
-use rota_replica::limits::VOTERS_MAX;
+use std::collections::BTreeMap;
 
-/// The number of voters in a cluster of this size.
+use rota_ids::{NodeName, Text};
+use rota_protocol::quorum_device::DeviceHealth;
+use rota_replica::limits::VOTERS_MAX;
+use serde::{Deserialize, Serialize};
+
+/// The state of a pair's tie-breaker.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TieBreakerReport {
+    /// The disk or the arbiter.
+    pub store: Text,
+    /// The result of each reachable node's last access.
+    pub nodes: BTreeMap<NodeName, DeviceHealth>,
+}
+
+impl TieBreakerReport {
+    /// Whether a node could claim the tie-breaker if its peer failed now.
+    pub fn is_usable_by(&self, node: &NodeName) -> bool {
+        matches!(self.nodes.get(node), Some(DeviceHealth::Usable | DeviceHealth::Claimed))
+    }
+}
+
+/// The number of voters in a cluster of this size with the default options, which is odd above two.
+pub const fn odd_voter_count(nodes: usize) -> usize {
+    let count = voter_count(nodes);
+    if count > 2 && count.is_multiple_of(2) { count - 1 } else { count }
+}
+
+/// The number of voters in a cluster of this size without `auto_tie_breaker`.
 pub const fn voter_count(nodes: usize) -> usize {
     if nodes < VOTERS_MAX { nodes } else { VOTERS_MAX }
 }
@@ -19,16 +46,16 @@ pub fn even_votes_warning(votes: usize) -> Option<Text> {
         2 => Some(
             "only two nodes vote: failover needs power fencing, and after a full outage both nodes must boot \
              before resources start. \
-             A third vote removes both limits; a small machine that runs no resources is enough ('rota cluster join \
-             … --witness')"
+             A shared disk or an arbiter removes both limits ('rota quorum device add'), and so does a third vote \
+             ('rota cluster join … --witness')"
                 .into(),
         ),
         0 => None,
         even if even.is_multiple_of(2) => Some(
             format!(
                 "{even} nodes vote: they tolerate no more failures than {}, and an even network split stops all \
-                 resources. Add a vote; a small machine that runs no resources is enough ('rota cluster join … \
-                 --witness')",
+                 resources. Finalize any upgrade and run 'rota quorum update auto_tie_breaker=1', or add a vote ('rota \
+                 cluster join … --witness')",
                 even - 1
             )
             .into(),

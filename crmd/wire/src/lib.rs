@@ -31,3 +31,9 @@ pub mod storage {
     #![expect(missing_docs, reason = "generated; documented in proto/storage.proto")]
     tonic::include_proto!("rota.storage.v1");
 }
+
+/// The service that an arbiter offers to pairs.
+pub mod arbiter {
+    #![expect(missing_docs, reason = "generated; documented in proto/arbiter.proto")]
+    tonic::include_proto!("rota.arbiter.v1");
+}

@@ -31,13 +31,16 @@ mod links;
 mod liveness;
 mod message;
 mod options;
+pub mod pair;
 mod probation;
 mod quorum;
 mod reachability;
 mod selection;
 mod state_machine;
 mod status;
+pub mod tie_breaker;
 mod view;
+pub mod voters;
 
 pub use crate::compat::root_aliases::*;
 pub use events::{Effect, Input, JoinKind, LostReason, PeerLinks, Report};

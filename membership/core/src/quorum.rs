@@ -1,7 +1,7 @@
 //! Quorum: a majority of the configured voters, as in Raft.
 //!
-//! Corosync's `two_node`, `last_man_standing` and `auto_tie_breaker` let a minority act. A Raft log cannot commit
-//! without a majority, so this calculation does not support them.
+//! A Raft log cannot commit without a majority. Corosync's `two_node`, `last_man_standing` and `auto_tie_breaker` are
+//! therefore provided by changing the voters; see [`crate::voters`] and [`crate::pair`].
 
 use std::collections::BTreeSet;
 

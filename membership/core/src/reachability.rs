@@ -135,18 +135,11 @@ impl ReachabilityTracker {
         self.unsettled_since = self.unsettled_since.map(|_| now);
     }
 
-    /// Whether this node was in a minority of `nodes`, and has regained some of the others but not all.
-    fn is_healing(&self, nodes: usize) -> bool {
-        let (before, now) = (self.last_reported.rows.len(), self.current.rows.len());
-        before * 2 <= nodes && before < now && now < nodes
-    }
-
     /// Returns the matrix if it should be reported now. `any_late` is whether a node in it may soon be lost, and `any_late_or_new`
     /// whether one is late or new.
     pub(crate) fn report_if_settled(
         &mut self,
         now: Moment,
-        nodes: usize,
         (any_late, any_late_or_new): (impl FnOnce() -> bool, impl FnOnce() -> bool),
         options: &Options,
     ) -> Option<Reachability> {
@@ -154,12 +147,7 @@ impl ReachabilityTracker {
         let silence = options.timing().silence;
         let settle_time = if self.current.is_complete() {
             // An isolated node loses its peers one by one, and each intermediate matrix is complete too.
-            // After a partition, wait for the remaining heartbeats, or the last peer would be fenced.
-            if any_late() || (self.is_healing(nodes) && any_late_or_new()) {
-                silence
-            } else {
-                Duration::ZERO
-            }
+            if any_late() { silence } else { Duration::ZERO }
         } else if any_late_or_new() {
             silence * SETTLE_PERIODS_MAX
         } else if !self.current.is_symmetric() {

@@ -4,8 +4,10 @@
 #![cfg(test)]
 
 mod duplicate_boots;
+mod pair_model;
 mod random_faults;
 mod selection;
 mod simulation;
 mod stale_heartbeats;
 mod stories;
+mod voters;

@@ -5,6 +5,7 @@ pub mod cmdline_matcher;
 mod compat;
 pub mod connection_guard;
 pub mod data_marker;
+pub mod dlm;
 pub mod galera;
 pub mod galera_health;
 pub mod haproxy;

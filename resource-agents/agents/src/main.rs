@@ -9,16 +9,24 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use rota_agents::cinder_volume::CinderVolume;
-use rota_agents::connection_guard;
 use rota_agents::galera::Galera;
 use rota_agents::galera_health::GaleraHealth;
 use rota_agents::haproxy::Haproxy;
 use rota_agents::ocf::{self, Agent, OcfCode};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
+use rota_agents::{connection_guard, dlm};
 
-const AGENTS: &[&dyn Agent] =
-    &[&CinderVolume, connection_guard::AGENT, &Galera, &GaleraHealth, &Haproxy, &RabbitMq, &Vip];
+const AGENTS: &[&dyn Agent] = &[
+    &CinderVolume,
+    connection_guard::AGENT,
+    dlm::AGENT,
+    &Galera,
+    &GaleraHealth,
+    &Haproxy,
+    &RabbitMq,
+    &Vip,
+];
 
 fn main() -> ExitCode {
     let mut args = std::env::args();

@@ -207,6 +207,60 @@ fn a_replica_runs_in_an_older_image_and_may_start_pacemakers_daemon() {
     );
 }
 
+#[test]
+fn a_bundle_outlasts_maintenance_and_follows_a_stop_and_start_of_the_cluster() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start(3).unwrap();
+    let (cluster, via) = (Cluster::bootstrap(&lab).unwrap(), &lab.hosts()[0]);
+    cluster.configure().unwrap();
+    for host in lab.hosts() {
+        host.sh(&format!("set -e\n{PODMAN_SETUP_SCRIPT}\n{BARE_IMAGE_SCRIPT}")).unwrap();
+    }
+    let run = |line: &str| cluster.run(via, line).unwrap();
+    let containers = || -> Vec<String> {
+        let list = |host: &Host| host.sh("podman ps --format '{{.ID}} {{.StartedAt}}'").unwrap();
+        lab.hosts().iter().map(|host| list(host)).filter(|it| !it.trim().is_empty()).collect()
+    };
+    let wait_started = |description: &str| {
+        let started = wait_until(description, WAIT_TIMEOUT, || {
+            std::thread::sleep(Duration::from_secs(1));
+            Ok(cluster.run(via, "status").is_ok_and(|it| it.matches("Started box-").count() == 3))
+        });
+        assert!(started.is_ok(), "{description}\n{}{}", run("status"), run("events"));
+        run("wait --timeout 240");
+    };
+    run(
+        "resource bundle create box container podman image=localhost/bare network=host replicas=3 \
+         network control-port=3123 --disabled",
+    );
+    run("resource create app ocf:test:app bundle box --force");
+    run("resource enable box");
+    wait_started("the bundle starts");
+    let (before, boots) = (containers(), lab.boot_counts());
+    assert_eq!(before.len(), 3);
+
+    let start_all = || {
+        lab.hosts().iter().for_each(|host| cluster.start_daemon(host).unwrap());
+        cluster.wait_online(via, 3).unwrap();
+    };
+    run("property set maintenance-mode=true");
+    run("cluster stop --all");
+    assert_eq!(containers(), before, "a stop in maintenance stopped a container");
+    start_all();
+    wait_started("the replicas reconnect");
+    run("property unset maintenance-mode");
+    run("wait --timeout 240");
+    assert_eq!(containers(), before, "maintenance restarted a container\n{}", run("events"));
+
+    run("cluster stop --all");
+    assert_eq!(containers(), Vec::<String>::new());
+    start_all();
+    wait_started("the bundle starts again");
+    assert_eq!((containers().len(), lab.boot_counts()), (3, boots));
+}
+
 /// A slowly stopping resource, and a process in each kind of scope that a container engine creates. The engines
 /// themselves cannot manage cgroups in a lab host.
 const SCOPES_SCRIPT: &str = r#"set -e

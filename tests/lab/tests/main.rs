@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod ansible;
+mod booth;
 mod bundles;
 mod chaos;
 mod clone_notifications;
@@ -25,6 +26,7 @@ mod remote_agents;
 mod remote_databases;
 mod remotes;
 mod rolling_reboot;
+mod tie_breaker;
 mod timing;
 mod tutorial;
 mod two_nodes;

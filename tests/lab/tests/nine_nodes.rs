@@ -52,10 +52,13 @@ fn nine_hosts_fail_over_as_three_do() {
     for hosts in [3, 9] {
         let lab = Lab::start(hosts).unwrap();
         let fixture = ClusterFixture::start(&lab, BootstrapOptions::default());
-        let status = fixture.cluster.status(fixture.host(1)).unwrap();
-        let voters =
-            status["nodes"].as_array().unwrap().iter().filter(|node| node["votes"] == true);
-        assert_eq!(voters.count(), usize::from(hosts.min(7)));
+        let has_all_votes = || {
+            let status = fixture.cluster.status(fixture.host(1))?;
+            let voters =
+                status["nodes"].as_array().unwrap().iter().filter(|node| node["votes"] == true);
+            Ok(voters.count() == usize::from(hosts.min(7)))
+        };
+        rota_lab::wait_until("all votes are given", WAIT_TIMEOUT, has_all_votes).unwrap();
         print_dc_overhead(&fixture);
         let last = fixture.host(hosts.into());
         // First the founding node fails, then one that may be a non-voter.

@@ -24,6 +24,7 @@ mod main_loop;
 mod manual_actions;
 pub mod net;
 pub mod operator;
+pub mod quorum;
 pub mod remotes;
 pub mod resources;
 pub mod rng;

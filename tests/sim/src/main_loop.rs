@@ -39,6 +39,10 @@ impl Environment for DaemonEnvironment<'_> {
         self.world.notify_remote(stream, notice);
     }
 
+    fn access_tie_breaker(&mut self, exchange: rota_node::quorum_device::Exchange) {
+        self.world.begin_exchange(self.host_index, self.daemon_serial, exchange);
+    }
+
     fn carry_out(&mut self, effect: Effect) {
         let (world, host_index) = (&mut *self.world, self.host_index);
         if world.count_down_to_crash(host_index) {

@@ -9,6 +9,7 @@ use crate::checks::Violation;
 use crate::client::ClientAction;
 use crate::clock::{SECOND, Time};
 use crate::injected_bugs::InjectedBug;
+use crate::quorum::QuorumSetup;
 use crate::setup::ClusterSetup;
 use crate::world::{World, seconds};
 
@@ -100,6 +101,11 @@ impl Outcome {
 
 /// Runs a seed.
 pub fn run(options: &RunOptions) -> Outcome {
+    run_with_quorum(options, QuorumSetup::default())
+}
+
+/// Runs a seed with these quorum options.
+pub fn run_with_quorum(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
     let setup = options.setup.clone().unwrap_or_else(|| ClusterSetup::from_seed(options.seed));
     let mut world = World::new(options.seed, setup);
     world.profile =
@@ -120,6 +126,7 @@ pub fn run(options: &RunOptions) -> Outcome {
         world.send_request(0, ClientAction::Change, ClientRequest::LostAfter(options.lost_after));
         world.run_for(SECOND);
     }
+    world.configure_quorum(quorum);
     let end = options.minutes * 60 * SECOND;
     world.start_faults();
     let until = options.until.unwrap_or(Time::MAX);

@@ -152,6 +152,8 @@ pub struct World {
     pub hosts: Vec<Host>,
     /// The remote and guest nodes.
     pub remotes: crate::remotes::Remotes,
+    /// The store of a pair's tie-breaker.
+    pub tie_breaker: crate::quorum::TieBreakerStore,
     /// The networks.
     pub net: Net,
     /// The checkers.
@@ -207,6 +209,7 @@ impl World {
             client: Client::default(),
             net,
             remotes: Default::default(),
+            tie_breaker: Default::default(),
             hosts,
             rng,
             setup,
@@ -280,6 +283,7 @@ impl World {
             self.now = item.at;
             self.events += 1;
             self.dispatch(item.event);
+            self.advance_exchanges();
             self.sync_guest_power();
         }
     }

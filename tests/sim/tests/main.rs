@@ -21,6 +21,7 @@ mod migrations;
 mod missing_agents;
 mod node_lifecycle;
 mod operator_actions;
+mod pair_restarts;
 mod random_faults;
 mod recovery_races;
 mod regressions;
@@ -32,9 +33,13 @@ mod seeds;
 mod single_faults;
 mod stale_dc_state;
 mod stale_probes;
+mod tickets;
+mod tie_breaker;
 mod two_node_fencing;
 mod two_node_split_brain;
 mod unmanaged;
+mod votes;
+mod voting_model;
 mod watchdog;
 
 /// A simulation allocates for each event.

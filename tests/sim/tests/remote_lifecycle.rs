@@ -79,6 +79,26 @@ fn a_daemon_that_stops_in_maintenance_stops_no_dependent_resource() {
 }
 
 #[test]
+fn status_does_not_suggest_fencing_an_absent_node_in_maintenance() {
+    for scope in MaintenanceScope::ALL {
+        let mut world = cluster_with(two_hosts(), true);
+        world.set_remote_maintenance(0, scope, true);
+        world.run_for(3 * SECOND);
+        world.shut_down_remote(0);
+        world.run_for(40 * SECOND);
+        let now = wall_clock(world.now, 0);
+        let report = rota_node::report::status(&dc_snapshot(&world), &"n1".into(), now);
+        let why = report
+            .resources
+            .iter()
+            .find(|it| it.id == "svc1")
+            .and_then(|it| it.why.clone())
+            .unwrap();
+        assert!(why.contains("not managed") && !why.contains("stonith fence"), "{scope:?}: {why}");
+    }
+}
+
+#[test]
 fn a_daemon_that_stops_without_the_cluster_leaves_unmanaged_resources_running() {
     let mut world = cluster_with(two_hosts(), true);
     world.set_meta_flag("svc1", "is-managed", false);

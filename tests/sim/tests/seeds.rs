@@ -65,6 +65,16 @@ fn fixed_seeds_pass_runs_with_disk_faults() {
 }
 
 #[test]
+fn fixed_seeds_pass_runs_with_moving_votes_and_tie_breakers() {
+    assert_program_succeeds(&[
+        "--hosts 2 --tie-breaker --seeds 3 --minutes 5",
+        "--hosts 2 --tie-breaker --watchdog 10 --from 4 --seeds 3 --minutes 5",
+        "--hosts 4 --seeds 2 --minutes 5",
+        "--hosts 5 --last-man-standing --seeds 2 --minutes 5",
+    ]);
+}
+
+#[test]
 fn regression_seeds_pass_long_runs_with_options() {
     assert_program_succeeds(&[
         "--hosts 3 --tangled --short-logs --seed 98000221 --until 260",

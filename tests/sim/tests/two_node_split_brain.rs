@@ -8,28 +8,19 @@ use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::disk::SimDisk;
-use rota_sim::resources::{ResourceKind, ResourceSpec};
-use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
     assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, set_isolated,
-    settled_world,
+    settled_world, shut_down, vip_setup,
 };
 
 fn two_node_cluster() -> World {
-    let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
-    settled_world(ClusterSetup { hosts: 2, ..ClusterSetup::from_resources(specs, Vec::new()) })
+    settled_world(vip_setup(2))
 }
 
 fn node_snapshot(world: &World, host: usize) -> StatusSnapshot {
     StatusSnapshot::capture(&world.hosts[host].daemon.as_ref().unwrap().node)
-}
-
-fn shut_down(world: &mut World, host: usize) {
-    world.schedule(0, SimEvent::Client(ClientAction::Leave(host)));
-    assert_within(world, 10 * SECOND, "the shutdown does not end", |w| w.hosts[host].departed);
-    world.run_for(SECOND);
 }
 
 /// n2 is powered off, and n1 is the only voter in the returned backup of its stopped disk.

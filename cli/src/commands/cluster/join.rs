@@ -97,7 +97,7 @@ pub(super) fn join(args: &CommandArgs<'_>) -> Result<(), Error> {
     if request.witness && !reply.witness {
         return Err(witness_unsupported_error(&settings.node));
     }
-    if let Some(hint) = votes::even_votes_warning(votes::voter_count(roster.members.len())) {
+    if let Some(hint) = votes::even_votes_warning(votes::odd_voter_count(roster.members.len())) {
         out!("{hint}");
     }
     if args.has_option("--no-start") { Ok(()) } else { start(config_dir) }

@@ -33,7 +33,13 @@ pub fn rotate_keys() -> Result<(), Error> {
     let mut client = Client::connect()?;
     client.update_cluster_setting(What::Keys(NewKeys {}))?;
     let keys = poll_key_generation(&mut client, 0)?;
-    if !keys.is_changing {
+    let has_remotes = !client.status()?.remotes.is_empty();
+    if !keys.is_changing && has_remotes {
+        out!(
+            "All members use the new keys, and their old keys are no longer valid. Remote and guest nodes keep their \
+             own keys, and renew their certificates when they next connect."
+        );
+    } else if !keys.is_changing {
         out!("All nodes use the new keys, and the old keys are no longer valid.");
     }
     print_pending_nodes(&keys);

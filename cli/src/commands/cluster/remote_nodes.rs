@@ -3,7 +3,7 @@
 use rota_cib::change::{Change, NodeUpdate};
 use rota_cib::{Cib, Config, Text, remote};
 use rota_protocol::level::REMOTE_LIFECYCLE;
-use rota_status::{NodeCondition, RemoteKind, StatusReport};
+use rota_status::{NodeCondition, RemoteKind, RemoteReport, StatusReport};
 
 use crate::client::Client;
 use crate::error::Error;
@@ -77,4 +77,24 @@ pub(super) fn warn_about_unreachable(report: &StatusReport, can_commit: bool) {
             );
         }
     }
+}
+
+/// Fails if `name` is a remote or guest node, for a command that acts on the daemons of members. Without a local daemon
+/// those nodes are not known.
+pub(super) fn refuse_remote_node(name: &str) -> Result<(), Error> {
+    let remotes = Client::connect().and_then(|mut client| client.status()).map(|it| it.remotes);
+    let is_named = |it: &&RemoteReport| it.node.name.as_str().eq_ignore_ascii_case(name);
+    let Some(remote) = remotes.iter().flatten().find(is_named) else { return Ok(()) };
+    let (kind, remedy) = match &remote.parent {
+        None => (
+            "remote",
+            "Run 'systemctl start rota-remoted' or 'systemctl stop rota-remoted' there".to_owned(),
+        ),
+        Some(parent) => ("guest", format!("It starts and stops with the resource {parent}")),
+    };
+    let name = &remote.node.name;
+    Err(Error::Refused(format!(
+        "{name} is a {kind} node, and this command applies only to members. {remedy}; to move its resources away, run \
+         'rota node standby {name}'"
+    )))
 }

@@ -191,7 +191,7 @@ fn node_names(hosts: &[NewNode<'_>]) -> Vec<String> {
 /// Prints a hint if the number of voters is even.
 fn print_even_voters_hint() -> Result<(), Error> {
     let nodes = Client::connect()?.status()?.nodes.len();
-    votes::even_votes_warning(votes::voter_count(nodes))
+    votes::even_votes_warning(votes::odd_voter_count(nodes))
         .into_iter()
         .for_each(|hint| out!("{hint}"));
     Ok(())

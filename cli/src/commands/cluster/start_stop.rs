@@ -6,6 +6,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValu
 use rota_cib::status::NodeState;
 use rota_ids::NodeId;
 use rota_settings::{ConfigDir, DaemonLiveness, Member};
+use rota_status::votes::TieBreakerReport;
 use rota_status::{NodeCondition, NodeReport};
 
 use super::{already_stopped, exit_wait, remote_nodes, shutdown_claim, ssh, unmanaged};
@@ -67,6 +68,7 @@ impl TargetHosts {
         if let Some(unknown) =
             named.iter().find(|name| *name != local_node && !known_nodes.contains(name))
         {
+            remote_nodes::refuse_remote_node(unknown)?;
             let known_nodes = known_nodes.join(", ");
             return Err(Error::Refused(format!(
                 "there is no node '{unknown}'; the nodes are {known_nodes}"
@@ -163,7 +165,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         connected => connected?,
     };
-    let report = client.status()?;
+    let (report, conditions) = client.status_and_conditions()?;
     let known_nodes: Vec<String> = report.nodes.iter().map(|node| node.name.to_string()).collect();
     let targets = TargetHosts::from_args(args, report.via.as_str(), &known_nodes)?;
     let is_leaving = |name: &str| {
@@ -177,6 +179,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     let can_commit = report.quorum && (stalled.is_empty() || writable * 2 > voters);
     if report.quorum && !args.has_option("--force") {
         check_writable_majority(&report.nodes, is_leaving, &stalled)?;
+        check_tie_breaker(&report.nodes, is_leaving, conditions.tie_breaker.as_ref())?;
         let up = report.nodes.iter().filter(|node| is_member(node.state));
         let names: Vec<&str> =
             up.map(|node| node.name.as_str()).filter(|n| is_leaving(n)).collect();
@@ -364,7 +367,7 @@ fn check_quorum_after_stop(
         return Ok(());
     }
     Err(Error::Refused(format!(
-        "after this stop only {remaining} of {voters} nodes would be left, which is not a majority: \
+        "after this stop only {remaining} of {voters} votes would be left, which is not a majority: \
          the remaining nodes would lose quorum and stop all resources. Nothing was done. To stop \
          the whole cluster use --all; to continue anyway, use --force{}",
         shutting_down_suffix(leaving)
@@ -388,6 +391,30 @@ fn check_writable_majority(
          written on {}. Nothing was done. Repair the disks first; to continue anyway, use --force",
         stalled.join(", ")
     )))
+}
+
+/// Refuses to stop one of two voters if the other cannot use the tie-breaker, and so could not continue alone.
+fn check_tie_breaker(
+    nodes: &[NodeReport],
+    is_leaving: impl Fn(&str) -> bool,
+    tie_breaker: Option<&TieBreakerReport>,
+) -> Result<(), Error> {
+    let Some(tie_breaker) =
+        tie_breaker.filter(|_| count_remaining_votes(nodes, &is_leaving) == (1, 2))
+    else {
+        return Ok(());
+    };
+    match nodes
+        .iter()
+        .find(|it| !is_leaving(it.name.as_str()) && !tie_breaker.is_usable_by(&it.name))
+    {
+        None => Ok(()),
+        Some(node) => Err(Error::Refused(format!(
+            "after this stop {} would lose quorum and stop all resources, because it cannot use the tie-breaker. \
+             Nothing was done. Repair or remove that first; to continue anyway, use --force",
+            node.name
+        ))),
+    }
 }
 
 /// Refuses a node removal that would lose quorum. `--force` does not override this: the cluster would stop all

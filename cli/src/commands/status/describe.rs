@@ -65,18 +65,29 @@ pub fn describe_node(node: &NodeReport) -> String {
 }
 
 fn no_vote_suffix(node: &NodeReport) -> &'static str {
-    if node.votes { "" } else { " (no vote yet)" }
+    if node.votes { "" } else { " (no vote)" }
 }
 
 /// A resource's state and nodes.
 pub fn describe_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
+    describe_resource_with(resource, nodes, &Conditions::default())
+}
+
+/// Like [`describe_resource`], but does not call a resource stopped that may be running on an unknown node.
+pub(crate) fn describe_resource_with(
+    resource: &ResourceReport,
+    nodes: &[NodeReport],
+    conditions: &Conditions,
+) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
         // The resource's state was recorded during an earlier incarnation of the node.
         Some(state) if !state.is_member() => " (before it went offline)",
         _ => "",
     };
-    let mut state = resource.doing.as_ref().unwrap_or(&resource.role).to_string();
+    let is_unknown = conditions.unknown_resources.contains(&resource.id);
+    let role = if is_unknown { "Unknown" } else { &resource.role };
+    let mut state = resource.doing.as_deref().unwrap_or(role).to_owned();
     for name in &resource.nodes {
         state += &format!(" {name}{}", mark(name));
     }

@@ -9,12 +9,12 @@ mod watch;
 use std::fmt::Write;
 
 use rota_status::problems::{self, StatusProblem};
-use rota_status::{Conditions, ResourceReport, StatusReport};
+use rota_status::{Conditions, ResourceReport, StatusReport, TicketCondition, TicketReport};
 
 pub use crate::compat::commands_status_aliases::*;
 pub use crate::compat::plain_status::*;
-pub(crate) use describe::render_headline;
 pub use describe::{describe_node, describe_resource, render_totals};
+pub(crate) use describe::{describe_resource_with, render_headline};
 pub use remote_nodes::describe_any_node;
 
 use crate::args::CommandArgs;
@@ -175,10 +175,12 @@ fn write_text(
         write_resources(
             out,
             report,
+            conditions,
             !full_report.remotes.is_empty()
                 && full_report.resources.len() == report.resources.len(),
         )?;
     }
+    write_tickets(out, &conditions.tickets)?;
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
         writeln!(out, "\nPending actions:")?;
@@ -211,6 +213,7 @@ fn write_problems(out: &mut StyledText, problems: &[StatusProblem]) -> std::fmt:
 fn write_resources(
     out: &mut StyledText,
     report: &StatusReport,
+    conditions: &Conditions,
     summarize: bool,
 ) -> std::fmt::Result {
     writeln!(out, "\nResources:")?;
@@ -240,11 +243,30 @@ fn write_resources(
             "",
             resource.id,
             resource.agent,
-            describe_resource(resource, &absent)
+            describe_resource_with(resource, &absent, conditions)
         )?;
         if let Some(reason) = &resource.why {
             writeln!(out, "  {:indent$}  {reason}", "")?;
         }
+    }
+    Ok(())
+}
+
+fn write_tickets(out: &mut StyledText, tickets: &[TicketReport]) -> std::fmt::Result {
+    if !tickets.is_empty() {
+        writeln!(out, "\nTickets:")?;
+    }
+    for ticket in tickets {
+        let state = match ticket.state {
+            TicketCondition::Granted => "granted",
+            TicketCondition::Standby => "granted, in standby",
+            TicketCondition::Elsewhere => "not granted here",
+            _ => "revoked",
+        };
+        let owner = ticket.owner.as_ref().map(|it| format!(", owner {it}")).unwrap_or_default();
+        let expiry =
+            ticket.expires.map(|at| format!(", expiry {}", crate::host::clock::ctime(at.0)));
+        writeln!(out, "  {:<16} {state}{owner}{}", ticket.id.as_str(), expiry.unwrap_or_default())?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_fencing::Reply;
 use rota_fencing::coverage::DeviceCheck;
-use rota_status::{NodeCondition, StatusReport};
+use rota_status::{NodeCondition, NodeReport, StatusReport};
 
 use super::{DEFAULT_FENCE_TIMEOUT, single_node_arg};
 use crate::args::CommandArgs;
@@ -34,24 +34,7 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
                  that neither rotad nor any resource runs there, use --force"
             )));
         }
-        let checks = query_power_status(&mut client, &report, node);
-        checks.iter().for_each(|check| out!("{}", render_power_status(check)));
-        if let Some(pending) =
-            report.fencing_now.iter().find(|pending| pending.target.as_str() == node)
-        {
-            out!("fencing status: {}", pending.phase);
-            if checks.is_empty() {
-                out!("warning: no fence device was queried, so {node} may still be powered on");
-            }
-        }
-        if let Some(check) = checks.iter().find(|check| check.reply == Reply::On) {
-            return Err(Error::Refused(format!(
-                "cannot confirm fencing: {node} is powered on according to {}. Power the node \
-                 off first, or correct that fence device's configuration. If you have verified \
-                 that the node is off, use --force",
-                check.device
-            )));
-        }
+        check_not_powered_on(&mut client, &report, node)?;
         if !args.has_option(VERIFIED_OFF_FLAG) {
             return Err(Error::Refused(format!(
                 "if {node} is still running, its resources will run twice and data can be lost. After verifying that \
@@ -62,6 +45,31 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
     client.fence(node, "confirm", DEFAULT_FENCE_TIMEOUT)?;
     out!("Fencing of {node} is confirmed; its resources can now be recovered.");
     Ok(())
+}
+
+/// Prints what the fence devices report about a node, and fails if one reports it as powered on.
+pub(crate) fn check_not_powered_on(
+    client: &mut Client,
+    report: &StatusReport,
+    node: &str,
+) -> Result<(), Error> {
+    let checks = query_power_status(client, report, node);
+    checks.iter().for_each(|check| out!("{}", render_power_status(check)));
+    if let Some(pending) = report.fencing_now.iter().find(|pending| pending.target.as_str() == node)
+    {
+        out!("fencing status: {}", pending.phase);
+    }
+    if checks.is_empty() {
+        out!("warning: no fence device was queried, so {node} may still be powered on");
+    }
+    match checks.iter().find(|check| check.reply == Reply::On) {
+        None => Ok(()),
+        Some(check) => Err(Error::Refused(format!(
+            "cannot confirm fencing: {node} is powered on according to {}. Power the node off first, or correct that \
+             fence device's configuration. If you have verified that the node is off, use --force",
+            check.device
+        ))),
+    }
 }
 
 /// Queries a node's power status from each online node in turn, until one succeeds.
@@ -82,7 +90,9 @@ fn query_power_status(client: &mut Client, report: &StatusReport, node: &str) ->
     }
     let devices: Vec<String> = devices.into_iter().collect();
     let mut found = Vec::new();
-    for executor in report.nodes.iter().filter(|node| node.state == NodeCondition::Online) {
+    // A node that is waiting for its peer is not online yet.
+    let can_query = |it: &&NodeReport| it.state == NodeCondition::Online || it.name == report.via;
+    for executor in report.nodes.iter().filter(can_query) {
         // Skip a node that cannot run the query; it may be busy fencing.
         let Ok(coverage) = client.test_fence_devices(executor.name.as_str(), &devices) else {
             continue;

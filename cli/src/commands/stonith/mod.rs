@@ -2,7 +2,7 @@
 //! the commands in [`crate::edit`].
 
 pub(super) mod check;
-mod confirm;
+pub(super) mod confirm;
 pub mod watchdog;
 
 use std::time::Duration;
@@ -46,7 +46,7 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// The default timeout of `stonith fence`.
-const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
+pub(super) const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
 pub fn resolve_node_name<'a>(report: &'a rota_status::StatusReport, name: &str) -> Option<&'a str> {

@@ -1,8 +1,10 @@
 //! Corosync's tools: `corosync-quorumtool`, `corosync-cfgtool` and `corosync-cmapctl`.
 
 mod cmap;
+mod dlm_conf;
 
 pub use cmap::{CMAPCTL_OPTIONS, cmapctl, print_corosync_conf};
+pub use dlm_conf::print_dlm_conf;
 
 use rota_status::{NodeCondition, NodeReport, StatusReport};
 

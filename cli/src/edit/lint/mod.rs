@@ -15,7 +15,7 @@ use rota_cib::validate::{Problem, validate};
 use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
 
-use super::ignored_options::{ignored_reason, is_ignored_by_agent};
+use super::ignored_options::{has_watchdog, ignored_reason, is_ignored_by_agent};
 use super::nvsets::first_value;
 
 pub use crate::compat::edit_lint_aliases::*;
@@ -130,7 +130,7 @@ fn lint_ignored_options(config: &Config) -> Vec<String> {
     let mut warnings = Vec::new();
     for (name, value) in pairs(&config.properties).chain(pairs(&config.op_defaults)) {
         warnings.extend(
-            ignored_reason(name, value)
+            ignored_reason(name, value, has_watchdog(config, &[]))
                 .map(|reason| format!("'{name}' has no effect here: {reason}")),
         );
     }

@@ -10,7 +10,37 @@ pub const CLUSTER: &[OptionSpec] = &[
         Choice(&["stop", "freeze", "ignore", "demote", "fence", "suicide"]),
         "stop",
         "What a node without quorum does with its resources: stop them, freeze them as they are, or demote \
-         promoted ones and stop the rest. It never starts any",
+         promoted ones and stop the rest. With 'fence', its watchdog also resets it. It never starts any",
+    ),
+    OptionSpec::new(
+        "dc-deadtime",
+        Duration,
+        "20s",
+        "How long to wait for absent nodes after a cold start before they are fenced; at least 2s",
+    ),
+    OptionSpec::new(
+        "quorum-auto-tie-breaker",
+        Truth,
+        "true",
+        "Keep an odd number of votes, so that one side of an even split has quorum",
+    ),
+    OptionSpec::new(
+        "quorum-auto-tie-breaker-node",
+        Text,
+        "",
+        "The nodes that get a vote first, separated by commas",
+    ),
+    OptionSpec::new(
+        "quorum-last-man-standing",
+        Truth,
+        "false",
+        "Reduce the votes to five and then three as nodes go offline",
+    ),
+    OptionSpec::new(
+        "quorum-last-man-standing-window",
+        Duration,
+        "10s",
+        "How long the membership must be unchanged before the votes are reduced",
     ),
     OptionSpec::new(
         "symmetric-cluster",
@@ -241,7 +271,6 @@ pub const CLUSTER: &[OptionSpec] = &[
         "The membership layer (set by the cluster)",
     ),
     OptionSpec::new("dc-version", Text, "none", "Version of the DC (set by the cluster)"),
-    OptionSpec::new("dc-deadtime", Duration, "20s", "Accepted for compatibility; has no effect"),
     OptionSpec::new(
         "election-timeout",
         Duration,

@@ -13,12 +13,12 @@ pub fn dependency_warning(provider: Option<&str>, agent: &str) -> Option<&'stati
     match (provider, agent) {
         (Some("pacemaker"), "controld" | "o2cb") => Some(
             "Corosync itself: it cannot start here, and the file systems and volumes that depend on it (GFS2, OCFS2, \
-             shared LVM) freeze without it",
+             shared LVM) freeze without it. For GFS2 and LVM, use ocf:rota:dlm",
         ),
         // The "status" action of fence_sbd only reads back the message that its "off" wrote to the disk.
         (None, "fence_sbd") => Some(
-            "the sbd daemon on each host, which runs only with Corosync: its fencing messages would have no effect, \
-             so it cannot confirm fencing",
+            "the sbd daemon on each host, which Rota does not run: without it, the agent reports a running node as off, \
+             so it cannot confirm fencing. Use stonith-watchdog-timeout, and for two nodes 'rota quorum device add'",
         ),
         _ => None,
     }

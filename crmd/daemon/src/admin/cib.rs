@@ -13,7 +13,7 @@ use crate::access::UserAccess;
 /// The CIB as this node knows it, with the operation history if that is requested.
 pub fn current_cib(snapshot: &StatusSnapshot, request: &CibRequest) -> Cib {
     let mut cib = if request.without_history {
-        snapshot.state.cib.without_history()
+        snapshot.cib_without_history()
     } else {
         Arc::unwrap_or_clone(snapshot.cib())
     };

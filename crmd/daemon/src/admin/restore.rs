@@ -88,7 +88,7 @@ impl Storage for RestoreService {
 impl RestoreService {
     async fn await_voters(&self) {
         let is_complete = |node: &rota_node::Node<_>| {
-            let wanted = node.state().roster.len().min(rota_replica::limits::VOTERS_MAX);
+            let wanted = rota_status::votes::odd_voter_count(node.state().roster.len());
             node.is_quorate() && node.members().voters.len() >= wanted
         };
         while self.inputs.query(is_complete).await != Some(true) {

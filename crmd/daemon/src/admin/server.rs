@@ -4,6 +4,8 @@ mod api_tokens;
 mod disks;
 mod health;
 mod instances;
+mod quorum_devices;
+mod tickets;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,6 +25,8 @@ use rota_wire::admin::api_tokens_server::ApiTokensServer;
 use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
+use rota_wire::admin::quorum_devices_server::QuorumDevicesServer;
+use rota_wire::admin::tickets_server::TicketsServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
     CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
@@ -97,7 +101,9 @@ pub fn serve(
     let disks = DisksServer::from_arc(Arc::clone(&service));
     let api_tokens = ApiTokensServer::from_arc(Arc::clone(&service));
     let health = HealthServer::from_arc(Arc::clone(&service));
+    let tickets = TicketsServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
+    let quorum_devices = QuorumDevicesServer::from_arc(Arc::clone(&service));
     let service = AdminServer::from_arc(service)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
@@ -106,8 +112,10 @@ pub fn serve(
             .add_service(service)
             .add_service(storage)
             .add_service(api_tokens)
+            .add_service(tickets)
             .add_service(health)
             .add_service(instances)
+            .add_service(quorum_devices)
             .add_service(disks);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");

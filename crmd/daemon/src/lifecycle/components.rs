@@ -37,6 +37,7 @@ use crate::storage::consistency::DigestWorker;
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
 use crate::storage::saved_configs::SavedConfigurations;
+use crate::tie_breaker::TieBreakerClient;
 use crate::{admin, observer, peer};
 
 /// The components that are created before or together with the Raft store.
@@ -68,14 +69,13 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
     let registry = fence_agent_registry(&settings);
     let agents = Agents::open(&settings, inputs.clone(), registry.clone())?;
     let exclusion = ExclusionTracker::open(state_dir);
-    let peers = PeerConnections::new(
+    let peers = Arc::new(PeerConnections::new(
         &directory,
         &settings,
         Arc::clone(&keys),
         exclusion.clone(),
         inputs.clone(),
-    )?;
-    let peers = Arc::new(peers);
+    )?);
     let checker = DeviceChecker::new(inputs.clone(), Arc::clone(&peers), me, registry.clone());
     let remote_streams = RemoteStreams::new(inputs.clone());
     let services = GatewayServices::new(
@@ -112,6 +112,7 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
         network_checks: NetworkChecks::start(inputs.clone()),
         fence_devices: FenceDeviceRunner::new(inputs.clone(), registry),
         arp_check: ArpCheck::start(inputs.clone(), Arc::clone(&peers), me),
+        tie_breaker: TieBreakerClient::new(inputs.clone()),
         watchdog: watchdog::Watchdog::from_settings(&settings),
         planner: SchedulerThread::start(inputs.clone(), scheduler_inputs.clone())?,
         digester: DigestWorker::start(inputs.clone(), state_dir.clone())?,

@@ -78,14 +78,7 @@ fn describe_change(change: &Change, state: &ClusterState) -> Option<String> {
             let verb = if *filter == OperationFilter::All { "refreshed" } else { "cleaned up" };
             format!("{verb} {resource} on {}", node.as_ref().map_or("all nodes".to_owned(), name))
         }
-        Change::Ticket { id, action } => match action {
-            TicketAction::Grant => format!("granted ticket {id}"),
-            TicketAction::Revoke => format!("revoked ticket {id}"),
-            TicketAction::Standby(true) => format!("put ticket {id} in standby"),
-            TicketAction::Standby(false) => format!("activated ticket {id}"),
-            TicketAction::Attribute(attribute, _) => format!("changed {attribute} of ticket {id}"),
-            TicketAction::Forget => format!("deleted the state of ticket {id}"),
-        },
+        Change::Ticket { id, action } => describe_ticket_action(id, action),
         Change::ClearTransient { node, .. } | Change::NodeGone { node } => {
             format!("cleared the status of {}", name(node))
         }
@@ -100,6 +93,17 @@ fn describe_change(change: &Change, state: &ClusterState) -> Option<String> {
         | Change::RaiseAdminEpoch(_)
         | Change::SetAttribute(_) => return None,
     })
+}
+
+pub(super) fn describe_ticket_action(id: &Text, action: &TicketAction) -> String {
+    match action {
+        TicketAction::Grant => format!("granted ticket {id}"),
+        TicketAction::Revoke => format!("revoked ticket {id}"),
+        TicketAction::Standby(true) => format!("put ticket {id} in standby"),
+        TicketAction::Standby(false) => format!("activated ticket {id}"),
+        TicketAction::Attribute(attribute, _) => format!("changed {attribute} of ticket {id}"),
+        TicketAction::Forget => format!("deleted the state of ticket {id}"),
+    }
 }
 
 fn describe_attribute(update: &AttributeUpdate, user: &str) -> Option<String> {

@@ -3,6 +3,7 @@
 mod audit;
 mod availability_tracker;
 mod recorder;
+mod tickets;
 
 pub use crate::compat::history_aliases::*;
 pub use recorder::{HistoryRecorder, RecordTimes};

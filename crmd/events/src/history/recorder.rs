@@ -18,6 +18,7 @@ use rota_status::history::Operation;
 
 use super::audit::{audit_event, requester};
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
+use super::tickets::GrantedTickets;
 use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
 use crate::cluster_event::{ClusterEvent, remote_node_change};
 use crate::watcher::{AppliedEntry, LocalNode, LogUpdate, PreviousConfig, config_epoch};
@@ -37,6 +38,7 @@ pub struct HistoryRecorder {
     recorded_outages: BTreeSet<Text>,
     /// When each node became unreachable while there was no quorum, in milliseconds since 1970.
     unreachable_since_ms: BTreeMap<NodeId, i64>,
+    tickets: GrantedTickets,
 }
 
 /// The times used for new records.
@@ -51,9 +53,16 @@ pub struct RecordTimes {
 impl HistoryRecorder {
     /// Creates a history recorder for the local node `me`, with empty state.
     pub fn new(me: LocalNode) -> Self {
-        let (availability, recent_transitions, recorded_outages, unreachable_since_ms) =
+        let (availability, recent_transitions, recorded_outages, unreachable_since_ms, tickets) =
             Default::default();
-        Self { me, availability, recent_transitions, recorded_outages, unreachable_since_ms }
+        Self {
+            me,
+            availability,
+            recent_transitions,
+            recorded_outages,
+            unreachable_since_ms,
+            tickets,
+        }
     }
 
     /// Builds the history records for a Raft log update. `state` must already include the update.
@@ -127,6 +136,7 @@ impl HistoryRecorder {
         let config = &state.cib.config;
         let services = AvailabilityTracker::from_cib(&state.cib, is_member);
         let earlier = std::mem::replace(&mut self.availability, services);
+        self.tickets = GrantedTickets::from_cib(&state.cib);
         let Some(before) = before else { return Vec::new() };
         let cause = Text::from("detected after a gap in this node's history");
         let changes = self.availability.changes_since(&earlier, config);
@@ -180,6 +190,7 @@ impl HistoryRecorder {
         }
         all.extend(fencing_or_admin_event(applied, extension, state));
         all.extend(audit_event(applied, extension, state));
+        all.extend(self.tickets.record(applied, extension, &state.cib));
         // Skip fail count attributes, because failures have history records of their own.
         let attributes = applied.attributes.iter().filter(|it| !is_failure_attribute(&it.name));
         all.extend(attributes.map(|state_change| HistoryEvent::Attribute {
@@ -440,9 +451,8 @@ fn fencing_or_admin_event(
     extension: Option<&Extension>,
     state: &ClusterState,
 ) -> Option<HistoryEvent> {
-    if let Some(Extension::ConfirmStopped(ConfirmStopped { resource, node, by, .. })) = extension {
-        let words = format!("{by} confirmed that {resource} is stopped on {node}").into();
-        return applied.is_done.then_some(HistoryEvent::Altered { words });
+    if let Some(words) = extension.and_then(|it| describe_extension(it, state)) {
+        return applied.is_done.then(|| HistoryEvent::Altered { words: words.into() });
     }
     let altered = |action: &str| {
         let by = requester(extension).map(|user| format!(", by {user}")).unwrap_or_default();
@@ -482,6 +492,25 @@ fn fencing_or_admin_event(
 }
 
 /// Describes a link change as only requested, because the change is cancelled if any node fails to apply it.
+/// The history's text for an extension that has no other record.
+fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<String> {
+    Some(match extension {
+        Extension::ConfirmStopped(ConfirmStopped { resource, node, by, .. }) => {
+            format!("{by} confirmed that {resource} is stopped on {node}")
+        }
+        Extension::QuorumDevice(Some(device), by) => {
+            format!("tie-breaker added ({}), by {by}", device.store)
+        }
+        Extension::QuorumDevice(None, by) => format!("tie-breaker removed, by {by}"),
+        Extension::AbsentAtColdStart(nodes, _) => {
+            let names: Vec<&str> =
+                nodes.iter().filter_map(|it| Some(state.name_of(*it)?.as_str())).collect();
+            format!("absent after a cold start, and therefore unclean: {}", names.join(", "))
+        }
+        _ => return None,
+    })
+}
+
 fn describe_link_request(request: &LinkChangeRequest) -> String {
     let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
         addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, NodeId, Term, Text, ViewId};
+use rota_ids::{Incarnation, NodeId, Term, Text, ViewId, WallTime};
 use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
@@ -102,6 +102,27 @@ impl DownstreamMessage {
 pub enum GatewayNotice {
     /// The resources that the node must leave running if it shuts down without the cluster. A session starts with none.
     Unmanaged(UnmanagedResources),
+    /// The resources that the node must stop if it is without the cluster when their tickets end.
+    TicketDeadlines(Vec<TicketDeadline>),
+}
+
+/// The time until which a ticket lets a resource run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TicketDeadline {
+    /// The primitive's ID.
+    pub resource: Text,
+    /// Whether the deadline applies only to a promoted instance.
+    pub promoted_only: bool,
+    /// The ticket's expiry; 0 if it is revoked.
+    pub at: WallTime,
+}
+
+impl TicketDeadline {
+    /// A deadline for the instances of a primitive.
+    pub const fn new(resource: Text, promoted_only: bool, at: WallTime) -> Self {
+        Self { resource, promoted_only, at }
+    }
 }
 
 /// The resources on a remote node that the cluster does not manage.

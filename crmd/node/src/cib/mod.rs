@@ -9,6 +9,7 @@ mod remotes;
 mod scenario;
 mod scores;
 mod standby;
+mod tickets;
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::nvset::{NvPair, NvSet};
@@ -26,6 +27,7 @@ pub use remotes::*;
 pub use scenario::*;
 pub use scores::*;
 pub use standby::*;
+pub use tickets::*;
 
 pub use rota_cib::query::*;
 pub use rota_executor::record::FEATURE_SET;

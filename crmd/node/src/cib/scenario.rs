@@ -1,6 +1,7 @@
 //! Edits a copy of the CIB to run the scheduler on a hypothetical situation.
 
 use rota_cib::node::Node as NodeEntry;
+use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::Resource;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Config};
@@ -59,6 +60,23 @@ pub fn clear_shutdown_request(cib: &mut Cib, node: &NodeName) {
 pub fn reset_no_quorum_policy(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("no-quorum-policy"));
+    }
+}
+
+/// Sets `no-quorum-policy=freeze`, so that a run without quorum neither stops nor moves resources for that reason.
+pub fn freeze_without_quorum(cib: &mut Cib) {
+    reset_no_quorum_policy(cib);
+    let (name, value) = (Some("no-quorum-policy".into()), Some("freeze".into()));
+    let pairs = vec![NvPair { name, value, ..NvPair::default() }];
+    cib.config.properties.push(NvSet { pairs, ..NvSet::default() });
+}
+
+/// Marks the other nodes that are not online as cleanly down, so that nothing waits for their fencing.
+pub fn mark_offline_nodes_down(cib: &mut Cib, name: &NodeName) {
+    for state in &mut cib.status.nodes {
+        let is_up = state.uname == name.0
+            || !state.is_enrolled_remote() && state.crmd.as_deref() == Some("online");
+        set_membership_fields(state, if is_up { MEMBER } else { CLEANLY_DOWN });
     }
 }
 

@@ -165,6 +165,42 @@ impl Proposals {
         requests
     }
 
+    /// The pending proposals, oldest first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &ExtendedProposal> {
+        self.pending.values().map(|pending| &pending.proposal)
+    }
+
+    /// Returns the client requests of the selected proposals, for an early answer. The proposals stay pending.
+    pub(crate) fn detach_requests(
+        &mut self,
+        select: impl Fn(&ExtendedProposal) -> bool,
+    ) -> Vec<RequestId> {
+        let mut requests = Vec::new();
+        for pending in self.pending.values_mut().filter(|it| select(&it.proposal)) {
+            if let ProposalPurpose::Client(request) = pending.purpose {
+                pending.purpose = ProposalPurpose::Plain;
+                requests.push(request);
+            }
+        }
+        requests
+    }
+
+    /// Withdraws the selected proposals. Returns the requests that still wait for them.
+    pub(crate) fn withdraw(
+        &mut self,
+        select: impl Fn(&ExtendedProposal, ProposalPurpose) -> bool,
+    ) -> Vec<RequestId> {
+        let mut requests = Vec::new();
+        self.pending.retain(|_, pending| {
+            let is_selected = select(&pending.proposal, pending.purpose);
+            if is_selected && let ProposalPurpose::Client(request) = pending.purpose {
+                requests.push(request);
+            }
+            !is_selected
+        });
+        requests
+    }
+
     /// Rewrites the pending proposals that match `select`, withdrawing those for which `replacement` returns `None`.
     /// Returns the withdrawn client requests.
     pub fn replace(

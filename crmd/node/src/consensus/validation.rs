@@ -33,7 +33,7 @@ impl ValidationQueue {
     pub fn is_required_for(entry: &Entry) -> bool {
         match entry {
             Entry::Change(change) => change.edits_configuration(),
-            other => matches!(other, Entry::Finalize { .. }),
+            other => matches!(other, Entry::Finalize { .. } | Entry::Removed { .. }),
         }
     }
 

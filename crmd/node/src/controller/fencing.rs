@@ -65,7 +65,10 @@ impl FencingTargets {
             Some(FenceTrigger::Failure(resource)) => FenceCause::FailedAction(resource.clone()),
             Some(FenceTrigger::Ticket(ticket)) => FenceCause::TicketLost(ticket.clone()),
             Some(FenceTrigger::Attribute) => FenceCause::Attribute,
-            _ if state.node_named(target).is_some_and(|it| state.is_lost(it.id)) => {
+            _ if state
+                .node_named(target)
+                .is_some_and(|it| state.is_lost(it.id) && !state.is_absent(it.id)) =>
+            {
                 // A DC that is fenced for a failed stop is lost before it can record that.
                 failed_stop_on(target, state).map_or(FenceCause::NodeLost, FenceCause::FailedAction)
             }
@@ -178,6 +181,7 @@ impl FencingTargets {
                 .cloned(),
             waiting_targets: waiting.filter_map(target).collect(),
             raft_members: Arc::clone(&health.raft_members),
+            without_tie_breaker: health.without_tie_breaker.clone(),
             dc: state.name_of(dc).cloned(),
             excluded_from_quorum: health.lagging.iter().chain(manual_ids).copied().collect(),
             leaving_nodes: live_nodes.values().filter(is_leaving).copied().collect(),
@@ -198,8 +202,9 @@ pub(super) struct QuorumGuard {
     excluded_from_quorum: BTreeSet<NodeId>,
     /// Live members with a shutdown request.
     leaving_nodes: BTreeSet<NodeId>,
-    /// The Raft configuration. Members beyond the seventh are learners.
+    /// The Raft configuration, in which not every member votes.
     raft_members: Arc<Members>,
+    without_tie_breaker: BTreeSet<NodeId>,
     dc: Option<NodeName>,
     /// A node that the current transition has fenced, or a lost node with a failed stop. Live members then wait for a
     /// new transition, so that one failed stop does not get two nodes fenced.
@@ -238,7 +243,7 @@ impl QuorumGuard {
         // One of two voters can continue alone, unless a learner is about to become the third.
         let is_pair = voters.len() == 2
             && !self.raft_members.learners.iter().any(|node| is_alive(*node))
-            && voters.iter().any(|node| remains(*node));
+            && voters.difference(&self.without_tie_breaker).any(|node| remains(*node));
         !voters.is_empty() && !is_pair && !self.raft_members.is_quorum(remains)
     }
 
@@ -284,6 +289,7 @@ mod tests {
             waiting_targets: BTreeSet::new(),
             live_nodes: alive.into_iter().map(|id| (node_name(id), NodeId(id))).collect(),
             raft_members: Arc::new(members),
+            without_tie_breaker: BTreeSet::new(),
             dc: Some(node_name(1)),
             excluded_from_quorum: BTreeSet::new(),
             leaving_nodes: BTreeSet::new(),

@@ -79,6 +79,8 @@ pub(crate) struct MemberHealth {
     pub fencing_failed: BTreeSet<NodeName>,
     /// The Raft configuration.
     pub raft_members: Arc<Members>,
+    /// The nodes that cannot use the pair's tie-breaker, and so cannot continue alone.
+    pub without_tie_breaker: BTreeSet<NodeId>,
 }
 
 impl Controller {

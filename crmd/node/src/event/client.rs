@@ -10,6 +10,8 @@ use crate::protocol::entry::{DampenedWrite, Member};
 use crate::protocol::extension::ConfirmStopped;
 use crate::protocol::keys::KeySet;
 use crate::protocol::links::LinkChangeRequest;
+use crate::protocol::quorum_device::QuorumDevice;
+use crate::protocol::ticket::TicketUpdate;
 
 /// What a client can ask for.
 #[derive(Clone, Debug, PartialEq)]
@@ -101,10 +103,14 @@ pub enum ExtendedRequest {
     Base(Box<ClientRequest>),
     /// Like `Base`, with the user to record in the history.
     Attributed(Box<ClientRequest>, Text),
+    /// Changes to a ticket, and the user who makes them.
+    Ticket(TicketUpdate, Text),
     /// A change to the API tokens, and the user who makes it.
     ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.
     ConfirmStopped(ConfirmStopped),
+    /// Adds the tie-breaker of a pair, or removes it. The text names the user.
+    QuorumDevice(Option<Box<QuorumDevice>>, Text),
 }
 
 impl From<ClientRequest> for ExtendedRequest {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use rota_executor::PersistentState;
 use rota_executor::action_request::FencingToken;
@@ -10,6 +11,13 @@ use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
 use crate::fencing::SavedPowerOns;
+
+/// Says that the daemon was one of two voters, and that its peer could not have continued alone without fencing it.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct SavedTakeover {
+    /// When the two nodes lost contact, on this boot's clock.
+    pub split_since: Option<Duration>,
+}
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct RuntimeState<'a> {
@@ -22,6 +30,8 @@ pub(super) struct RuntimeState<'a> {
     /// The instances that may be running. The `rota` CLI reads this and `is_in_doubt` after the daemon has died.
     pub running: BTreeMap<Text, ()>,
     pub is_in_doubt: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub takeover: Option<SavedTakeover>,
 }
 
 impl RuntimeState<'_> {

@@ -1,10 +1,12 @@
 //! What a node without quorum has to stop.
 
+use std::collections::BTreeSet;
+
 use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
 use rota_executor::PersistentState;
-use rota_ids::WallTime;
+use rota_ids::{Text, WallTime};
 use rota_instance::{Role, RoleSet};
 use rota_replica::LogStore;
 use rota_transition::Graph;
@@ -21,6 +23,30 @@ pub(super) fn plan_without_quorum(
     leaving: bool,
     cx: &Context<impl LogStore>,
 ) -> Graph {
+    let mut cib = worst_case_cib(memory, cx);
+    if leaving || cx.is_fenced() {
+        cib::reset_no_quorum_policy(&mut cib);
+    }
+    cib::mark_other_nodes_down(&mut cib, &cx.config.name);
+    schedule_alone(&mut cib, cx.now.wall, &cx.zone)
+}
+
+/// The transition that the loss of these tickets calls for. Other resources stay as they are, whatever
+/// `no-quorum-policy` says: this node may be keeping them through a fence race or a disk stall.
+pub(super) fn plan_ticket_loss(
+    memory: &PersistentState,
+    tickets: &BTreeSet<Text>,
+    cx: &Context<impl LogStore>,
+) -> Graph {
+    let mut cib = worst_case_cib(memory, cx);
+    cib::revoke_tickets(&mut cib, tickets);
+    cib::freeze_without_quorum(&mut cib);
+    cib::mark_offline_nodes_down(&mut cib, &cx.config.name);
+    schedule_alone(&mut cib, cx.now.wall, &cx.zone)
+}
+
+/// The CIB without quorum, and with every instance on this node in its highest possible role.
+fn worst_case_cib(memory: &PersistentState, cx: &Context<impl LogStore>) -> Cib {
     let state = &cx.state;
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);
@@ -50,11 +76,7 @@ pub(super) fn plan_without_quorum(
             cib::replace_history(&mut cib, &cx.config.name, history);
         }
     }
-    if leaving || cx.is_fenced() {
-        cib::reset_no_quorum_policy(&mut cib);
-    }
-    cib::mark_other_nodes_down(&mut cib, &cx.config.name);
-    schedule_alone(&mut cib, cx.now.wall, &cx.zone)
+    cib
 }
 
 /// Runs the scheduler for a node that cannot fence.

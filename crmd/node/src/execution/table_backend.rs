@@ -11,7 +11,7 @@ use rota_replica::LogStore;
 use rota_transition::{Graph, ResourceOp};
 
 use super::connections::Connections;
-use super::runtime_state::RuntimeState;
+use super::runtime_state::{RuntimeState, SavedTakeover};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{AgentOutcome, Effect, RunId};
@@ -23,7 +23,7 @@ use crate::table::Key;
 #[derive(Clone, Copy)]
 pub(crate) struct Conditions {
     pub is_departing: bool,
-    /// Whether this node has lost quorum and is applying `no-quorum-policy`.
+    /// Whether this node is applying `no-quorum-policy` or the loss of a ticket without a DC.
     pub is_alone: bool,
     pub waits_for_lease: bool,
 }
@@ -35,6 +35,7 @@ pub(super) struct TableBackend {
     newest_token: FencingToken,
     /// Why this daemon must request probes of all resources when it next registers with the cluster.
     reprobe: Option<ProbeCause>,
+    takeover: Option<SavedTakeover>,
     is_unsaved: bool,
 }
 
@@ -50,6 +51,7 @@ impl TableBackend {
             guest_connections: Connections::default(),
             newest_token: FencingToken::default(),
             reprobe,
+            takeover: None,
             is_unsaved: false,
         }
     }
@@ -57,11 +59,20 @@ impl TableBackend {
     pub fn from_saved(saved: RuntimeState<'_>, cx: &Context<impl LogStore>) -> Self {
         let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
         let mut backend = Self::new(saved.executor.into_owned(), last_run, saved.reprobe, cx);
+        backend.takeover = saved.takeover;
         // Ignore a token from a term beyond the Raft log's, which means the log was restored from a backup.
         if saved.token.term <= cx.replica.term() {
             backend.raise_token(saved.token);
         }
         backend
+    }
+
+    pub const fn takeover(&self) -> Option<SavedTakeover> {
+        self.takeover
+    }
+
+    pub fn set_takeover(&mut self, takeover: Option<SavedTakeover>) {
+        self.is_unsaved |= std::mem::replace(&mut self.takeover, takeover) != takeover;
     }
 
     /// The runtime state to save, if it or the pending power-ons have changed.
@@ -87,6 +98,7 @@ impl TableBackend {
                 .map(|name| (name.clone(), ()))
                 .collect(),
             is_in_doubt: self.reprobe == Some(ProbeCause::Unknown),
+            takeover: self.takeover,
         };
         state.encode()
     }
@@ -173,6 +185,10 @@ impl TableBackend {
 
     pub fn plan_without_quorum(&self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
         super::stopping::plan_without_quorum(self.executor.persistent_state(), is_leaving, cx)
+    }
+
+    pub fn plan_ticket_loss(&self, tickets: &BTreeSet<Text>, cx: &Context<impl LogStore>) -> Graph {
+        super::stopping::plan_ticket_loss(self.executor.persistent_state(), tickets, cx)
     }
 
     pub fn run_without_quorum(

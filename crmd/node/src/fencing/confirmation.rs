@@ -4,7 +4,6 @@ use rota_fencing::{Proof, Verdict};
 use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
-use super::two_node::TwoNode;
 use crate::context::Context;
 use crate::remote::Remotes;
 use crate::request_error::RequestError;
@@ -14,7 +13,6 @@ pub(super) fn verdict(
     target: &NodeName,
     administrator: Text,
     cx: &Context<impl LogStore>,
-    two_node: &TwoNode,
     remotes: &Remotes,
 ) -> Result<Verdict, RequestError> {
     let (state, target) = (&cx.state, target.clone());
@@ -24,10 +22,11 @@ pub(super) fn verdict(
     let alive = cx.peers.heartbeat_incarnation(node);
     let displaced = alive.and_then(|alive| state.displaced_incarnation(node, alive));
     let unclean = state.node_state(node).lost().or_else(|| state.departed_with_resources(node));
-    let Some(incarnation) = unclean.or(displaced).or(two_node.lost_incarnation(node, state)) else {
-        return Err(match alive.is_none() && !cx.is_quorate() {
-            true => RequestError::ConfirmWithoutQuorum(target),
-            false => RequestError::NotUnclean(target),
+    let Some(incarnation) = unclean.or(displaced) else {
+        return Err(match (cx.is_quorate(), alive) {
+            (true, _) => RequestError::NotUnclean(target),
+            (false, Some(_)) => RequestError::MemberIsAlive(target),
+            (false, None) => RequestError::ConfirmWithoutQuorum(target),
         });
     };
     let is_displaced = displaced == Some(incarnation);

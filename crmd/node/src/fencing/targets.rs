@@ -47,6 +47,10 @@ pub(super) fn later_boot(request: &Request, cx: &Context<impl LogStore>) -> Opti
     let is_own = node == cx.config.me;
     let alive = if is_own { cx.config.life } else { cx.peers.heartbeat_incarnation(node)? };
     let Some(requested) = request.incarnation else { return Some(alive) };
+    // An absent node's boot is unknown, so only its join shows what it runs.
+    if state.is_absent(node) {
+        return None;
+    }
     let is_logged =
         logged_incarnation(&request.target, state).is_some_and(|it| it.boot == requested.boot);
     let is_later = !state.has_boot_ended(node, alive.boot)

@@ -1,15 +1,14 @@
-//! Lets one of two voters continue alone once its peer has left or is fenced.
+//! Lets one of two voters fence the other without a quorum.
 //!
 //! [`rota_fencing::two_node`] has the rules that prevent a split brain.
 
 mod race;
 mod turns;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::lifecycle::PowerState;
-use rota_fencing::two_node::may_take_over;
 use rota_fencing::{
     AttemptId, Device, Effect, Event, FenceCause, FenceGoal, HistoryEntry, Outcome, Proof, Reply,
     Verdict, WrongTargetDevice,
@@ -32,7 +31,6 @@ use crate::limits::{
 use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::replica_health::ReplicaHealth;
-use crate::shutdown::Shutdown;
 use crate::state::ClusterState;
 use race::{FenceRace, SplitTimes};
 
@@ -45,8 +43,6 @@ pub(super) struct TwoNode {
     /// The current fence race, which runs only while the peer is lost.
     race: Option<FenceRace>,
     race_count: u64,
-    /// When heartbeats between the two voters stopped in at least one direction.
-    split_since: Option<Moment>,
     /// When this node last failed the ARP check. Its peer may have sent a power-off then.
     arp_failed_at: Option<Moment>,
     /// The incarnation that this node fenced last, which the log may not have yet.
@@ -78,12 +74,13 @@ enum ConfirmationMethod {
     Manual,
 }
 
-#[derive(Clone, Copy)]
-enum PeerState {
-    /// The peer is unreachable, and may run resources.
-    Lost(Incarnation),
-    /// The peer runs no resources and cannot act as the DC, so it needs no fencing.
-    Gone,
+/// The other voter, which is lost and may run resources.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct RaceTarget {
+    pub node: NodeId,
+    pub incarnation: Incarnation,
+    /// When heartbeats stopped in at least one direction; none if that happened while this node's daemon was down.
+    pub split_since: Option<Moment>,
 }
 
 impl TwoNode {
@@ -112,10 +109,17 @@ impl TwoNode {
         Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck: true })
     }
 
-    /// The incarnation of a node, if it is the peer that this node is trying to fence.
-    pub fn lost_incarnation(&self, node: NodeId, state: &ClusterState) -> Option<Incarnation> {
-        self.lost_peer.as_ref().filter(|lost| lost.node == node)?;
-        state.view.members.get(&node).copied()
+    pub fn has_powered_off(&self, peer: NodeId, incarnation: Incarnation) -> bool {
+        self.last_fenced == Some((peer, incarnation))
+    }
+
+    pub fn has_device_for(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+        self.confirmation_method(peer, cx) == ConfirmationMethod::Device
+    }
+
+    pub fn is_preferred_survivor(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+        let Some(name) = cx.state.name_of(peer) else { return true };
+        turns::preference((peer, name), false, |it| self.trusted_devices(it, cx), cx).is_preferred
     }
 
     /// The devices that control the wrong host, according to the log or to this node.
@@ -181,23 +185,16 @@ impl TwoNode {
     /// Begins, advances or cancels the two-node fence race.
     pub fn advance(
         &mut self,
+        target: Option<RaceTarget>,
         cx: &mut Context<impl LogStore>,
         devices: &mut DeviceRunner,
         health: &ReplicaHealth,
-        shutdown: &Shutdown,
     ) {
         debug_assert!(self.race.is_none() || self.lost_peer.is_some());
-        let (now, peer) = (cx.now.moment, other_voter(cx));
-        let is_split = peer.is_some_and(|peer| !cx.peers.is_mutually_reachable(peer));
-        self.split_since = is_split.then(|| self.split_since.unwrap_or(now));
-        let peer = peer.and_then(|peer| Some((peer, self.peer_state(peer, cx, health, shutdown)?)));
-        let Some((node, PeerState::Lost(incarnation))) = peer else {
+        let now = cx.now.moment;
+        let Some(RaceTarget { node, incarnation, split_since }) = target else {
             self.lost_peer = None;
-            self.cancel_race(cx, devices);
-            if let Some((gone, _)) = peer {
-                become_sole_voter(gone, cx);
-            }
-            return;
+            return self.cancel_race(cx, devices);
         };
         let method = self.confirmation_method(node, cx);
         let lost = self.lost_peer.get_or_insert(LostPeer {
@@ -227,7 +224,7 @@ impl TwoNode {
                 cx.log(LogEvent::Fencing { target: name.clone(), why: cause.to_string().into() });
             }
         }
-        let split = SplitTimes { began: self.split_since.unwrap_or(peer_lost), peer_lost };
+        let split = SplitTimes { began: split_since, peer_lost };
         // Do not fence with a stalled disk: this node could not recover any resource after winning.
         let may_fence = has_device && !cx.replica.is_disk_stalled();
         let effects = self.advance_race(&name, split, may_fence, cx);
@@ -271,67 +268,6 @@ impl TwoNode {
         }
     }
 
-    /// Makes this node the sole voter when an administrator confirms that the peer is off. Proposes a membership
-    /// without the peer, because the Raft log must record the loss before the confirmation.
-    pub fn continue_without(
-        &mut self,
-        target: &NodeName,
-        cx: &mut Context<impl LogStore>,
-        devices: &mut DeviceRunner,
-    ) {
-        let peer = cx.state.node_named(target).map(|member| member.id);
-        let Some(peer) = peer.filter(|it| self.lost_incarnation(*it, &cx.state).is_some()) else {
-            return;
-        };
-        let mut members = cx.state.view.members.clone();
-        members.remove(&peer);
-        cx.propose(Entry::View(cx.state.view.next(members, &BTreeMap::new())));
-        self.cancel_race(cx, devices);
-        become_sole_voter(peer, cx);
-    }
-
-    /// The state of the other voter, if this node may continue without it.
-    fn peer_state(
-        &self,
-        peer: NodeId,
-        cx: &Context<impl LogStore>,
-        health: &ReplicaHealth,
-        shutdown: &Shutdown,
-    ) -> Option<PeerState> {
-        let (state, me) = (&cx.state, cx.config.me);
-        if !state.roster.contains_key(&peer) && state.roster.contains_key(&me) {
-            // The peer was removed from the cluster, and stopped before Raft had removed its vote.
-            return Some(PeerState::Gone);
-        }
-        // Raft contact counts too: after repeated losses, heartbeats are accepted only after a probation.
-        let is_reachable = cx.peers.is_reachable(peer) || cx.replica.has_recent_contact(peer);
-        let is_fenced_for_disk = || {
-            health.blocks_recovery(peer, cx)
-                && self.confirmation_method(peer, cx) == ConfirmationMethod::Device
-        };
-        if !cx.replica.may_become_sole_voter(peer)
-            || !may_take_over(state.node_state(me), cx.config.life)
-            || shutdown.is_requested()
-            || shutdown.is_departing()
-            || health.is_diverged()
-            || state.is_witness(me)
-            || is_reachable && !is_fenced_for_disk()
-        {
-            return None;
-        }
-        let has_ended = |it: Incarnation| {
-            state.has_boot_ended(peer, it.boot)
-                || cx.peers.has_left(peer, it)
-                || self.last_fenced == Some((peer, it))
-        };
-        let member = state.view.members.get(&peer).copied();
-        Some(
-            member
-                .filter(|it| !has_ended(*it) && !state.is_witness(peer))
-                .map_or(PeerState::Gone, PeerState::Lost),
-        )
-    }
-
     fn confirmation_method(&self, peer: NodeId, cx: &Context<impl LogStore>) -> ConfirmationMethod {
         let has_device = |name| self.trusted_devices(name, cx).iter().any(|it| it.can_fence(name));
         if !cx.is_fencing_enabled() {
@@ -363,12 +299,9 @@ impl TwoNode {
         let stays_off = state.power_state(name) == PowerState::HeldOff
             || state.fence_request(name).is_some_and(|it| it.wish == FenceGoal::Off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
-        let turn = turns::own_fence_slot_schedule(
-            (peer, name),
-            self.last_leader == Some(me),
-            |it| self.trusted_devices(it, cx),
-            cx,
-        );
+        let was_dc = self.last_leader == Some(me);
+        let turn =
+            turns::preference((peer, name), was_dc, |it| self.trusted_devices(it, cx), cx).schedule;
         let mut race =
             FenceRace::new((name.clone(), incarnation), me, (turn, stays_off), id, now.moment);
         if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < RACE_SECOND_SLOT_DELAY) {
@@ -437,7 +370,6 @@ impl TwoNode {
                     };
                     (self.race, self.last_fenced) = (None, Some(peer).zip(verdict.incarnation));
                     cx.propose(Entry::Verdict(verdict));
-                    become_sole_voter(peer, cx);
                 }
                 // Record only successes in the history: failures repeat, and would pile up without a quorum.
                 Effect::Note(entry) if matches!(entry.outcome, Outcome::Proven(_)) => {
@@ -462,20 +394,5 @@ impl TwoNode {
             }
             self.cancel_race(cx, devices);
         }
-    }
-}
-
-/// The other voter, if there are exactly two.
-fn other_voter(cx: &Context<impl LogStore>) -> Option<NodeId> {
-    let (me, members) = (cx.config.me, cx.replica.members());
-    let is_pair = members.voters.len() == 2 && !members.is_joint() && members.voters.contains(&me);
-    members.voters.iter().copied().find(|node| *node != me).filter(|_| is_pair)
-}
-
-fn become_sole_voter(peer: NodeId, cx: &mut Context<impl LogStore>) {
-    if cx.replica.become_sole_voter(peer)
-        && let Some(without) = cx.state.name_of(peer).cloned()
-    {
-        cx.log(LogEvent::VotesAlone { without });
     }
 }

@@ -16,16 +16,17 @@ use crate::consensus::stall::CommitStall;
 use crate::controller::Controller;
 use crate::event::Now;
 use crate::execution::Execution;
-use crate::fencing::AwaitedPeer;
 use crate::protocol::disk::DiskReport;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
 use crate::protocol::pending_actions::PendingActions;
+use crate::protocol::quorum_device::Exchange;
 use crate::protocol::stream::StreamId;
 use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
-use crate::upgrade;
+use crate::voting::Obstacle;
+use crate::{request_checks, upgrade};
 
 impl<S: LogStore> Node<S> {
     /// The state after all applied entries.
@@ -158,6 +159,10 @@ impl<S: LogStore> Node<S> {
             .filter(|_| self.is_quorate() && !self.is_diverged())
     }
 
+    pub(crate) fn lost_tickets(&self) -> BTreeSet<Text> {
+        self.tickets.uncommitted_losses().clone()
+    }
+
     pub(crate) fn remote_observations(&self) -> RemoteObservations {
         self.remotes.observations(&self.cx)
     }
@@ -248,9 +253,21 @@ impl<S: LogStore> Node<S> {
         self.fencing.is_racing()
     }
 
-    /// The peer that keeps this node, the only voter, from electing itself, and the reason.
-    pub(crate) fn awaited_peer(&self) -> Option<AwaitedPeer> {
-        self.fencing.awaited_peer(&self.cx.state)
+    /// The absent nodes that keep this node from gaining quorum, and the reason.
+    pub(crate) fn obstacle(&self) -> Option<Obstacle> {
+        self.voting.obstacle(&self.cx)
+    }
+
+    /// The owners of the records of a new tie-breaker.
+    ///
+    /// # Errors
+    /// Why no tie-breaker can be added now.
+    pub fn pair_for_quorum_device(&self) -> Result<[NodeId; 2], Text> {
+        request_checks::check_quorum_device(&self.cx).map_err(|error| error.to_string().into())
+    }
+
+    pub(crate) const fn take_tie_breaker_exchange(&mut self) -> Option<Exchange> {
+        self.voting.take_exchange()
     }
 
     /// The newest fencing token that this node has seen. It refuses requests with an older one.

@@ -10,18 +10,19 @@ use crate::execution::Conditions;
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::{self, Lease};
 use crate::retries::Retry;
-use crate::{controller, controller_inputs, fencing, membership, quorum_loss, remote, upgrade};
+use crate::{
+    controller, controller_inputs, fencing, membership, quorum_loss, remote, upgrade, voting,
+};
 
 impl<S: LogStore> Node<S> {
     pub(super) fn advance(&mut self) {
         self.detect_loop_stall();
         let quorate = self.is_quorate();
         self.execution.select_backend(&mut self.cx);
-        self.step_fencing(fencing::Input::AdvanceRestartCheck);
         self.step_membership(membership::Input::ScaleTimeouts);
         self.advance_health();
         self.step_membership(membership::Input::CheckFollowers);
-        self.step_fencing(fencing::Input::AdvanceRace);
+        self.advance_voting();
         self.step_membership(membership::Input::ProposeMembership);
         self.step_remotes(remote::Input::Advance);
         self.step_fencing(fencing::Input::Advance);
@@ -30,6 +31,7 @@ impl<S: LogStore> Node<S> {
         self.step_fencing(fencing::Input::Retry);
         self.report_activity();
         self.advance_quorum_loss(quorate);
+        self.advance_tickets(quorate);
         self.execution.advance(quorate, self.shutdown.is_departing(), &mut self.cx);
         if self.controller.is_some() {
             controller_inputs::assume_lost_nodes_down(&mut self.cx);
@@ -41,7 +43,6 @@ impl<S: LogStore> Node<S> {
             self.allow_shutdown(transition);
         }
         self.idle_waiters.resend_queries(&mut self.cx);
-        self.step_membership(membership::Input::RequestRaftMembership);
         upgrade::announce_level(&mut self.cx, &self.health);
         self.host_settings.advance(&mut self.cx);
         if self.cx.claim_retry(Retry::FeedWatchdog) {
@@ -55,7 +56,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn run_executor(&mut self) {
         let conditions = Conditions {
             is_departing: self.shutdown.is_departing(),
-            is_alone: self.quorum_loss.is_alone(),
+            is_alone: self.quorum_loss.is_alone() || self.tickets.is_enforcing(),
             waits_for_lease: self.watchdog.waits_for_lease(&self.cx),
         };
         self.execution.run_agents(conditions, &mut self.cx);
@@ -83,6 +84,19 @@ impl<S: LogStore> Node<S> {
         }
         self.fencing.publish_power_offs(&self.cx, &mut self.health);
         self.health.publish_status(&mut self.cx);
+    }
+
+    fn advance_voting(&mut self) {
+        let deps = voting::Dependencies {
+            fencing: &self.fencing,
+            health: &mut self.health,
+            shutdown: &self.shutdown,
+            is_dc_idle: self.controller.as_ref().map(|it| it.is_idle() && self.fencing.is_idle()),
+            removal: self.proposer.delayed_removal(&self.cx),
+        };
+        let orders = self.voting.advance(&mut self.cx, deps);
+        self.step_fencing(fencing::Input::QueryPower(&orders.power_queries));
+        self.step_fencing(fencing::Input::AdvanceRace(orders.race));
     }
 
     fn advance_controller(&mut self, quorate: bool) {
@@ -122,14 +136,28 @@ impl<S: LogStore> Node<S> {
     }
 
     fn advance_quorum_loss(&mut self, quorate: bool) {
-        let Self { cx, execution, fencing, shutdown, health, .. } = self;
-        let deps = quorum_loss::Dependencies { execution, fencing, shutdown, health };
+        let Self { cx, execution, fencing, shutdown, health, voting, .. } = self;
+        let deps = quorum_loss::Dependencies { execution, fencing, shutdown, health, voting };
         let was_alone = self.quorum_loss.is_alone();
         self.quorum_loss.advance(quorate, cx, deps);
         if was_alone && !self.quorum_loss.is_alone() {
             let report = self.execution.report_unrequested_actions(cx);
             self.step_controller(report);
             self.shutdown.repeat_request(&mut self.cx);
+        }
+    }
+
+    fn advance_tickets(&mut self, quorate: bool) {
+        let Self { cx, execution, health, quorum_loss, .. } = self;
+        let was_enforcing = self.tickets.is_enforcing();
+        self.tickets.advance(
+            quorate,
+            cx,
+            crate::tickets::Dependencies { execution, health, quorum_loss },
+        );
+        if was_enforcing && !self.tickets.is_enforcing() {
+            let report = self.execution.report_unrequested_actions(cx);
+            self.step_controller(report);
         }
     }
 

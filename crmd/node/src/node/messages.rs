@@ -14,9 +14,15 @@ use crate::fencing::Input as ToFencing;
 use crate::membership::Input as ToMembership;
 use crate::protocol::message::Message;
 use crate::remote::Input as ToRemotes;
+use crate::voting::Input as ToVoting;
 
 impl<S: LogStore> Node<S> {
     pub(super) fn route_message(&mut self, from: NodeId, message: Message) {
+        if let Message::ReplicaStatus { status, .. } = &message
+            && let Some(member) = &status.introduction
+        {
+            return self.route_introduction(from, member);
+        }
         if !is_acceptable(from, &message, &self.cx) {
             return;
         }
@@ -53,8 +59,8 @@ impl<S: LogStore> Node<S> {
             Message::DeviceReplied { attempt, reply } => {
                 self.step_fencing(ToFencing::PeerReply(attempt, reply))
             }
-            Message::QueryLog => self.step_fencing(ToFencing::LogQuery(from)),
-            Message::LogState(theirs) => self.step_fencing(ToFencing::LogReply(from, theirs)),
+            Message::QueryLog => self.step_voting(ToVoting::LogQuery(from)),
+            Message::LogState(theirs) => self.step_voting(ToVoting::LogReply(from, theirs)),
             Message::TellWhenIdle { question: request } => {
                 self.step_controller([ToController::WaitForIdle { node: from, request }])
             }
@@ -72,11 +78,18 @@ impl<S: LogStore> Node<S> {
             Message::CompareState { index } => self.health.begin_comparison(from, index, cx),
             Message::Remotes(report) => self.step_remotes(ToRemotes::Observed(from, *report)),
             Message::StoreIsNew { store } => {
-                self.step_membership(ToMembership::StoreIsNew(from, StoreId(store)))
+                self.step_voting(ToVoting::StoreIsNew(from, StoreId(store)))
             }
             Message::StoreIsStale { least } => {
-                self.step_membership(ToMembership::StoreIsStale(from, StoreId(least)))
+                self.step_voting(ToVoting::StoreIsStale(from, StoreId(least)))
             }
+        }
+    }
+
+    /// Takes a peer's own addresses, although the local roster may lack that peer.
+    fn route_introduction(&mut self, from: NodeId, member: &crate::protocol::entry::Member) {
+        if member.id == from {
+            self.step_voting(ToVoting::Introduced(member.clone()));
         }
     }
 
@@ -112,6 +125,8 @@ fn is_acceptable(from: NodeId, message: &Message, cx: &Context<impl LogStore>) -
         Message::RunDevice(request) => Some(request.token),
         _ => None,
     };
-    let is_known = cx.state.roster.is_empty() || cx.state.roster.contains_key(&from);
+    // A sole voter that joined after the end of this node's log waits for the answer to its query.
+    let is_query = matches!(message, Message::QueryLog) && !cx.state.was_removed(from);
+    let is_known = is_query || cx.state.roster.is_empty() || cx.state.roster.contains_key(&from);
     is_known && token.is_none_or(|token| token.term <= cx.replica.term())
 }

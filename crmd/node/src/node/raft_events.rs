@@ -18,11 +18,13 @@ use crate::log_event::LogEvent;
 use crate::membership::Input as ToMembership;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::ExtendedProposal;
+use crate::protocol::ticket::requested_grant;
 use crate::remote::Input as ToRemotes;
 use crate::retries::Retry;
 use crate::state::{
     ApplyError, ClusterState, OperationOutcome, ProposalOutcome, RemoteChange, StateChange,
 };
+use crate::voting::Input as ToVoting;
 
 impl<S: LogStore> Node<S> {
     pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
@@ -47,7 +49,7 @@ impl<S: LogStore> Node<S> {
                     .push(Effect::Log(ObserverEvent::Applied { at: at.index, proposal }));
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
-            replica::Effect::Members(_) => self.step_membership(ToMembership::ReconcileVoters),
+            replica::Effect::Members(_) => self.step_voting(ToVoting::ReconcileVoters),
             replica::Effect::SnapshotWanted => self.is_snapshot_requested = true,
             replica::Effect::ReadReady { token, index } => self.read_completed(token, Some(index)),
             replica::Effect::ReadLost { token } => self.read_completed(token, None),
@@ -71,6 +73,7 @@ impl<S: LogStore> Node<S> {
         }
         self.step_fencing(ToFencing::LeaderChanged { leader, dc_term });
         self.step_membership(ToMembership::RoleChanged(role));
+        self.step_voting(ToVoting::ReconcileVoters);
         // Resend the wait-for-idle queries, even if this node is the new leader: they went to the previous DC.
         let queries = leader.map(|leader| self.idle_waiters.query_all(leader, &mut self.cx));
         self.step_controller(queries.unwrap_or_default());
@@ -124,7 +127,7 @@ impl<S: LogStore> Node<S> {
         self.execution.snapshot_restored(before, &self.cx);
         self.cx.effects.push(Effect::Log(ObserverEvent::Restored { at, state: Box::new(state) }));
         self.step_remotes(ToRemotes::Restored);
-        self.step_membership(ToMembership::RosterChanged);
+        self.step_voting(ToVoting::RosterChanged);
         self.step_fencing(ToFencing::Restored(at));
         // The snapshot may cover this incarnation's join, or its fencing.
         if self.cx.is_member() {
@@ -152,6 +155,10 @@ impl<S: LogStore> Node<S> {
             self.step_controller(error.is_some().then_some(ToController::RequestAbandoned(id)));
         }
         self.dampening.entry_applied(entry);
+        if requested_grant(entry, extended.extension.as_ref()).is_some() {
+            // A daemon that restarts without quorum must know the latest grant and its expiry.
+            self.cx.replica.request_commit_save();
+        }
         let is_accepted = matches!(applied.answer, Some(ProposalOutcome::Done(_)));
         let rows = if let Some(StateChange::Instances(keys)) = applied.news.last() {
             keys.as_slice()
@@ -232,8 +239,8 @@ impl<S: LogStore> Node<S> {
             }
             StateChange::Roster => {
                 self.cx.replica.request_commit_save();
-                self.step_membership(ToMembership::RosterChanged);
-                self.step_membership(ToMembership::ReconcileVoters);
+                self.step_voting(ToVoting::RosterChanged);
+                self.step_voting(ToVoting::ReconcileVoters);
                 self.step_controller([ToController::Abort(AbortReason::Membership)]);
             }
             StateChange::View(change) => self.membership_changed(&change),
@@ -268,10 +275,7 @@ impl<S: LogStore> Node<S> {
             lost: change.lost.iter().filter_map(|(node, _)| name(node)).collect(),
         });
         self.step_controller(controller_inputs::for_membership(change, &self.cx));
-        if !change.joined.is_empty() {
-            // Reconcile the Raft voters, because a returning node may have lost its vote.
-            self.step_membership(ToMembership::ReconcileVoters);
-        }
+        self.step_voting(ToVoting::ReconcileVoters);
         // Treat a daemon restart like a join, because it may have lost the latest fencing token.
         if change.joined.contains(&own) || change.restarted.contains(&own) {
             self.cx.retries.make_due(Retry::AnnounceLevel);

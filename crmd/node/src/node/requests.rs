@@ -5,14 +5,15 @@ use rota_replica::LogStore;
 
 use super::Node;
 use crate::event::{ClientRequest, ExtendedRequest, Now, RequestId};
+use crate::fencing::Fencing;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
 use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE};
 use crate::request_checks::{
-    check_detection_time, check_entry, check_join, check_removal, refuse_if,
+    check_detection_time, check_entry, check_join, check_quorum_device, check_removal, refuse_if,
 };
 use crate::request_error::RequestError;
-use crate::{fencing, upgrade};
+use crate::{fencing, tickets, upgrade};
 
 impl<S: LogStore> Node<S> {
     /// Handles a local client's request. A later flush returns the reply.
@@ -24,11 +25,19 @@ impl<S: LogStore> Node<S> {
             ExtendedRequest::Attributed(request, user) => {
                 self.route_request(id, *request, Some(user))
             }
+            ExtendedRequest::Ticket(update, user) => {
+                self.submit_entry(id, Extension::Ticket(update, user))
+            }
             ExtendedRequest::ApiToken(change, user) => {
                 self.submit_entry(id, Extension::ApiToken(change, user))
             }
             ExtendedRequest::ConfirmStopped(it) => {
                 self.submit_entry(id, Extension::ConfirmStopped(it))
+            }
+            ExtendedRequest::QuorumDevice(device, user) => {
+                let allowed =
+                    device.as_ref().map_or(Ok(()), |_| check_quorum_device(&self.cx).map(drop));
+                allowed.and_then(|()| self.submit_entry(id, Extension::QuorumDevice(device, user)))
             }
         };
         if let Err(error) = result {
@@ -118,7 +127,11 @@ impl<S: LogStore> Node<S> {
         target: &NodeName,
         administrator: Text,
     ) -> Result<(), RequestError> {
-        match self.fencing.confirm(target, administrator.clone(), &mut self.cx, &self.remotes)? {
+        let verdict = match self.voting.continue_without(target, &administrator, &mut self.cx) {
+            Some(verdict) => verdict,
+            None => Some(Fencing::confirm(target, administrator.clone(), &self.cx, &self.remotes)?),
+        };
+        match verdict {
             Some(verdict) => {
                 self.submit_for_user(id, Entry::Verdict(verdict), Some(administrator))?
             }
@@ -134,6 +147,7 @@ impl<S: LogStore> Node<S> {
     ) -> Result<(), RequestError> {
         let entry = entry.into();
         check_entry(&entry, self.quorum_loss.is_alone(), &self.cx, &self.health)?;
+        tickets::withdraw_superseded(&entry, &mut self.cx);
         self.proposer.submit_for_client(id, entry, &mut self.cx, &self.health);
         Ok(())
     }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_ids::{Moment, OpKind, Text};
 use rota_replica::LogStore;
 use rota_transition::executor::{Effect as Step, Input as StepInput, Limits};
-use rota_transition::{ActionId, Executor, ResourceOp, Task};
+use rota_transition::{ActionId, Executor, Graph, ResourceOp, Task};
 
 use crate::cib;
 use crate::context::Context;
@@ -19,7 +19,7 @@ use crate::limits::{RETRY_STOP, RETRY_STOP_MAX};
 use crate::state::ClusterState;
 
 /// The stops and demotions of a node without quorum.
-pub(super) struct LocalTransition {
+pub(crate) struct LocalTransition {
     /// Whether this transition stops all resources because the node is shutting down.
     is_shutdown: bool,
     config_epochs: (u64, u64),
@@ -47,8 +47,11 @@ fn config_epochs(state: &ClusterState) -> (u64, u64) {
 
 impl LocalTransition {
     pub fn new(is_shutdown: bool, cx: &Context<impl LogStore>, execution: &mut Execution) -> Self {
-        let mut executor =
-            Executor::new(execution.plan_without_quorum(is_shutdown, cx), Limits::DEFAULT);
+        Self::from_graph(execution.plan_without_quorum(is_shutdown, cx), is_shutdown, cx)
+    }
+
+    pub fn from_graph(graph: Graph, is_shutdown: bool, cx: &Context<impl LogStore>) -> Self {
+        let mut executor = Executor::new(graph, Limits::DEFAULT);
         let mut due_steps = Vec::new();
         executor.step(StepInput::Begin, &mut due_steps);
         // A leaving node does not wait for migrations; the others know what may be active here.
@@ -83,6 +86,10 @@ impl LocalTransition {
             *self = Self::new(is_shutdown, cx, execution);
             return;
         }
+        self.run_due_actions(cx, execution);
+    }
+
+    pub fn run_due_actions(&mut self, cx: &mut Context<impl LogStore>, execution: &mut Execution) {
         while let Some(step) = self.due_steps.pop() {
             if let Step::Perform(id) = step
                 && self.begin_action(id, cx, execution).is_none()

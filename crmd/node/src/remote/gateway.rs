@@ -11,8 +11,8 @@ use std::net::IpAddr;
 use rota_cib::remote::{Kind, MANAGEMENT_NETWORK};
 use rota_executor::Report;
 use rota_executor::remote::{
-    DownstreamMessage, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT, UnmanagedResources,
-    UpstreamMessage,
+    DownstreamMessage, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT, TicketDeadline,
+    UnmanagedResources, UpstreamMessage,
 };
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
@@ -66,6 +66,8 @@ struct Session {
     epoch: u64,
     directory: GatewayDirectory,
     unmanaged: UnmanagedResources,
+    /// None until the first notice, because the node keeps those of its previous session.
+    ticket_deadlines: Option<Vec<TicketDeadline>>,
     uncommitted: usize,
     is_leaving: bool,
 }
@@ -136,19 +138,25 @@ impl Gateway {
         }
     }
 
-    /// Tells the connected nodes of changes to their unmanaged resources.
-    pub fn announce_unmanaged(&mut self, state: &ClusterState, settings: &RemoteSettings) {
+    /// Tells the connected nodes of changes to what they must stop or keep if they lose the cluster.
+    pub fn send_notices(&mut self, state: &ClusterState, settings: &RemoteSettings) {
         if self.streams.is_empty() {
             return;
         }
         let mut by_node = settings.maintenance.unmanaged_by_node(state);
+        let deadlines = settings.ticket_deadlines(state);
         for (node, stream) in &mut self.streams {
+            let Stage::Attached(session) = &mut stream.stage else { continue };
             let unmanaged = by_node.remove(node).unwrap_or_default();
-            if let Stage::Attached(session) = &mut stream.stage
-                && session.unmanaged != unmanaged
-            {
+            if session.unmanaged != unmanaged {
                 session.unmanaged = unmanaged.clone();
                 self.notices.push((stream.id, GatewayNotice::Unmanaged(unmanaged)));
+            }
+            if session.ticket_deadlines != deadlines {
+                session.ticket_deadlines.clone_from(&deadlines);
+                self.notices.extend(
+                    deadlines.clone().map(|it| (stream.id, GatewayNotice::TicketDeadlines(it))),
+                );
             }
         }
     }
@@ -212,13 +220,14 @@ impl Gateway {
                 epoch,
                 directory,
                 unmanaged: UnmanagedResources::None,
+                ticket_deadlines: None,
                 uncommitted: 0,
                 is_leaving: false,
             };
             send_directory((stream.id, &mut session), remote, context);
             stream.stage = Stage::Attached(session);
         }
-        self.announce_unmanaged(context.state, context.settings);
+        self.send_notices(context.state, context.settings);
     }
 
     /// Closes a node's stream if the log has ended its session.

@@ -1,17 +1,19 @@
 //! What the configuration says about remote nodes, read once per edit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::options::{self, CLUSTER};
 use rota_cib::remote::{self, Definition};
 use rota_cib::value::{lenient_integer, parse_duration};
 use rota_cib::zone::Zone;
+use rota_executor::remote::TicketDeadline;
 use rota_ids::{NodeName, Text, WallTime};
+use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
 
 use super::maintenance::Maintenance;
 use crate::cib;
-use crate::protocol::level::REMOTES;
+use crate::protocol::level::{REMOTES, TICKET_LIFECYCLE};
 use crate::state::{ClusterState, RemoteNode};
 
 #[derive(Default)]
@@ -26,6 +28,7 @@ pub struct RemoteSettings {
     /// The `remote-fencing-rate` property: how many remote nodes may be fenced per minute.
     pub fencings_per_minute: usize,
     pub maintenance: Maintenance,
+    ticket_dependents: BTreeSet<TicketDependent>,
 }
 
 impl RemoteSettings {
@@ -46,8 +49,19 @@ impl RemoteSettings {
         self.fencings_per_minute = property("remote-fencing-rate").parse(number);
         if !self.definitions.is_empty() || state.remotes().len() > 0 {
             self.maintenance = Maintenance::read(state, now, zone);
+            self.ticket_dependents = ticket_dependents(&state.cib, now, zone);
         }
         true
+    }
+
+    /// When the resources that depend on tickets must stop; none at a feature level at which tickets do not expire.
+    pub fn ticket_deadlines(&self, state: &ClusterState) -> Option<Vec<TicketDeadline>> {
+        let deadlines = self.ticket_dependents.iter().filter(|it| !it.freezes).filter_map(|it| {
+            let granted = cib::ticket(&state.cib, &it.ticket).filter(|ticket| ticket.is_granted());
+            let at = granted.map_or(Some(WallTime(0)), |ticket| ticket.expires())?;
+            Some(TicketDeadline::new(it.resource.clone(), it.promoted_only, at))
+        });
+        (state.reached >= TICKET_LIFECYCLE).then(|| deadlines.collect())
     }
 
     /// How many seconds a node may be unreachable: `remote-timeout`, or its monitor's timeout if that is longer.

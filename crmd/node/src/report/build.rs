@@ -37,11 +37,8 @@ impl StatusDraft {
         let state = &snapshot.state;
         let cib = &*snapshot.cib();
         let context = SchedulerContext::from_snapshot(snapshot);
-        let running = rota_policy::instance_statuses_with(
-            cib,
-            now,
-            &context.clone().into_options(snapshot.zone.clone()),
-        );
+        let options = context.clone().into_options(snapshot.zone.clone());
+        let running = rota_policy::instance_statuses_with(cib, now, &options);
         let failed = rota_policy::in_standby_by_failure(cib, now, &snapshot.zone);
         let fencing = rota_policy::is_fencing_enabled(cib, now, &snapshot.zone);
         let report = StatusReport {
@@ -71,7 +68,11 @@ impl StatusDraft {
         };
         let mut conditions = Conditions::default();
         conditions.fencing_causes = state.fencing.causes().map(|it| it.cloned()).collect();
+        conditions.tie_breaker = super::votes::tie_breaker_report(snapshot);
+        conditions.tickets = rota_status::TicketReport::list(cib, now, &snapshot.zone);
         conditions.unreported_fencings = state.unreported_fencings();
+        conditions.unknown_resources =
+            rota_policy::unprobed_instances(cib, now, &options, &remotes::unknown_nodes(state));
         conditions.fencing_limited = state.fencing_costs.configured_resources(cib);
         conditions.failed_fencing_indices = state
             .fencing
@@ -121,7 +122,7 @@ fn collect_warnings(
     // Unsupported settings stay in the configuration and are ignored.
     let ignored = rota_cib::validate::unsupported::unsupported_features(&state.cib.config);
     warnings.extend(ignored.into_iter().map(|finding| Warning::IgnoredSetting { finding }));
-    warnings.extend(remotes::warnings(snapshot, &report.remotes));
+    warnings.extend(remotes::warnings(snapshot, &report.remotes, now));
     warnings.extend(masakari::warnings(state));
     warnings.extend(denials::warnings(state, now));
     warnings.extend(remotes::unfinalized_upgrade_warning(state));

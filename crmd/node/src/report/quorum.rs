@@ -10,8 +10,8 @@ use crate::status_snapshot::StatusSnapshot;
 use super::{NodeCondition, StatusReport, votes};
 
 fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
-    if let Some(awaited) = &snapshot.awaited_peer {
-        return Warning::AwaitsPeer { peer: awaited.clone() };
+    if let Some(obstacle) = &snapshot.obstacle {
+        return Warning::AwaitsNodes(obstacle.clone());
     }
     if snapshot.commit_stall.is_some() {
         return Warning::NoQuorumForStalledDisks;
@@ -19,7 +19,8 @@ fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
     if snapshot.is_in_fence_race {
         return Warning::NoQuorumInFenceRace;
     }
-    Warning::NoQuorum
+    let voters = snapshot.voters.iter().filter_map(|node| snapshot.state.name_of(*node));
+    Warning::NoQuorum { voters: voters.cloned().collect() }
 }
 
 pub(super) fn warnings(
@@ -36,10 +37,14 @@ pub(super) fn warnings(
         warnings.push(Warning::NoFenceDevice);
     }
     warnings.extend((!report.quorum).then(|| no_quorum_warning(snapshot)));
-    warnings.extend(votes::warnings(&report.nodes, report.quorum));
+    match votes::tie_breaker_report(snapshot) {
+        Some(tie_breaker) => warnings.extend(votes::tie_breaker_warnings(&tie_breaker)),
+        None => warnings.extend(votes::warnings(&report.nodes, report.quorum)),
+    }
     for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
         let name = &node.name;
         let fencing = match stuck.get(name) {
+            None if snapshot.obstacle.is_some() => continue,
             // Do not suggest a manual confirmation, which needs quorum.
             None if !report.quorum => {
                 warnings.push(Warning::LostWithoutQuorum { node: name.clone() });

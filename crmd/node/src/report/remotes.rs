@@ -1,16 +1,18 @@
 //! Remote and guest nodes in the status.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::remote::Kind;
 use rota_cib::value::parse_bool;
 use rota_fencing::lifecycle::NodeState;
-use rota_ids::{NodeName, Text};
+use rota_ids::{NodeName, Text, WallTime};
 use rota_status::{NodeCondition, NodeReport, RemoteKind, RemoteReport};
 
 use super::warning::{RemoteProblem, Warning};
 use crate::protocol::level::REMOTES;
 use crate::protocol::remote::LossResponse;
+use crate::remote::Maintenance;
 use crate::state::{ClusterState, RemoteNode};
 use crate::status_snapshot::StatusSnapshot;
 
@@ -73,19 +75,39 @@ pub(super) fn remote_reports(
     state.remotes().map(report).collect()
 }
 
+/// The nodes that may be running resources of which the cluster has no record.
+pub(super) fn unknown_nodes(state: &ClusterState) -> BTreeSet<NodeName> {
+    state
+        .remotes()
+        .filter(|it| may_run_anything(it, state))
+        .map(|it| it.node.name.clone())
+        .collect()
+}
+
+fn may_run_anything(remote: &RemoteNode, state: &ClusterState) -> bool {
+    state.is_unknown(remote.node.id) && state.may_be_powered_on(remote)
+}
+
 fn fencing_withheld_reason(remote: &RemoteNode, state: &ClusterState) -> Option<LossResponse> {
     let loss = remote.loss.filter(|_| state.is_lost(remote.node.id));
     loss.map(|loss| loss.response).filter(|response| *response != LossResponse::Recover)
 }
 
 /// One warning for each kind of problem, however many nodes have it.
-pub(super) fn warnings(snapshot: &StatusSnapshot, reports: &[RemoteReport]) -> Vec<Warning> {
+pub(super) fn warnings(
+    snapshot: &StatusSnapshot,
+    reports: &[RemoteReport],
+    now: WallTime,
+) -> Vec<Warning> {
     let state = &snapshot.state;
+    let maintenance = LazyCell::new(|| Maintenance::read(state, now, &snapshot.zone));
     let mut nodes: BTreeMap<RemoteProblem, Vec<NodeName>> = BTreeMap::new();
     for (remote, report) in state.remotes().zip(reports) {
         let mut add = |problem| nodes.entry(problem).or_default().push(remote.node.name.clone());
-        if state.is_unknown(remote.node.id) && state.may_be_powered_on(remote) {
-            add(if remote.kind == Kind::Host {
+        if may_run_anything(remote, state) {
+            add(if maintenance.covers(remote, state) {
+                RemoteProblem::UnknownInMaintenance
+            } else if remote.kind == Kind::Host {
                 RemoteProblem::UnknownHost
             } else {
                 RemoteProblem::UnknownGuest

@@ -1,10 +1,38 @@
-//! Warnings about the number of votes and offline witnesses.
+//! Warnings about the number of votes, offline witnesses and the tie-breaker.
 
 pub use crate::compat::report_votes_aliases::*;
 pub use rota_status::votes::*;
 
 use super::warning::Warning;
 use super::{NodeCondition, NodeReport};
+use crate::protocol::quorum_device::DeviceHealth;
+use crate::status_snapshot::StatusSnapshot;
+
+/// The pair's tie-breaker, and what each reachable node reports about it.
+pub(super) fn tie_breaker_report(snapshot: &StatusSnapshot) -> Option<TieBreakerReport> {
+    let device = snapshot.state.quorum_device()?;
+    let health = |node| {
+        Some((
+            snapshot.state.name_of(node)?.clone(),
+            snapshot.replicas.get(&node)?.quorum_device.clone()?,
+        ))
+    };
+    let mut report = TieBreakerReport::default();
+    (report.store, report.nodes) =
+        (device.store.to_string().into(), device.nodes.into_iter().filter_map(health).collect());
+    Some(report)
+}
+
+pub(super) fn tie_breaker_warnings(report: &TieBreakerReport) -> impl Iterator<Item = Warning> {
+    report.nodes.iter().filter_map(|(node, health)| {
+        let DeviceHealth::Failed(reason) = health else { return None };
+        Some(Warning::TieBreakerUnusable {
+            node: node.clone(),
+            store: report.store.clone(),
+            reason: reason.clone(),
+        })
+    })
+}
 
 pub(super) fn warnings(nodes: &[NodeReport], has_quorum: bool) -> Vec<Warning> {
     let votes = nodes.iter().filter(|node| node.votes).count();

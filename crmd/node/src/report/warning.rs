@@ -7,9 +7,9 @@ use rota_status::{Conditions, NO_FENCE_DEVICE_WARNING};
 
 use super::DENIALS_ATTRIBUTE;
 use crate::consensus::stall::{CommitStall, StalledDisk};
-use crate::fencing::{AwaitedPeer, WaitReason};
 use crate::log_event::NodeList;
 use crate::state::evacuations::NOTIFIER_UNIT;
+use crate::voting::{Obstacle, WaitReason};
 
 /// A problem that follows from the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]
@@ -19,8 +19,8 @@ pub(super) enum Warning {
          quorum, check the links; otherwise run 'rota status' there for the next step"
     )]
     NoRaftLog,
-    #[error("this node has no quorum yet: {}", peer.to_log_event())]
-    AwaitsPeer { peer: AwaitedPeer },
+    #[error("this node has no quorum yet: {0}")]
+    AwaitsNodes(Obstacle),
     #[error("this node has no quorum until enough nodes can write their Raft log")]
     NoQuorumForStalledDisks,
     #[error(
@@ -30,9 +30,10 @@ pub(super) enum Warning {
     NoQuorumInFenceRace,
     #[error(
         "this node has no quorum: it starts no resources and applies no-quorum-policy. It needs a majority of \
-         the nodes; check the links and the other nodes"
+         the voters ({}); start them, or check the links",
+        NodeList(.voters)
     )]
-    NoQuorum,
+    NoQuorum { voters: Vec<NodeName> },
     #[error(
         "fencing is disabled: an isolated node may keep running resources that the others recover. Configure \
          devices with 'rota stonith create', then run 'rota property set stonith-enabled=true'"
@@ -219,10 +220,20 @@ pub(super) enum Warning {
     )]
     UpgradeInProgress { level: u32, outdated_nodes: Vec<NodeName> },
     #[error(
-        "no watchdog is armed: with fewer than three votes the survivor would reset itself too. Add a node or a \
-         witness, or run 'rota property unset stonith-watchdog-timeout'"
+        "no watchdog is armed: with fewer than three votes the survivor would reset itself too. Add a node, a \
+         witness or a tie-breaker ('rota quorum device add'), or run 'rota property unset stonith-watchdog-timeout'"
     )]
     TooFewVotesForWatchdog,
+    #[error(
+        "no-quorum-policy=fence acts as 'stop', because only a watchdog can reset a node without quorum. Run 'rota \
+         property set stonith-watchdog-timeout=30s'"
+    )]
+    FencePolicyWithoutWatchdog,
+    #[error(
+        "{node} cannot use the tie-breaker ({store}): {reason}. Resources are unaffected, but {node} cannot continue \
+         without its peer. Repair it, or run 'rota quorum device remove'"
+    )]
+    TieBreakerUnusable { node: NodeName, store: Text, reason: Text },
     #[error("no watchdog is armed until all nodes run a release that supports watchdogs")]
     WatchdogUnsupported,
     #[error(
@@ -272,6 +283,11 @@ pub(super) enum RemoteProblem {
     )]
     UnknownHost,
     #[error(
+        "state unknown, and in maintenance. Connect rota-remoted before the maintenance ends, so that the resources \
+         there are found and keep running"
+    )]
+    UnknownInMaintenance,
+    #[error(
         "state unknown, so resources that may run there are not started or promoted elsewhere. Connect rota-remoted \
          in the guest, or stop the resource that it runs in"
     )]
@@ -305,8 +321,11 @@ impl Warning {
         match self {
             Self::MaintenanceMode => conditions.maintenance_mode = true,
             Self::NoFenceDevice => conditions.lacks_fence_device = true,
-            Self::AwaitsPeer { peer } if peer.reason == WaitReason::PoweredOn => {
-                conditions.powered_peer = Some(peer.name.clone())
+            Self::AwaitsNodes(Obstacle { nodes, reason }) => {
+                conditions.powered_peer =
+                    nodes.first().filter(|_| *reason == WaitReason::PoweredOn).cloned();
+                conditions.awaited_nodes.clone_from(nodes);
+                conditions.is_awaited_node_wiped = *reason == WaitReason::PeerWiped;
             }
             Self::LostWithoutQuorum { node, .. }
             | Self::LostWithoutFencing { node, .. }
@@ -339,8 +358,8 @@ mod tests {
              Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
              stonith-watchdog-timeout=30s'"
         );
-        let peer = AwaitedPeer { name: "n2".into(), reason: WaitReason::PoweredOn };
-        assert!(Warning::AwaitsPeer { peer }.to_string().ends_with(
+        let obstacle = Obstacle { nodes: vec!["n2".into()], reason: WaitReason::PoweredOn };
+        assert!(Warning::AwaitsNodes(obstacle).to_string().ends_with(
             "waiting for n2, which may have newer state: the peer is powered on, but does not respond. Start the \
              cluster on n2, or make sure that it is down and run 'rota stonith confirm n2'"
         ));

@@ -1,18 +1,24 @@
 //! Warnings about watchdogs that are configured but unusable.
 
+use rota_cib::query::property_by_aliases;
 use rota_ids::WallTime;
 
 use super::warning::Warning;
-use crate::protocol::watchdog::{self, VOTERS_MIN};
+use crate::protocol::watchdog;
 use crate::status_snapshot::StatusSnapshot;
 
 /// Why watchdog fencing would not work.
 pub(super) fn warnings(snapshot: &StatusSnapshot, now: WallTime) -> Vec<Warning> {
     let state = &snapshot.state;
     if watchdog::fencing_wait(&state.cib, now, &snapshot.zone).is_none() {
-        return Vec::new();
+        let is_unset =
+            property_by_aliases(&state.cib, &watchdog::TIMEOUT_PROPERTIES, now, &snapshot.zone)
+                .is_none_or(|value| watchdog::parse_fencing_wait(&value).is_none());
+        let is_needed =
+            is_unset && watchdog::resets_without_quorum(&state.cib, now, &snapshot.zone);
+        return is_needed.then_some(Warning::FencePolicyWithoutWatchdog).into_iter().collect();
     }
-    if snapshot.voters.len() < VOTERS_MIN {
+    if !state.supports_watchdogs(snapshot.voters.len()) {
         return vec![Warning::TooFewVotesForWatchdog];
     }
     if snapshot.quorum && state.feature_level() < crate::protocol::level::WATCHDOGS {

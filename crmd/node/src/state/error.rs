@@ -26,6 +26,20 @@ pub(crate) enum ApplyError {
     /// A refusal that only the rules below feature level 31 make.
     #[error("{0}")]
     FrozenRule(Text),
+    #[error("the cluster already has a tie-breaker; remove it first: rota quorum device remove")]
+    QuorumDeviceExists,
+    #[error("the cluster has no tie-breaker")]
+    NoQuorumDevice,
+    #[error(
+        "a tie-breaker is only for two nodes without a witness; larger clusters keep an odd number of votes"
+    )]
+    QuorumDeviceNeedsPair,
+    #[error("both nodes must be online and vote, so that each can test the tie-breaker")]
+    QuorumDeviceNeedsBothNodes,
+    #[error(
+        "cannot add a node while the cluster has a tie-breaker; remove that first: rota quorum device remove"
+    )]
+    JoinWithQuorumDevice,
     #[error("the cluster already exists")]
     ClusterExists,
     #[error("this release cannot apply the request")]

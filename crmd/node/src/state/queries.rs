@@ -15,11 +15,13 @@ use super::instances::InstanceReader;
 use super::lifecycle::LifecycleReader;
 use super::roster::Directory;
 use super::{
-    ClusterState, FIRST_REMOTE_ID, RemoteNode, UNSEEN_START, credentials, fencing_history, links,
+    ApplyError, ClusterState, FIRST_REMOTE_ID, RemoteNode, UNSEEN_START, credentials,
+    fencing_history, links,
 };
 use crate::protocol::entry::Member;
 use crate::protocol::level::{ATTRIBUTE, SHUTDOWN_LOCKS};
-use crate::protocol::watchdog::ArmedWatchdogRecord;
+use crate::protocol::quorum_device::QuorumDevice;
+use crate::protocol::watchdog::{ArmedWatchdogRecord, VOTERS_MIN};
 use crate::table::InstanceTable;
 
 /// Queries on nodes.
@@ -47,6 +49,21 @@ impl ClusterState {
     /// Whether this is the ID of a removed node. IDs are never reused.
     pub fn was_removed(&self, node: NodeId) -> bool {
         !self.roster.is_empty() && !self.roster.contains_key(&node) && node.0 <= self.highest_id
+    }
+
+    /// Fails if the node may run resources, which the cluster would forget and start a second time.
+    pub(crate) fn check_removable(&self, node: NodeId) -> Result<(), ApplyError> {
+        if self.view.members.contains_key(&node)
+            || self.is_lost(node) && !self.is_idle_witness(node)
+        {
+            return Err(ApplyError::NodeNotDown);
+        }
+        match self.name_of(node).and_then(|name| self.resources_left_running().remove(name)) {
+            Some(left) => Err(ApplyError::ResourcesLeftRunning {
+                resources: left.into_iter().map(|it| it.id).collect(),
+            }),
+            None => Ok(()),
+        }
     }
 
     /// Whether this join token exists and is unused. It may have expired.
@@ -167,6 +184,12 @@ impl ClusterState {
             }
     }
 
+    /// Whether a full node is unclean because it was absent after a cold start.
+    pub(crate) fn is_absent(&self, node: NodeId) -> bool {
+        node < FIRST_REMOTE_ID
+            && self.node_state(node).lost().is_some_and(|it| it.start == UNSEEN_START)
+    }
+
     /// Whether the node has left or was fenced in this boot.
     pub fn has_boot_ended(&self, node: NodeId, boot: BootId) -> bool {
         self.last_ended_incarnation(node).is_some_and(|ended| ended.boot == boot)
@@ -211,7 +234,7 @@ impl ClusterState {
     pub(crate) fn is_fenced(&self, node: NodeId, boot: rota_ids::BootId) -> bool {
         match self.node_state(node) {
             NodeState::Left(_) => false,
-            _ => self.has_boot_ended(node, boot),
+            _ => self.has_boot_ended(node, boot) && !self.is_absent(node),
         }
     }
 }
@@ -349,6 +372,16 @@ impl ClusterState {
     /// The nodes that the key rotation is waiting for.
     pub fn nodes_pending_rotation(&self) -> Vec<NodeName> {
         credentials::pending_nodes(self.keys.as_ref(), &self.roster)
+    }
+
+    /// The tie-breaker, if the cluster is a pair that has one.
+    pub fn quorum_device(&self) -> Option<&QuorumDevice> {
+        self.quorum_device.as_deref()
+    }
+
+    /// Whether enough nodes vote for a node to keep quorum, and so feed its watchdog, after the loss of another.
+    pub(crate) fn supports_watchdogs(&self, voters: usize) -> bool {
+        voters >= VOTERS_MIN || self.quorum_device.is_some()
     }
 
     /// The numbers of the existing links.

@@ -11,7 +11,7 @@ use super::cib_store::CibStore;
 use super::credentials::Credentials;
 use super::lifecycle::Lifecycle;
 use super::rules::changes::change_cib_all;
-use super::rules::{operations, remote_nodes};
+use super::rules::{operations, remote_nodes, tickets};
 use super::{ClusterState, ResumeError, Watchdogs};
 use crate::cib;
 use crate::protocol::entry::{CodecError, Member};
@@ -63,6 +63,8 @@ impl ClusterState {
         state.watchdogs = Watchdogs::default();
         // The survivor's log may lack a revocation.
         state.api_tokens = Default::default();
+        // Another site may hold the tickets by now. Revoking a known ticket cannot fail.
+        let _ = tickets::revoke_all(&mut state, at, &mut Vec::new());
         let others = state.roster.values().filter(|member| member.id != survivor).cloned();
         let with_entry = |member: Member| {
             let id = cib::node_uuid(member.id);
@@ -110,6 +112,7 @@ impl ClusterState {
             lost_after: self.lost_after,
             link_priorities: self.link_priorities.clone(),
             link_mode: self.link_mode,
+            quorum_device: self.quorum_device.clone(),
             reached: self.reached,
             ..Self::default()
         }

@@ -24,7 +24,7 @@ pub const FIRST_REMOTE_ID: NodeId = NodeId(1_000_001);
 pub(crate) const UNSEEN_START: StartId = StartId(0);
 
 /// Stands for whatever runs on a host whose state became unknown at this time, so that it can be fenced.
-pub(super) const fn unseen_incarnation(at: WallTime) -> Incarnation {
+pub(crate) const fn unseen_incarnation(at: WallTime) -> Incarnation {
     Incarnation { boot: BootId::new(MachineDigest(0), at.0.unsigned_abs()), start: UNSEEN_START }
 }
 

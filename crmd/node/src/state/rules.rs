@@ -9,6 +9,7 @@ pub(crate) mod node_list;
 pub(crate) mod operations;
 pub(super) mod remote_nodes;
 mod scheduled_attributes;
+pub(super) mod tickets;
 
 use rota_fencing::lifecycle::ManualFenceRequest;
 use rota_ids::WallTime;
@@ -105,11 +106,24 @@ pub(crate) fn apply_extension(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     match extension {
+        Extension::Ticket(it, _) => tickets::update(state, &it.id, &it.actions, at, state_changes),
+        Extension::TicketExpired(id, expiry) => {
+            tickets::expire(state, id, *expiry, at, state_changes)
+        }
         Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
         Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
         Extension::FencingResult(job, cause) => {
             fencing::record_job(state, job, Some(cause), at);
             Ok(())
+        }
+        Extension::AbsentAtColdStart(nodes, incarnation) => {
+            state_changes.push(StateChange::Status);
+            nodes
+                .iter()
+                .try_for_each(|node| membership::expire_departure(state, *node, *incarnation, at))
+        }
+        Extension::QuorumDevice(device, _) => {
+            node_list::set_quorum_device(state, device.as_deref())
         }
         _ => Err(ApplyError::UnsupportedEntry),
     }

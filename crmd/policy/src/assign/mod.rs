@@ -30,14 +30,20 @@ pub(crate) use initial_scores::{fail_count, is_failure_ignored};
 pub(crate) use score_log::{ScoreChange, ScoreSource};
 pub(crate) use state::AssignState;
 
+/// The scores from location constraints, before anything is assigned.
+pub(crate) fn initial_assignment<'a>(facts: &'a SchedulerInput<'a>) -> Assignment<'a> {
+    let mut assignment = Assignment::new(facts);
+    initial_scores::init_scores(&mut assignment);
+    assignment
+}
+
 /// Assigns all resources. Also returns the score table, if it was requested.
 pub(crate) fn assign_all<'a>(facts: &'a SchedulerInput<'a>) -> (Assignment<'a>, Vec<String>) {
     let mut banned: Vec<(UnappliedColocation, NodeIdx)> = Vec::new();
     // Each pass bans another node. The transition checker reports any colocation violation that remains.
     let mut rounds_left = facts.nodes.iter().len();
     loop {
-        let mut assignment = Assignment::new(facts);
-        initial_scores::init_scores(&mut assignment);
+        let mut assignment = initial_assignment(facts);
         tickets::apply(&mut assignment);
         initial_scores::apply_stickiness(&mut assignment);
         for &(UnappliedColocation { dependent, coloc }, nid) in &banned {

@@ -195,6 +195,8 @@ fn node_command(node: &str, state: NodeState) -> Option<String> {
 
 /// A command that would change `reason`, if there is one. It never suggests a higher `promoted-max`, because most
 /// services lose data with two primaries.
+///
+/// It is never the grant of a ticket, which another site may hold.
 pub(super) fn suggested_command(
     reason: &Reason,
     score: Option<i32>,
@@ -225,7 +227,7 @@ pub(super) fn suggested_command(
         }
         Reason::Locked { node } => format!("rota resource refresh {resource} node={node}"),
         Reason::Ticket { ticket, .. } => {
-            format!("rota compat crm_ticket --ticket {ticket} --grant --force")
+            format!("rota compat crm_ticket --ticket {ticket} --details")
         }
         Reason::Utilization { needs, .. } => {
             let name = needs.first().and_then(|n| n.split('=').next()).unwrap_or("NAME");

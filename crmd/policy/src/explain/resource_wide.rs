@@ -2,8 +2,10 @@
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_cib::query::is_in_maintenance;
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::value::lenient_integer;
+use rota_ids::NodeName;
 use smol_str::format_smolstr;
 
 use super::encoding::UnmanagedBy;
@@ -146,15 +148,23 @@ pub(super) fn unmanaged_reason(world: &Assignment<'_>, rid: ResourceIdx) -> Reas
         meta_attribute_source(world, rid, "maintenance")
     } else {
         let node = rsc.running_on.iter().find(|&&n| world.nodes[n].maintenance);
-        match node.map(|&n| &world.nodes[n]) {
-            Some(node) if node.is_fencing_withheld() => {
-                UnmanagedBy::UnreachableNode(&node.name).encode()
-            }
-            Some(node) => UnmanagedBy::NodeMaintenance(&node.name).encode(),
-            None => rsc.id.clone(),
-        }
+        node.map_or_else(|| rsc.id.clone(), |&nid| maintenance_source(world, nid))
     };
     Reason::Unmanaged { by }
+}
+
+/// Why the scheduler leaves a node alone. A setting comes before the node's absence, which it makes harmless.
+fn maintenance_source(world: &Assignment<'_>, nid: NodeIdx) -> Text {
+    let node = &world.nodes[nid];
+    if is_in_maintenance(world.cib, &NodeName(node.name.clone())) {
+        UnmanagedBy::NodeMaintenance(&node.name).encode()
+    } else if world.connections.iter().any(|it| it.node == nid && !it.is_managed) {
+        node.name.clone()
+    } else if node.is_fencing_withheld() {
+        UnmanagedBy::UnreachableNode(&node.name).encode()
+    } else {
+        UnmanagedBy::NodeMaintenance(&node.name).encode()
+    }
 }
 
 /// The resource or nearest ancestor that sets a meta attribute.

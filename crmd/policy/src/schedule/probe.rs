@@ -146,7 +146,7 @@ fn probe_resource(
     }
 }
 
-pub(super) fn is_state_known(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+pub(crate) fn is_state_known(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
     let rsc = &world.rscs[rid];
     if rsc.known_on.contains(&nid) {
         return true;

@@ -312,7 +312,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    fn catch_up_status(&self, node: u64) -> CatchUpStatus {
+    pub(super) fn catch_up_status(&self, node: u64) -> CatchUpStatus {
         let reachable = self.has_contact_within_lease(node);
         let committed = self.raw_node.raft.raft_log.committed;
         // A learner that cannot write must not get a vote: with two nodes it would block every commit.

@@ -33,6 +33,9 @@ impl<S: LogStore> Replica<S> {
         if self.quarantine_drops(&message, MessageType::TimeoutNow) {
             return Ok(());
         }
+        if !self.check_generation(message.term)? {
+            return Ok(());
+        }
         self.check_against_log(&message)?;
         self.check_previous_entry(&message, envelope.before)?;
         if message.term >= self.raw_node.raft.term && counts_as_contact(&message) {

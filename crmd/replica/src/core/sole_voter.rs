@@ -12,9 +12,35 @@ use crate::record::{
     ChangeContext, ChangeSingle, ChangeType, ConfChange, Entry, EntryType, MemberRecord, Message,
     MessageType,
 };
-use crate::{ConfChangeError, LogStore, Role, StoreId, limits, raft_types as types, validate};
+use crate::{
+    ConfChangeError, Error, LogStore, Role, StoreId, limits, raft_types as types, validate,
+};
+
+/// The terms of one recovery generation. A sole voter uses up one term at each start of its daemon.
+const GENERATION_TERMS: u64 = 100_000;
 
 impl<S: LogStore> Replica<S> {
+    /// Begins a recovery generation. Call it on a new sole voter that cannot rule out that its peer has continued
+    /// alone. Raft then prefers this log to the peer's, and the peer detects that its own has forked.
+    pub fn begin_generation(&mut self) {
+        let raft = &mut self.raw_node.raft;
+        let first_term = (raft.term / GENERATION_TERMS + 1) * GENERATION_TERMS;
+        raft.become_follower(first_term, raft::INVALID_ID);
+    }
+
+    /// Whether a message with this term may be stepped. It must wait while the committed voters are not applied yet.
+    ///
+    /// # Errors
+    /// [`Error::Diverged`] if it shows that a peer has continued without this sole voter's entries.
+    pub(super) fn check_generation(&self, term: u64) -> Result<bool, Error> {
+        let raft = &self.raw_node.raft;
+        match term / GENERATION_TERMS > raft.term / GENERATION_TERMS {
+            true if self.applied_index < raft.raft_log.committed => Ok(false),
+            true if self.is_only_voter() => Err(Error::Diverged(raft.raft_log.committed)),
+            true | false => Ok(true),
+        }
+    }
+
     /// Makes this replica the sole voter, because its only peer has returned with this empty store and needs a leader
     /// to catch up from. Returns whether it did.
     ///
@@ -29,13 +55,19 @@ impl<S: LogStore> Replica<S> {
         if !self.is_only_other_voter(id) {
             return Ok(false);
         }
-        let is_new = self.current_config().store_id(id).is_some_and(|known| store > known)
-            && self.peer_store_ids.get(&id).is_none_or(|seen| store >= *seen);
-        if !is_new {
+        if !self.is_new_store(peer, store) {
             return Err(ConfChangeError::StaleStore);
         }
         // Remove the peer entirely, because its replication progress belongs to its lost store.
         Ok(self.force_exclude_voter(ChangeType::Remove, id))
+    }
+
+    /// Whether `store` is later than the store with which a member belongs to the Raft configuration.
+    #[must_use]
+    pub fn is_new_store(&self, member: NodeId, store: StoreId) -> bool {
+        let id = u64::from(member.0);
+        self.current_config().store_id(id).is_some_and(|known| store > known)
+            && self.peer_store_ids.get(&id).is_none_or(|seen| store >= *seen)
     }
 
     /// Makes this replica the sole voter until its only peer has caught up. Returns whether it did.
@@ -146,23 +178,29 @@ impl<S: LogStore> Replica<S> {
     /// and one of the two may have continued alone, so the departing voter makes no majority.
     pub(super) fn should_count_vote(&self, peer: u64) -> bool {
         let conf = &self.current_config().conf;
-        let leaves = |(_, single): &(u64, ChangeSingle)| {
-            [self.me, peer].contains(&single.node) && !adds_voter(single)
+        let has_departure = |changes: Vec<(u64, ChangeSingle)>| {
+            // An entry that moves the vote to another node leaves three voters.
+            let moves_vote = |at| changes.iter().any(|(index, it)| *index == at && adds_voter(it));
+            changes.iter().any(|(at, it)| [self.me, peer].contains(&it.node) && !moves_vote(*at))
         };
-        conf.voters.len() != 3
-            || self.unapplied_conf_changes().is_some_and(|changes| !changes.iter().any(leaves))
+        conf.voters.len() != 3 || self.unapplied_conf_changes().is_some_and(|it| !has_departure(it))
     }
 
-    /// The unapplied configuration changes and their indexes; none if they cannot be read.
-    fn unapplied_conf_changes(&self) -> Option<Vec<(u64, ChangeSingle)>> {
+    /// The entries that are not applied yet; none if they cannot be read.
+    pub(super) fn unapplied_entries(&self) -> Option<Vec<Entry>> {
         let log = &self.raw_node.raft.raft_log;
         let (next, end) = (self.applied_index + 1, log.last_index() + 1);
         if next >= end {
             return Some(Vec::new());
         }
         let entries = log.slice(next, end, None, GetEntriesContext::empty(false)).ok()?;
+        Some(entries.into_iter().map(types::entry_from_raft).collect())
+    }
+
+    /// The unapplied configuration changes and their indexes; none if they cannot be read.
+    fn unapplied_conf_changes(&self) -> Option<Vec<(u64, ChangeSingle)>> {
         let mut changes = Vec::new();
-        for entry in entries.into_iter().map(types::entry_from_raft) {
+        for entry in self.unapplied_entries()? {
             if entry.entry_type == i32::from(EntryType::ConfChangeV2) {
                 let (change, _) = validate::decode_conf_change(&entry.data).ok()?;
                 changes.extend(change.changes.into_iter().map(|single| (entry.index, single)));

@@ -65,9 +65,8 @@ impl Membership {
         let late = || self.peers.values().any(|peer| peer.is_late(now, &self.options));
         let late_or_new =
             || self.peers.values().any(|peer| peer.is_late_or_new(now, &self.options));
-        let nodes = self.peers.len() + 1;
         if let Some(reachability) =
-            self.matrix.report_if_settled(now, nodes, (late, late_or_new), &self.options)
+            self.matrix.report_if_settled(now, (late, late_or_new), &self.options)
         {
             effects.push(Effect::Report(Report::HearingChanged(reachability)));
         }

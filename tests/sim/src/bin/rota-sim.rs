@@ -7,7 +7,8 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
-use rota_sim::run::{RunOptions, run};
+use rota_sim::quorum::QuorumSetup;
+use rota_sim::run::{RunOptions, run_with_quorum};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::{operator, remotes};
 
@@ -47,6 +48,12 @@ struct Args {
     /// The last host is a witness: it votes, and runs no services.
     #[arg(long)]
     witness: bool,
+    /// The two hosts have a tie-breaker, which is sometimes slow or unreachable.
+    #[arg(long, requires = "hosts", conflicts_with_all = ["remotes", "operator"])]
+    tie_breaker: bool,
+    /// The votes shrink as hosts go offline, and prefer the last two hosts.
+    #[arg(long, conflicts_with_all = ["remotes", "operator"])]
+    last_man_standing: bool,
     /// Hosts have watchdogs, which are waited for so many seconds where no card answers.
     #[arg(long)]
     watchdog: Option<u32>,
@@ -206,10 +213,12 @@ fn main() -> ExitCode {
         return measure_fleets(&args);
     }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
-    let run_seed = match (args.remotes, args.operator) {
-        (true, _) => remotes::run,
-        (_, true) => operator::run,
-        _ => run,
+    let mut quorum = QuorumSetup::default();
+    (quorum.tie_breaker, quorum.last_man_standing) = (args.tie_breaker, args.last_man_standing);
+    let run_seed = |options: &RunOptions| match (args.remotes, args.operator) {
+        (true, _) => remotes::run(options),
+        (_, true) => operator::run(options),
+        _ => run_with_quorum(options, quorum),
     };
     let began = Instant::now();
     let (mut events, mut plans, mut fenced, mut acked_writes, mut views) = (0, 0, 0, 0, 0);

@@ -118,20 +118,22 @@ impl World {
     /// Deletes a store while its daemon is down, if all others are intact. The log cannot survive several losses at
     /// once.
     pub(super) fn inject_store_loss(&mut self, host: usize) {
+        let voter_count = rota_node::report::votes::odd_voter_count(self.hosts.len());
         let all_vote = self.leaders().first().is_some_and(|(leader, _)| {
             self.hosts[*leader].daemon.as_ref().is_some_and(|daemon| {
                 let members = daemon.node.members();
                 let has_its_store = |host: &crate::host::Host| {
                     members.stores.get(&host.id) == Some(&host.disk.log.id())
                 };
-                members.voters.len() == self.hosts.len()
+                members.voters.len() == voter_count
+                    && members.voters.len() + members.learners.len() == self.hosts.len()
                     && !members.is_joint()
                     && self.hosts.iter().all(has_its_store)
             })
         });
         // A node that does not know yet that it votes again cannot replace the lost vote.
         let knows = |host: &crate::host::Host| {
-            host.daemon.as_ref().is_none_or(|d| d.node.members().voters.len() == self.hosts.len())
+            host.daemon.as_ref().is_none_or(|d| d.node.members().voters.len() == voter_count)
         };
         // A removal may leave two voters, both of whose logs are needed.
         let is_removing = self.client.removal_at.is_some_and(|at| self.now < at + REMOVAL_TIMEOUT);

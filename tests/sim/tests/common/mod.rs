@@ -1,11 +1,15 @@
 //! Shared setup and assertions for the scenario tests.
 
 use rota_cib::change::{Change, Configure, Edit};
+use rota_node::ClientRequest;
+use rota_node::report::{StatusDraft, StatusReport};
+use rota_node::status_snapshot::StatusSnapshot;
 use rota_sim::chaos::FaultProfile;
+use rota_sim::client::ClientAction;
 use rota_sim::clock::{SECOND, Time};
-use rota_sim::resources::{Dependency, ResourceSpec};
+use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
-use rota_sim::world::World;
+use rota_sim::world::{SimEvent, World};
 
 /// A settled cluster without random faults.
 pub fn settled_world(setup: ClusterSetup) -> World {
@@ -78,6 +82,40 @@ pub fn power_losses(world: &World, since: Time) -> usize {
 /// Three hosts on which these services run.
 pub fn cluster(specs: Vec<ResourceSpec>, dependencies: Vec<Dependency>) -> World {
     settled_world(ClusterSetup::from_resources(specs, dependencies))
+}
+
+/// This many hosts with one virtual IP.
+pub fn vip_setup(hosts: usize) -> ClusterSetup {
+    let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
+    ClusterSetup { hosts, ..ClusterSetup::from_resources(specs, Vec::new()) }
+}
+
+/// Shuts a host's daemon down gracefully.
+#[track_caller]
+pub fn shut_down(world: &mut World, host: usize) {
+    world.schedule(0, SimEvent::Client(ClientAction::Leave(host)));
+    assert_within(world, 10 * SECOND, "the shutdown does not end", |w| w.hosts[host].departed);
+    world.run_for(SECOND);
+}
+
+/// The status that a host reports.
+pub fn status_of(world: &World, host: usize) -> (StatusReport, rota_status::Conditions) {
+    let snapshot =
+        StatusSnapshot::capture(&world.hosts[host].daemon.as_ref().expect("a daemon").node);
+    StatusDraft::new(&snapshot, &world.name(host), Default::default()).render()
+}
+
+/// Does what `rota quorum unblock --force` does on a host. Returns whether the host was waiting for a node.
+pub fn unblock(world: &mut World, host: usize) -> bool {
+    let awaited = status_of(world, host).1.awaited_nodes;
+    for target in awaited.iter().cloned() {
+        world.send_request(
+            host,
+            ClientAction::Admin,
+            ClientRequest::Confirm { target, by: "root".into() },
+        );
+    }
+    !awaited.is_empty()
 }
 
 /// Isolates or reconnects a host.

@@ -137,6 +137,9 @@ fn every_survivor_learns_of_a_fencing_that_costs_quorum() {
                     .iter()
                     .any(|it| it.node.uncommitted_fencing(&s.name(target)).is_some())
             };
+            // With four votes and one node down, any fencing costs the quorum.
+            s.set_quorum_option("quorum-auto-tie-breaker", "false");
+            s.run_for(10 * SECOND);
             s.shut_down(3)?;
             s.until_idle()?;
             s.request_reboot(N2, target);

@@ -14,7 +14,6 @@ pub use crate::compat::commands_cluster_import_corosync_aliases::*;
 
 const TIMING_ADVICE: &str =
     "Rota detects a lost node after 0.4 s; change that with 'rota cluster timing TIME'";
-const MAJORITY_ADVICE: &str = "quorum is always a majority of all nodes";
 const ONE_VOTE_ADVICE: &str = "each node has one vote";
 
 /// Options that are not imported: the path, the value that needs no warning, and advice.
@@ -35,15 +34,20 @@ const IGNORED_OPTIONS: [(&str, &str, &str); 10] = [
     (
         "quorum.wait_for_all",
         "0",
-        "Rota starts resources once a majority is present, and fences the nodes that have not \
-         joined within 20 s",
+        "Rota starts resources once a majority is present, and fences the nodes that have not joined within \
+         dc-deadtime",
     ),
-    ("quorum.last_man_standing", "0", MAJORITY_ADVICE),
-    ("quorum.auto_tie_breaker", "0", MAJORITY_ADVICE),
+    ("quorum.last_man_standing", "0", "set it with: rota quorum update last_man_standing=1"),
+    (
+        "quorum.auto_tie_breaker",
+        "0",
+        "more than two nodes have this by default; choose the side with: rota quorum update auto_tie_breaker_node=NODE,…",
+    ),
     (
         "quorum.device.model",
         "",
-        "instead, let the quorum device's host join as a witness: rota cluster join … --witness",
+        "replace qnetd with 'systemctl enable --now rota-arbiter' and 'rota arbiter token ADDRESS' on its host. With \
+         more than two nodes, let that host join as a witness: rota cluster join … --witness",
     ),
     ("nodelist.node.quorum_votes", "1", ONE_VOTE_ADVICE),
 ];

@@ -12,7 +12,11 @@ use crate::edit::lint;
 use crate::host::clock;
 
 const NO_POWER_FENCING_WARNING: &str = "no automatic failover: with two nodes, the survivor continues only after it has powered \
-    off its peer, and this configuration cannot do that. Enable fencing with a power device, or add a witness";
+    off its peer, and this configuration cannot do that. Enable fencing with a power device, or add a tie-breaker \
+    ('rota quorum device add') or a witness";
+const SBD_WARNING: &str = "to convert SBD: delete the SBD device, disable sbd.service to free the watchdog, and run 'rota \
+    property set stonith-watchdog-timeout=30s'. With two nodes, also erase the SBD disk and run 'rota quorum device add \
+    model disk device=PATH'";
 const IGNORE_QUORUM_WARNING: &str = "no effect: no-quorum-policy=ignore does not let a partition without quorum start or recover resources";
 
 /// Warnings about failover protection that the import would lose, and settings that would not work.
@@ -32,6 +36,10 @@ pub fn import_warnings(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
     if config.nodes.len() == 2 && !can_power_off {
         lines.push(NO_POWER_FENCING_WARNING.to_owned());
+    }
+    let is_sbd = |agent: &str| matches!(agent, "fence_sbd" | "external/sbd");
+    if config.all_primitives().filter_map(|primitive| primitive.agent.as_deref()).any(is_sbd) {
+        lines.push(SBD_WARNING.to_owned());
     }
     if config.nodes.len() > 2 && cluster_property(config, "no-quorum-policy") == "ignore" {
         lines.push(IGNORE_QUORUM_WARNING.to_owned());

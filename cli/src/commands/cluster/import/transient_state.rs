@@ -3,6 +3,7 @@
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue, TicketAction};
 use rota_cib::status::TicketState;
 use rota_cib::{Cib, Text};
+use rota_protocol::ticket::TicketUpdate;
 
 use crate::client::{Client, OpHistory};
 use crate::error::Error;
@@ -45,10 +46,9 @@ impl<'c> TransientState<'c> {
         };
         let tickets = self.tickets.iter().map(|ticket| {
             let state = if ticket.granted == Some(true) { "granted" } else { "revoked" };
-            format!(
-                "{verb}: ticket {} ({state}); Rota does not run booth, and does not expire tickets",
-                ticket.id
-            )
+            let expiry =
+                if ticket.expires().is_some() { "; it expires unless booth renews it" } else { "" };
+            format!("{verb}: ticket {} ({state}){expiry}", ticket.id)
         });
         let attributes = self
             .attributes
@@ -125,9 +125,9 @@ impl<'c> TransientState<'c> {
             } else {
                 TicketAction::Revoke
             };
-            for action in others.chain(ticket.standby.map(TicketAction::Standby)).chain([grant]) {
-                client.commit_change(&Change::Ticket { id: ticket.id.clone(), action })?;
-            }
+            let actions =
+                [grant].into_iter().chain(ticket.standby.map(TicketAction::Standby)).chain(others);
+            client.update_ticket(TicketUpdate::new(ticket.id.clone(), actions.collect()))?;
             undo.push(Change::Ticket { id: ticket.id.clone(), action: TicketAction::Forget });
         }
         Ok(undo)

@@ -6,10 +6,14 @@ use rota_host::clock::now;
 use rota_ids::Text;
 use rota_node::ExtendedRequest;
 use rota_node::extension::ConfirmStopped;
-use rota_node::report::are_stopped;
+use rota_node::report::{AgentActivity, agent_activity, are_stopped};
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_wire::admin::agent_nodes_reply::{self, Activity};
 use rota_wire::admin::instances_server::Instances;
-use rota_wire::admin::{ChangeReply, ConfirmStoppedRequest, StoppedReply, StoppedRequest};
+use rota_wire::admin::{
+    AgentNodesReply, AgentNodesRequest, ChangeReply, ConfirmStoppedRequest, StoppedReply,
+    StoppedRequest,
+};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;
@@ -30,6 +34,32 @@ impl Instances for AdminService {
         let confirmation = ConfirmStopped::new(resource.into(), node, user.author());
         let reply = self.submit_with_timeout(ExtendedRequest::ConfirmStopped(confirmation)).await?;
         Ok(ReplyFormat::Typed.encode(reply))
+    }
+
+    async fn agent_nodes(
+        &self,
+        request: Request<AgentNodesRequest>,
+    ) -> Result<Response<AgentNodesReply>, Status> {
+        self.authorize(&request, RequiredPermission::Administer).await?;
+        let AgentNodesRequest { provider, agent } = request.into_inner();
+        let nodes = self.inputs().query(move |node| {
+            let to_reply = |(id, activity)| {
+                let activity = match activity {
+                    AgentActivity::Inactive => Activity::Inactive,
+                    AgentActivity::Starting => Activity::Starting,
+                    AgentActivity::Active => Activity::Active,
+                    AgentActivity::Unclean => Activity::Unclean,
+                    _ => Activity::Unknown,
+                };
+                let name = node.state().name_of(id)?.to_string();
+                Some(agent_nodes_reply::Node { id: id.0, name, activity: activity.into() })
+            };
+            agent_activity(node.state(), &provider, &agent)
+                .into_iter()
+                .filter_map(to_reply)
+                .collect()
+        });
+        Ok(Response::new(AgentNodesReply { nodes: nodes.await.ok_or_else(shutting_down_error)? }))
     }
 
     async fn stopped(

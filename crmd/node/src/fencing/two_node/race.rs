@@ -21,8 +21,9 @@ const QUERIES_MAX: u64 = 64;
 /// When the contact between the two nodes ended.
 #[derive(Clone, Copy)]
 pub struct SplitTimes {
-    /// When either node lost the other. Both nodes count their slots from here.
-    pub began: Moment,
+    /// When either node lost the other. Both nodes count their slots from here, so a node that does not know
+    /// it has no slots.
+    pub began: Option<Moment>,
     /// When this node lost its peer, which is later if the split began in one direction.
     pub peer_lost: Moment,
 }
@@ -129,13 +130,13 @@ impl FenceRace {
         }
         let responded =
             if self.queries.is_empty() { Some(self.started_at) } else { self.first_response_at };
-        responded.is_some_and(|at| {
+        responded.zip(split.began).is_some_and(|(at, began)| {
             // If this node failed the ARP check, wait: the peer may have sent its power-off at once.
             let gives_way = self.arp_result == Some(IsolatedHost::Caller)
                 && now.since(at) < 2 * RACE_SECOND_SLOT_DELAY;
             !gives_way
                 && now.since(split.peer_lost) >= GRACE
-                && self.turn.is_due(now.since(split.began), now.since(at))
+                && self.turn.is_due(now.since(began), now.since(at))
         })
     }
 

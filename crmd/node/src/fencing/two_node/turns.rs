@@ -13,14 +13,21 @@ use crate::event::Effect;
 use crate::fencing::configured;
 use crate::protocol::level::INSTANCE_TABLE;
 
-/// Computes the time slots in which this node may fence its peer. The preferred node is the one that `pcmk_delay_base`
+/// This node's standing against its peer.
+pub(super) struct Preference {
+    pub is_preferred: bool,
+    /// The time slots in which this node may fence its peer.
+    pub schedule: FenceSlotSchedule,
+}
+
+/// Ranks the two nodes. The preferred node is the one that `pcmk_delay_base`
 /// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
-pub(super) fn own_fence_slot_schedule(
+pub(super) fn preference(
     (peer, peer_name): (NodeId, &NodeName),
     was_dc: bool,
     trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
     cx: &Context<impl LogStore>,
-) -> FenceSlotSchedule {
+) -> Preference {
     let devices_of = |name: &NodeName| {
         let devices = trusted_devices(name).into_iter();
         devices.filter(|device| device.can_fence(name)).collect::<Vec<_>>()
@@ -46,11 +53,16 @@ pub(super) fn own_fence_slot_schedule(
     let has_cloud_agent =
         [own, peer_name].into_iter().flat_map(devices_of).any(|it| it.acts_asynchronously());
     let slot = if has_cloud_agent { CLOUD_SLOT } else { SLOT };
-    if is_preferred {
-        return FenceSlotSchedule::preferred(owns_even_slots, slot);
-    }
     let by_priority = if by_weight == Ordering::Less { priority.delay } else { Duration::ZERO };
-    FenceSlotSchedule::non_preferred(owns_even_slots, slot, protection(peer_name).max(by_priority))
+    let schedule = match is_preferred {
+        true => FenceSlotSchedule::preferred(owns_even_slots, slot),
+        false => FenceSlotSchedule::non_preferred(
+            owns_even_slots,
+            slot,
+            protection(peer_name).max(by_priority),
+        ),
+    };
+    Preference { is_preferred, schedule }
 }
 
 /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.

@@ -6,12 +6,12 @@ use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_ids::{Text, WallTime};
 
-use super::fencing;
 use super::scheduled_attributes::affects_scheduling;
+use super::{fencing, tickets};
 use crate::cib;
 use crate::protocol::cluster_settings::ClusterSetting;
 use crate::protocol::entry::{DampenedWrite, Entry};
-use crate::protocol::level::REMOTE_LIFECYCLE;
+use crate::protocol::level::{REMOTE_LIFECYCLE, TICKET_LIFECYCLE};
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
@@ -90,6 +90,11 @@ fn apply_client_change(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
+    if let Change::Ticket { id, action } = change
+        && state.reached >= TICKET_LIFECYCLE
+    {
+        return tickets::update(state, id, std::slice::from_ref(action), at, state_changes);
+    }
     fencing::reset_cost_on_cleanup(state, change);
     if let Some(node) = state.loss_cleared_by(change) {
         Arc::make_mut(&mut state.remotes).expire_loss(node);

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use rota_fencing::Proof;
-use rota_fencing::lifecycle::NodeEvent;
+use rota_fencing::lifecycle::{NodeEvent, NodeState};
 use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 use rota_membership::{View, ViewChange};
 
 use super::changes::change_cib_all;
-use super::{fencing, node_list};
+use super::{fencing, node_list, tickets};
 use crate::cib;
 use crate::protocol::level::REMOTE_LIFECYCLE;
 use crate::state::attributes::Attributes;
@@ -25,6 +25,7 @@ pub(super) fn apply(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let change = install(state, &without_stale_members(state, view), at, state_changes)?;
+    tickets::on_membership(state, &change, at, state_changes)?;
     state_changes.push(StateChange::View(change.clone()));
     Attributes::new(state).on_membership(&change);
     let passed = Links::new(state).on_membership();
@@ -104,6 +105,19 @@ pub(crate) fn install(
     Ok(change)
 }
 
+/// Makes a node unclean that had left gracefully, and is absent after a cold start.
+pub(super) fn expire_departure(
+    state: &mut ClusterState,
+    node: NodeId,
+    incarnation: Incarnation,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    let name = state.name_of(node).filter(|_| matches!(state.node_state(node), NodeState::Left(_)));
+    let Some(name) = name.cloned() else { return Ok(()) };
+    Lifecycle::new(state).apply(node, NodeEvent::Lost(incarnation), at);
+    change_cib_all(state, cib::mark_node_lost(node, &name, false), at)
+}
+
 /// Applies the join of an incarnation.
 pub(super) fn join(
     state: &mut ClusterState,
@@ -113,7 +127,7 @@ pub(super) fn join(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let Some(name) = state.name_of(node).cloned() else { return Ok(()) };
-    let lost = state.node_state(node).lost();
+    let lost = state.node_state(node).lost().filter(|_| !state.is_absent(node));
     let returned = lost.is_some_and(|old| old.boot == incarnation.boot);
     let was_unknown = state.is_unknown(node);
     Lifecycle::new(state).apply(node, NodeEvent::Joined(incarnation), at);

@@ -1,6 +1,7 @@
 //! Adds and removes full nodes, and changes their addresses.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use rota_ids::{NodeId, NodeName, WallTime};
 
@@ -9,6 +10,7 @@ use crate::cib;
 use crate::protocol::entry::Member;
 use crate::protocol::keys::KeySet;
 use crate::protocol::links::LinkTrial;
+use crate::protocol::quorum_device::QuorumDevice;
 use crate::state::attributes::Attributes;
 use crate::state::credentials::Credentials;
 use crate::state::deduplication::Deduplication;
@@ -26,6 +28,9 @@ pub(super) fn add_node(
     at: WallTime,
 ) -> Result<Member, ApplyError> {
     Credentials::new(state).check_token(token, at)?;
+    if state.quorum_device().is_some() {
+        return Err(ApplyError::JoinWithQuorumDevice);
+    }
     let links = Links::new(state).assign_addresses(addresses)?;
     let id = Enrollment::new(state).allocate_id(name, is_witness)?;
     Credentials::new(state).consume_token(token);
@@ -45,17 +50,7 @@ pub(crate) fn remove_node(
     if keys.is_some() {
         Credentials::new(state).check_rotation_limit()?;
     }
-    let may_run = state.is_lost(node) && !state.is_idle_witness(node);
-    if state.view.members.contains_key(&node) || may_run {
-        return Err(ApplyError::NodeNotDown);
-    }
-    if let Some(left) =
-        state.name_of(node).and_then(|name| state.resources_left_running().remove(name))
-    {
-        // Refuse the removal, or the cluster would forget these resources and start them a second time.
-        let resources = left.into_iter().map(|history| history.id).collect();
-        return Err(ApplyError::ResourcesLeftRunning { resources });
-    }
+    state.check_removable(node)?;
     Lifecycle::new(state).remove_node(node);
     let member = Enrollment::new(state).remove(node)?;
     state.watchdogs.remove_node(node);
@@ -66,6 +61,35 @@ pub(crate) fn remove_node(
     Credentials::new(state).on_node_removed(member.name, keys, at);
     state_changes.push(StateChange::Roster);
     Ok(())
+}
+
+/// Adds the tie-breaker of a pair, or removes it.
+pub(super) fn set_quorum_device(
+    state: &mut ClusterState,
+    device: Option<&QuorumDevice>,
+) -> Result<(), ApplyError> {
+    match device {
+        Some(device) => state.check_new_quorum_device(device.nodes)?,
+        None if state.quorum_device.is_none() => return Err(ApplyError::NoQuorumDevice),
+        None => {}
+    }
+    state.quorum_device = device.cloned().map(Arc::new);
+    Ok(())
+}
+
+impl ClusterState {
+    /// Fails unless the cluster consists of these two nodes, both are members, and they have no tie-breaker.
+    pub(crate) fn check_new_quorum_device(&self, nodes: [NodeId; 2]) -> Result<(), ApplyError> {
+        if self.quorum_device.is_some() {
+            Err(ApplyError::QuorumDeviceExists)
+        } else if !self.roster.keys().eq(&nodes) || !self.witnesses.is_empty() {
+            Err(ApplyError::QuorumDeviceNeedsPair)
+        } else if !self.view.members.keys().eq(&nodes) {
+            Err(ApplyError::QuorumDeviceNeedsBothNodes)
+        } else {
+            Ok(())
+        }
+    }
 }
 
 pub(crate) fn commit_link_change(

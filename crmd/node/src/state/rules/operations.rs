@@ -124,6 +124,7 @@ pub(super) fn apply_executor_event(
                 return Err(ApplyError::OutdatedRegistration);
             }
             register_executor(state, (node, *incarnation), *reprobe, running, at)?;
+            super::tickets::on_registration(state, node, reprobe.is_none(), at, state_changes)?;
             if reprobe.is_none() {
                 return Ok(());
             }

@@ -1,0 +1,37 @@
+//! Changes to tickets.
+
+use rota_cib::change::Change;
+use rota_protocol::ticket::TicketUpdate;
+use rota_settings::AWAIT_FENCING_KEY;
+use rota_wire::admin::TicketUpdateRequest;
+use rota_wire::admin::tickets_client::TicketsClient;
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Request, Response};
+
+use super::calls::ActingUser;
+use super::{Client, committed_version, encode_error};
+use crate::error::Error;
+
+impl Client {
+    /// Applies the changes as one log entry, or one by one if the daemon or the feature level is too old for that.
+    pub(crate) fn update_ticket(&mut self, update: TicketUpdate) -> Result<(), Error> {
+        let mut request =
+            Request::new(TicketUpdateRequest { update: update.encode().map_err(encode_error)? });
+        if self.awaits_fencing {
+            request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
+        }
+        let user = ActingUser(crate::host::acting_user());
+        let mut tickets = TicketsClient::with_interceptor(self.channel.clone(), user);
+        let reply = self.call_write(async |_| match tickets.update(request).await {
+            Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(None)),
+            reply => Ok(Response::new(Some(reply?))),
+        })?;
+        if let Some(reply) = reply {
+            return committed_version(reply).map(drop);
+        }
+        let TicketUpdate { id, actions, .. } = update;
+        actions.into_iter().try_for_each(|action| {
+            self.commit_change(&Change::Ticket { id: id.clone(), action }).map(drop)
+        })
+    }
+}

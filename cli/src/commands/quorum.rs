@@ -1,0 +1,140 @@
+//! `rota quorum device …` and `rota quorum unblock`.
+
+use rota_protocol::quorum_device::DeviceHealth;
+use rota_wire::admin::add_quorum_device_request::Store;
+
+use super::stonith::{DEFAULT_FENCE_TIMEOUT, confirm};
+use crate::args::{Command, CommandArgs};
+use crate::client::Client;
+use crate::error::Error;
+
+/// The commands of this module.
+pub(super) const COMMANDS: &[Command] = &[
+    Command::new(
+        "quorum device add",
+        "model disk device=PATH | model net token=TOKEN",
+        "Give a pair a tie-breaker: a blank shared disk, or an arbiter\n\n'rota arbiter token' prints the token.",
+        add_device,
+    ),
+    Command::new("quorum device remove|delete", "", "Remove the tie-breaker", remove_device),
+    Command::new(
+        "quorum device status",
+        "[--full]",
+        "Show whether each node can use the tie-breaker",
+        show_device,
+    ),
+    Command::new(
+        "quorum unblock",
+        "[--yes | --force]",
+        "Continue without the nodes that this node is waiting for\n\nThey must be powered off. If one is still \
+         running, this can corrupt data.",
+        unblock,
+    ),
+];
+
+fn add_device(args: &CommandArgs<'_>) -> Result<(), Error> {
+    Client::connect()?.set_quorum_device(Some(parse_store(args.positionals())?))?;
+    out!(
+        "Both nodes can use the tie-breaker. It decides which node continues; that node still has to fence the other, \
+         by a fence device or with stonith-watchdog-timeout."
+    );
+    Ok(())
+}
+
+fn parse_store(words: &[&str]) -> Result<Store, Error> {
+    let usage = |text: &str| Err(Error::Usage(text.to_owned()));
+    match words {
+        ["model", "disk", option] => {
+            match option.strip_prefix("device=").filter(|path| path.starts_with('/')) {
+                Some(path) => Ok(Store::Disk(path.to_owned())),
+                None => usage(
+                    "give the disk's absolute path, which must be the same on both nodes: device=/dev/disk/by-id/ID",
+                ),
+            }
+        }
+        ["model", "net", options @ ..] if options.iter().any(|it| it.starts_with("host=")) => {
+            usage(
+                "Rota cannot use qnetd. Run 'systemctl enable --now rota-arbiter' and 'rota arbiter token ADDRESS' on that \
+             host, and then the command that it prints here",
+            )
+        }
+        ["model", "net", token] => {
+            Ok(Store::ArbiterToken(token.trim_start_matches("token=").to_owned()))
+        }
+        _ => usage("give 'model disk device=PATH' or 'model net token=TOKEN'"),
+    }
+}
+
+fn remove_device(args: &CommandArgs<'_>) -> Result<(), Error> {
+    refuse_arguments(args)?;
+    Client::connect()?.set_quorum_device(None)?;
+    out!("The tie-breaker is removed. Failover between two nodes now needs power fencing.");
+    Ok(())
+}
+
+fn show_device(args: &CommandArgs<'_>) -> Result<(), Error> {
+    refuse_arguments(args)?;
+    let (report, conditions) = Client::connect()?.status_and_conditions()?;
+    let tie_breaker = conditions
+        .tie_breaker
+        .ok_or_else(|| Error::Refused("the cluster has no tie-breaker".to_owned()))?;
+    out!("Tie-breaker: {}", tie_breaker.store);
+    for node in report.nodes.iter().map(|node| &node.name) {
+        match tie_breaker.nodes.get(node) {
+            Some(DeviceHealth::Failed(error)) => out!("  {node}: unusable: {error}"),
+            Some(DeviceHealth::Claimed) => {
+                out!("  {node}: usable; holds the claim until its peer has caught up")
+            }
+            Some(_) => out!("  {node}: usable"),
+            None => out!("  {node}: unknown"),
+        }
+    }
+    Ok(())
+}
+
+fn unblock(args: &CommandArgs<'_>) -> Result<(), Error> {
+    refuse_arguments(args)?;
+    let mut client = Client::connect()?;
+    let (report, conditions) = client.status_and_conditions()?;
+    let names: Vec<&str> = conditions.awaited_nodes.iter().map(|it| it.as_str()).collect();
+    if names.is_empty() {
+        let advice = if report.quorum {
+            "it has quorum"
+        } else {
+            "'rota status' shows what it needs for quorum"
+        };
+        return Err(Error::Refused(format!(
+            "this node is not waiting for a node that it could do without: {advice}"
+        )));
+    }
+    let list = names.join(", ");
+    if !args.has_option("--force") {
+        if !conditions.is_awaited_node_wiped {
+            names
+                .iter()
+                .try_for_each(|node| confirm::check_not_powered_on(&mut client, &report, node))?;
+        }
+        if !args.has_option("--yes") {
+            return Err(Error::Refused(match conditions.is_awaited_node_wiped {
+                true => format!(
+                    "changes that only the lost Raft log of {list} had will be lost. Confirm with --yes"
+                ),
+                false => format!(
+                    "resources that still run on {list} will run twice, and changes made there without this node will \
+                     be set aside. After verifying that the power is off, confirm with --yes"
+                ),
+            }));
+        }
+    }
+    for node in names {
+        client.fence(node, "confirm", DEFAULT_FENCE_TIMEOUT)?;
+    }
+    out!("This node continues without {list}, which can rejoin at any time.");
+    Ok(())
+}
+
+fn refuse_arguments(args: &CommandArgs<'_>) -> Result<(), Error> {
+    args.positionals()
+        .first()
+        .map_or(Ok(()), |word| Err(Error::Usage(format!("unexpected argument '{word}'"))))
+}

@@ -1,0 +1,124 @@
+//! Adds and removes the tie-breaker of a pair.
+
+use std::time::{Duration, Instant};
+
+use rota_ids::{NodeId, Text};
+use rota_node::{ExtendedRequest, Node};
+use rota_protocol::quorum_device::{DeviceHealth, QuorumDevice};
+use rota_store::BackgroundLog;
+use rota_wire::admin::add_quorum_device_request::Store;
+use rota_wire::admin::quorum_devices_server::QuorumDevices;
+use rota_wire::admin::{AddQuorumDeviceRequest, ChangeReply, RemoveQuorumDeviceRequest};
+use tonic::{Request, Response, Status};
+
+use super::AdminService;
+use crate::access::RequiredPermission;
+use crate::admin::commit::{self, CommitWait, ReplyFormat};
+use crate::inputs::InputSender;
+use crate::rpc::shutting_down_error;
+
+/// How long the initialisation may take, and then both nodes' first access.
+const TEST_TIMEOUT: Duration = Duration::from_secs(15);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+#[tonic::async_trait]
+impl QuorumDevices for AdminService {
+    async fn add(
+        &self,
+        request: Request<AddQuorumDeviceRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let nodes = self
+            .inputs()
+            .query(Node::pair_for_quorum_device)
+            .await
+            .ok_or_else(shutting_down_error)?;
+        let nodes = nodes.map_err(Status::failed_precondition)?;
+        let cluster = self
+            .handlers
+            .reporter
+            .directory
+            .cluster_id()
+            .map_err(|it| Status::internal(it.to_string()))?;
+        let store = request
+            .into_inner()
+            .store
+            .ok_or_else(|| Status::invalid_argument("name a disk or an arbiter"))?;
+        let initialise = async {
+            match &store {
+                Store::Disk(path) => rota_tiebreaker::initialise_disk(path, &cluster).await,
+                Store::ArbiterToken(token) => rota_tiebreaker::register_with_arbiter(token).await,
+            }
+        };
+        let (key, store) = tokio::time::timeout(TEST_TIMEOUT, initialise)
+            .await
+            .map_err(|_| Status::failed_precondition("the disk does not respond"))?
+            .map_err(|error| Status::failed_precondition(error.to_string()))?;
+        let device = Box::new(QuorumDevice::new(key, nodes, store));
+        let reply = self
+            .submit_with_timeout(ExtendedRequest::QuorumDevice(Some(device), user.author()))
+            .await?;
+        if reply.is_ok() {
+            // Use a task, so that a client that disconnects does not leave an unusable tie-breaker behind.
+            let test =
+                tokio::spawn(remove_unless_usable(self.inputs().clone(), nodes, user.author()));
+            test.await.map_err(|_| shutting_down_error())??;
+        }
+        Ok(ReplyFormat::Typed.encode(reply))
+    }
+
+    async fn remove(
+        &self,
+        request: Request<RemoveQuorumDeviceRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let reply =
+            self.submit_with_timeout(ExtendedRequest::QuorumDevice(None, user.author())).await?;
+        Ok(ReplyFormat::Typed.encode(reply))
+    }
+}
+
+async fn remove_unless_usable(
+    inputs: InputSender,
+    nodes: [NodeId; 2],
+    user: Text,
+) -> Result<(), Status> {
+    let deadline = Instant::now() + TEST_TIMEOUT;
+    let problem = loop {
+        match inputs
+            .query(move |node| first_problem(node, nodes))
+            .await
+            .ok_or_else(shutting_down_error)?
+        {
+            None => return Ok(()),
+            Some((name, Some(error))) => {
+                break format!("{name} cannot use the tie-breaker: {error}");
+            }
+            Some((name, None)) if Instant::now() > deadline => {
+                break format!("{name} did not test the tie-breaker in time");
+            }
+            Some((_, None)) => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    };
+    let removal =
+        commit::submit(&inputs, ExtendedRequest::QuorumDevice(None, user), CommitWait::Limited)
+            .await;
+    Err(Status::failed_precondition(match removal {
+        Ok(_) => format!("{problem}. It was not added"),
+        Err(_) => format!("{problem}. Remove it with 'rota quorum device remove'"),
+    }))
+}
+
+/// The first node that has not used the tie-breaker successfully, and its error if it has tried.
+fn first_problem(node: &Node<BackgroundLog>, nodes: [NodeId; 2]) -> Option<(Text, Option<Text>)> {
+    let statuses = node.replica_statuses();
+    nodes.iter().find_map(|id| {
+        let name = node.state().name_of(*id)?.0.clone();
+        match statuses.get(id).and_then(|it| it.quorum_device.as_ref()) {
+            Some(DeviceHealth::Failed(error)) => Some((name, Some(error.clone()))),
+            Some(_) => None,
+            None => Some((name, None)),
+        }
+    })
+}

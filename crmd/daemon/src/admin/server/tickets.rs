@@ -1,0 +1,46 @@
+//! Changes tickets.
+
+use rota_cib::change::Change;
+use rota_node::ExtendedRequest;
+use rota_node::level::TICKET_LIFECYCLE;
+use rota_node::ticket::TicketUpdate;
+use rota_wire::admin::tickets_server::Tickets;
+use rota_wire::admin::{ChangeReply, TicketUpdateRequest};
+use tonic::{Request, Response, Status};
+
+use super::{AdminService, decode_error};
+use crate::access::RequiredPermission;
+use crate::admin::commit::{CommitWait, ReplyFormat};
+use crate::rpc::shutting_down_error;
+
+#[tonic::async_trait]
+impl Tickets for AdminService {
+    async fn update(
+        &self,
+        request: Request<TicketUpdateRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
+        let level = self
+            .inputs()
+            .query(|node| node.state().reached)
+            .await
+            .ok_or_else(shutting_down_error)?;
+        if level < TICKET_LIFECYCLE {
+            return Err(Status::unimplemented(
+                "atomic changes to tickets need 'rota upgrade finalize'",
+            ));
+        }
+        let wait = CommitWait::from_request(&request);
+        let update = TicketUpdate::decode(&request.into_inner().update).map_err(decode_error)?;
+        for action in update.actions.clone() {
+            access
+                .authorize_change(
+                    self.inputs(),
+                    &mut Change::Ticket { id: update.id.clone(), action },
+                )
+                .await?;
+        }
+        Ok(ReplyFormat::Typed
+            .encode(self.submit(ExtendedRequest::Ticket(update, user.author()), wait).await?))
+    }
+}

@@ -1,0 +1,58 @@
+//! Runs the node's exchanges with a pair's tie-breaker.
+
+use rota_host::clock::now;
+use rota_protocol::quorum_device::{DeviceKey, Exchange};
+use rota_tiebreaker::Connection;
+use tokio::sync::mpsc;
+
+use crate::inputs::{InputSender, LoopInput};
+
+/// Has one task for the current tie-breaker, so that a hung disk does not block its replacement.
+pub struct TieBreakerClient {
+    inputs: InputSender,
+    task: Option<(DeviceKey, mpsc::UnboundedSender<Exchange>)>,
+}
+
+impl TieBreakerClient {
+    /// A client that starts its task at the first exchange.
+    pub const fn new(inputs: InputSender) -> Self {
+        Self { inputs, task: None }
+    }
+
+    /// Begins an exchange. The node gets its result.
+    pub fn begin(&mut self, exchange: Exchange) {
+        let key = exchange.device.key;
+        self.task.take_if(|(current, _)| *current != key);
+        let (_, queue) = self.task.get_or_insert_with(|| {
+            let (queue, exchanges) = mpsc::unbounded_channel();
+            tokio::spawn(run_exchanges(exchanges, self.inputs.clone()));
+            (key, queue)
+        });
+        // The task ends only with the daemon.
+        let _ = queue.send(exchange);
+    }
+
+    /// Closes the store of a tie-breaker that has been removed, so that its disk can be detached.
+    pub fn close(&mut self) {
+        self.task = None;
+    }
+}
+
+async fn run_exchanges(mut exchanges: mpsc::UnboundedReceiver<Exchange>, inputs: InputSender) {
+    let (mut connection, mut has_failed) = (Connection::default(), false);
+    while let Some(exchange) = exchanges.recv().await {
+        let (key, store) = (exchange.device.key, exchange.device.store.clone());
+        let result = connection.exchange(exchange).await;
+        match (&result, std::mem::replace(&mut has_failed, result.is_err())) {
+            (Err(error), false) => {
+                tracing::warn!("could not use the tie-breaker ({store}): {error}")
+            }
+            (Ok(_), true) => tracing::info!("the tie-breaker ({store}) is usable again"),
+            _ => {}
+        }
+        let result = result.map_err(|error| error.to_string().into());
+        inputs.send(LoopInput::Query(Box::new(move |node| {
+            node.tie_breaker_replied(now(), key, result)
+        })));
+    }
+}

@@ -1,0 +1,194 @@
+//! Expires tickets, and applies their loss on this node when the DC cannot.
+//!
+//! Another site may start a ticket's resources soon after the ticket has expired or was revoked, whether or not this
+//! cluster can commit anything. Normally the loss is committed and the DC stops the resources. If that does not happen
+//! within [`QUORUM_GRACE`], each node stops its own.
+
+use std::collections::BTreeSet;
+
+use rota_ids::{Moment, Text};
+use rota_instance::Role;
+use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::consensus::proposals::ProposalPurpose;
+use crate::context::Context;
+use crate::event::{AgentOutcome, Now, RunId};
+use crate::execution::Execution;
+use crate::limits::QUORUM_GRACE;
+use crate::protocol::extension::{ExtendedEntry, ExtendedProposal, Extension};
+use crate::protocol::level::TICKET_LIFECYCLE;
+use crate::protocol::ticket::requested_grant;
+use crate::quorum_loss::{LocalTransition, QuorumLoss};
+use crate::replica_health::ReplicaHealth;
+use crate::request_error::RequestError;
+
+/// The other components that take part in enforcing tickets.
+pub(crate) struct Dependencies<'a> {
+    pub execution: &'a mut Execution,
+    pub health: &'a mut ReplicaHealth,
+    pub quorum_loss: &'a QuorumLoss,
+}
+
+/// This node's enforcement of tickets.
+#[derive(Default)]
+pub(crate) struct Tickets {
+    dependents: BTreeSet<TicketDependent>,
+    /// The epochs of the configuration from which `dependents` were read.
+    config_epochs: Option<(u64, u64)>,
+    /// The tickets that have expired or were revoked, although the log may record them as granted.
+    uncommitted_losses: BTreeSet<Text>,
+    /// Since when this node has been unable to commit, or has waited for the commit of a ticket's loss.
+    blocked_since: Option<Moment>,
+    /// The lost tickets whose resources this node is stopping without the DC.
+    enforced: BTreeSet<Text>,
+    transition: Option<LocalTransition>,
+}
+
+impl Tickets {
+    pub const fn uncommitted_losses(&self) -> &BTreeSet<Text> {
+        &self.uncommitted_losses
+    }
+
+    /// Whether this node is applying the loss of a ticket without the DC. It must start nothing meanwhile.
+    pub fn is_enforcing(&self) -> bool {
+        !self.enforced.is_empty()
+    }
+
+    /// Handles an agent's result; call it before `execution` handles that result.
+    pub fn agent_ended(
+        &mut self,
+        now: Now,
+        run: RunId,
+        outcome: &AgentOutcome,
+        execution: &Execution,
+    ) {
+        if let Some(transition) = &mut self.transition {
+            transition.agent_ended(now, run, outcome, execution);
+        }
+    }
+
+    /// Proposes the expiries and runs the stops that are due.
+    pub fn advance(
+        &mut self,
+        quorate: bool,
+        cx: &mut Context<impl LogStore>,
+        deps: Dependencies<'_>,
+    ) {
+        if cx.state.reached < TICKET_LIFECYCLE {
+            return;
+        }
+        self.read_configuration(cx);
+        let can_commit = quorate && deps.health.commit_stall().is_none();
+        let revoked: BTreeSet<Text> =
+            cx.proposals.iter().filter_map(revoked_ticket).cloned().collect();
+        if deps.health.own_status().revoked_tickets != revoked {
+            deps.health.update_status(|own| own.revoked_tickets.clone_from(&revoked));
+        }
+        let expired = cib::expired_tickets(&cx.state.cib, cx.now.wall);
+        if can_commit {
+            self.propose_expiries(&expired, cx);
+        }
+        let is_blocked =
+            !can_commit || !revoked.is_empty() || pending_expiries(cx).next().is_some();
+        self.blocked_since = is_blocked.then(|| self.blocked_since.unwrap_or(cx.now.moment));
+        self.uncommitted_losses = &revoked | &expired;
+        if !can_commit {
+            // The ticket manager runs on one node, which tells the others in its partition.
+            let peers =
+                cx.peers.reachable_peers().filter_map(|peer| deps.health.peer_status(peer, cx));
+            self.uncommitted_losses.extend(peers.flat_map(|it| it.revoked_tickets.iter().cloned()));
+        }
+        if self.blocked_since.is_some_and(|since| cx.now.moment.since(since) >= QUORUM_GRACE) {
+            self.enforce(cx, deps);
+        } else {
+            (self.enforced, self.transition) = Default::default();
+        }
+    }
+
+    fn read_configuration(&mut self, cx: &Context<impl LogStore>) {
+        let header = &cx.state.cib.header;
+        let epochs = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
+        if self.config_epochs.replace(epochs) != Some(epochs) {
+            self.dependents = ticket_dependents(&cx.state.cib, cx.now.wall, &cx.zone);
+            // The next round schedules again, with the new constraints.
+            self.enforced.clear();
+        }
+    }
+
+    /// Only the DC and the nodes that depend on a ticket expire it, so that a wrong clock elsewhere stops nothing.
+    fn propose_expiries(&self, expired: &BTreeSet<Text>, cx: &mut Context<impl LogStore>) {
+        for id in expired {
+            let is_concerned = cx.is_elected()
+                || self.dependents.iter().any(|it| it.ticket == *id && may_be_active_here(it, cx));
+            if is_concerned
+                && pending_expiries(cx).all(|pending| pending != id)
+                && let Some(expiry) = cib::ticket(&cx.state.cib, id).and_then(|it| it.expires())
+            {
+                cx.propose(Extension::TicketExpired(id.clone(), expiry));
+            }
+        }
+    }
+
+    fn enforce(&mut self, cx: &mut Context<impl LogStore>, deps: Dependencies<'_>) {
+        let is_lost = |id: &Text| {
+            self.uncommitted_losses.contains(id)
+                || !cib::ticket(&cx.state.cib, id).is_some_and(|it| it.is_granted())
+        };
+        let affected = self.dependents.iter().filter(|it| {
+            !self.enforced.contains(&it.ticket) && is_lost(&it.ticket) && may_be_active_here(it, cx)
+        });
+        // The instance table of a host that has just booted describes an earlier boot.
+        let affected = affected.filter(|_| deps.quorum_loss.is_armed());
+        let newly_lost: Vec<Text> = affected.map(|it| it.ticket.clone()).collect();
+        if !newly_lost.is_empty() {
+            self.enforced.extend(newly_lost);
+            let graph = deps.execution.plan_ticket_loss(&self.enforced, cx);
+            self.transition = graph.map(|graph| LocalTransition::from_graph(graph, false, cx));
+        }
+        if let Some(transition) = &mut self.transition {
+            transition.run_due_actions(cx, deps.execution);
+        }
+        // The revocation is in effect here, and is committed when that is possible.
+        for request in cx.proposals.detach_requests(|it| revoked_ticket(it).is_some()) {
+            cx.reply_done(request);
+        }
+    }
+}
+
+/// Withdraws what a client's revocation supersedes. Resent proposals can overtake each other, so an earlier grant could
+/// otherwise be committed after it. Dropping the revocations that are already answered bounds their number.
+pub(crate) fn withdraw_superseded(entry: &ExtendedEntry, cx: &mut Context<impl LogStore>) {
+    let Some((id, false)) = requested_grant(&entry.base, entry.extension.as_ref()) else { return };
+    let is_superseded = |proposal: &ExtendedProposal, purpose| {
+        requested_grant(&proposal.base.entry, proposal.extension.as_ref()).is_some_and(
+            |(ticket, grants)| ticket == id && (grants || purpose == ProposalPurpose::Plain),
+        )
+    };
+    for request in cx.proposals.withdraw(is_superseded) {
+        cx.refuse(request, RequestError::GrantSuperseded(id.clone()));
+    }
+}
+
+fn revoked_ticket(proposal: &ExtendedProposal) -> Option<&Text> {
+    let (id, grants) = requested_grant(&proposal.base.entry, proposal.extension.as_ref())?;
+    (!grants).then_some(id)
+}
+
+fn pending_expiries<S: LogStore>(cx: &Context<S>) -> impl Iterator<Item = &Text> {
+    cx.proposals.iter().filter_map(|proposal| match &proposal.extension {
+        Some(Extension::TicketExpired(id, _)) => Some(id),
+        _ => None,
+    })
+}
+
+/// Whether this node may have an instance that the loss of the ticket stops or demotes.
+fn may_be_active_here(dependent: &TicketDependent, cx: &Context<impl LogStore>) -> bool {
+    let lowest = if dependent.promoted_only { Role::Promoted } else { Role::Started };
+    let mut rows =
+        cx.state.instance_table().into_iter().flat_map(|table| table.rows_of(&dependent.resource));
+    !dependent.freezes
+        && rows
+            .any(|(key, row)| key.node == cx.config.me && row.possible_roles().highest() >= lowest)
+}

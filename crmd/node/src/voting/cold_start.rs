@@ -1,0 +1,131 @@
+//! Delays the next membership while absent nodes may still be starting or reconnecting.
+//!
+//! After a cold start, the leader waits `dc-deadtime` for the last members. It also waits for nodes that had left
+//! gracefully, unless they are powered off: while the cluster was down, anything may have been started there.
+
+use std::collections::BTreeSet;
+
+use rota_cib::options::DC_DEADTIME;
+use rota_fencing::lifecycle::NodeState;
+use rota_ids::{Incarnation, Moment, NodeId};
+use rota_membership::{Report, Timing};
+use rota_replica::LogStore;
+
+use super::Dependencies;
+use crate::cib;
+use crate::consensus::proposals::ProposalPurpose;
+use crate::context::Context;
+use crate::fencing::PowerStatus;
+use crate::protocol::extension::Extension;
+use crate::protocol::level::DYNAMIC_VOTES;
+use crate::state::unseen_incarnation;
+
+/// The wait for absent nodes.
+#[derive(Default)]
+pub(super) struct ColdStart {
+    /// When this node first had a leader after a cold start.
+    since: Option<Moment>,
+    awaited: Vec<NodeId>,
+    /// The number of nodes in the reachability matrix, while they are no majority.
+    minority_size: Option<usize>,
+    /// When returning peers last restored the majority.
+    majority_regained_at: Option<Moment>,
+    is_regrouping: bool,
+}
+
+impl ColdStart {
+    /// The absent nodes that delay the first membership after a cold start.
+    pub fn awaited(&self) -> &[NodeId] {
+        &self.awaited
+    }
+
+    pub const fn delays_membership(&self) -> bool {
+        self.is_regrouping || !self.awaited.is_empty()
+    }
+
+    /// Returns the nodes whose power status matters.
+    pub fn advance(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        deps: &Dependencies<'_>,
+    ) -> BTreeSet<NodeId> {
+        self.track_majority(cx);
+        self.awaited.clear();
+        if !is_cold(cx) {
+            self.since = None;
+        }
+        if !is_cold(cx) || cx.replica.leader().is_none() || deps.shutdown.is_requested() {
+            return BTreeSet::new();
+        }
+        let is_absent = |node: &NodeId| *node != cx.config.me && !cx.peers.has_been_seen(*node);
+        let absent = || cx.state.roster.keys().copied().filter(is_absent);
+        let members: Vec<NodeId> =
+            absent().filter(|it| cx.state.view.members.contains_key(it)).collect();
+        let departed: BTreeSet<NodeId> =
+            absent().filter(|it| is_departure_doubtful(*it, cx)).collect();
+        let may_be_on = |it: &NodeId| deps.fencing.power_status(*it) != Some(&PowerStatus::Off);
+        self.awaited = departed.iter().copied().filter(may_be_on).collect();
+
+        let deadtime = cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
+        let waited = cx.now.moment.since(*self.since.get_or_insert(cx.now.moment));
+        if waited < deadtime.max(Timing::default().absent) + cx.state.extra_detection_time() {
+            self.awaited.extend(members);
+        } else if deps.is_dc_idle.is_some() {
+            for peer in members {
+                cx.peers.apply_report(cx.now.moment, &Report::PeerAbsent { peer });
+            }
+            if !cx.proposals.has_pending(ProposalPurpose::View)
+                && let Some((entry, _)) = expire_departures(&self.awaited, cx)
+            {
+                cx.propose_for(ProposalPurpose::View, entry);
+            }
+        }
+        if deps.is_dc_idle.is_some() { departed } else { BTreeSet::new() }
+    }
+
+    /// When a partition heals, the last peer's heartbeat may be a moment behind those that restore the majority.
+    fn track_majority(&mut self, cx: &Context<impl LogStore>) {
+        let (rows, now) = (&cx.peers.reachability().rows, cx.now.moment);
+        let has_majority = cx.replica.members().is_quorum(|node| rows.contains_key(&node));
+        if has_majority && self.minority_size.is_some_and(|size| size < rows.len()) {
+            self.majority_regained_at = Some(now);
+        }
+        self.minority_size = (!has_majority).then_some(rows.len());
+        let detection_time = Timing::default().silence + cx.state.extra_detection_time();
+        self.is_regrouping =
+            self.majority_regained_at.is_some_and(|at| now.since(at) < detection_time)
+                && cx.state.view.members.keys().any(|node| !rows.contains_key(node));
+    }
+}
+
+/// The entry that makes those of `nodes` unclean whose graceful shutdown proves nothing, and their new incarnation.
+pub(super) fn expire_departures(
+    nodes: &[NodeId],
+    cx: &Context<impl LogStore>,
+) -> Option<(Extension, Incarnation)> {
+    let nodes: Vec<NodeId> =
+        nodes.iter().copied().filter(|it| is_cold(cx) && is_departure_doubtful(*it, cx)).collect();
+    let incarnation = unseen_incarnation(cx.now.wall);
+    (!nodes.is_empty()).then_some((Extension::AbsentAtColdStart(nodes, incarnation), incarnation))
+}
+
+/// Whether the whole cluster has stopped, or no member of the last membership is known to be in the same boot.
+fn is_cold(cx: &Context<impl LogStore>) -> bool {
+    !cx.state.view.members.iter().any(|(node, logged)| {
+        let alive = if *node == cx.config.me {
+            Some(cx.config.life)
+        } else {
+            cx.peers.incarnation_of(*node)
+        };
+        alive.is_some_and(|it| it.boot == logged.boot)
+    })
+}
+
+/// Whether only its graceful shutdown says that a node runs nothing. Without fencing, every absent node is assumed to.
+fn is_departure_doubtful(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+    matches!(cx.state.node_state(node), NodeState::Left(_))
+        && cx.state.reached >= DYNAMIC_VOTES
+        && !cx.state.is_witness(node)
+        && cx.state.departed_with_resources(node).is_none()
+        && cx.is_fencing_enabled()
+}
