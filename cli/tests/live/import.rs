@@ -86,7 +86,11 @@ fn commands_and_status_account_for_an_imported_remote_node() {
         <primitive id='local' class='ocf' provider='shop' type='Local'/></resources>
         <constraints><rsc_location id='l' rsc='local' node='far' score='-INFINITY' resource-discovery='never'/>
         </constraints></configuration><status><node_state id='far' uname='far' remote_node='true' in_ccm='true'/>
-        </status></cib>";
+        <node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>
+        <lrm id='1'><lrm_resources><lrm_resource id='far' class='ocf' provider='pacemaker' type='remote'>
+        <lrm_rsc_op id='far_last_0' operation_key='far_start_0' operation='start' call-id='1' rc-code='0'
+        op-status='0' interval='0' transition-magic='0:0;1:1:0:x'/>
+        </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
     std::fs::write(cluster.path("old.xml"), cib).unwrap();
     cluster.run_ok("cluster import --cib old.xml");
     cluster.run_ok("wait 60");

@@ -31,6 +31,31 @@ ticket = M
   mode = manual
 END"#;
 
+/// Debian 12's booth waits for `NLMSG_DONE` in a datagram of its own, which Linux has not sent since 6.9. This library
+/// supplies it, so that the unmodified programs also run on newer kernels.
+const NETLINK_SHIM: &str = r#"#include <errno.h>
+#include <linux/netlink.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+ssize_t recvmsg(int fd, struct msghdr *message, int flags) {
+    int domain = 0;
+    socklen_t size = sizeof domain;
+    char name[16] = "";
+    prctl(PR_GET_NAME, name);
+    if (strncmp(name, "booth", 5) == 0)
+        getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size);
+    ssize_t length = syscall(SYS_recvmsg, fd, message, domain == AF_NETLINK ? flags | MSG_DONTWAIT : flags);
+    if (domain != AF_NETLINK || length >= 0 || errno != EAGAIN)
+        return length;
+    struct nlmsghdr done = {.nlmsg_len = sizeof done, .nlmsg_type = NLMSG_DONE};
+    memcpy(message->msg_iov->iov_base, &done, sizeof done);
+    return sizeof done;
+}"#;
+
 fn runs_db(proc_dir: &Path) -> bool {
     proc_dir.join("root/run/db.state").exists()
 }
@@ -44,7 +69,11 @@ impl<'a> Sites<'a> {
     fn start(lab: &'a Lab) -> Self {
         let sites = Self { lab, cluster: Cluster::attach(lab).unwrap() };
         let tools = sites.cluster.program_path("tools");
+        let shim = lab.dir().join("netlink").display().to_string();
+        std::fs::write(format!("{shim}.c"), NETLINK_SHIM).unwrap();
+        lab.hosts()[0].sh(&format!("cc -shared -fPIC -o {shim}.so {shim}.c")).unwrap();
         for host in lab.hosts() {
+            host.sh(&format!("echo {shim}.so >/etc/ld.so.preload")).unwrap();
             host.sh(BOOTH_SETUP_SCRIPT).unwrap();
             sites.cluster.install(host, None).unwrap();
         }

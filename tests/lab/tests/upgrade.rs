@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
 use std::sync::mpsc::{TryRecvError, channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rota_lab::{BootstrapOptions, Cluster, Host, Init, Lab, wait_until};
 use rota_node::level::LATEST;
@@ -144,7 +144,7 @@ impl<'a> Upgrade<'a> {
     fn power_off_vip_host(&self) {
         let (holder, mut boots) = (self.fixture.vip_host(), self.fixture.lab.boot_counts());
         *self.writer_host.lock().unwrap() = self.next_host(holder);
-        let from = std::time::Instant::now();
+        let from = Instant::now();
         holder.power_off().unwrap();
         self.fixture
             .probe
@@ -302,6 +302,85 @@ fn package_upgrade_from_deba5c04_succeeds_under_systemd() {
     wait_until("the probes are done", WAIT_TIMEOUT, || Ok(debian_package::is_healthy(&hosts[0])))
         .unwrap();
     assert_eq!((lab.boot_counts(), starts()), (before.0, String::new()));
+}
+
+/// Upgrades a cluster in which every node voted, then fails each host in turn, and finally all of them.
+fn assert_upgrade_keeps_failure_tolerance(hosts: u8) {
+    let Some(old) = release_dir("f44fe766").map(|it| it.join("bin")) else { return };
+    let lab = Lab::start(hosts).unwrap();
+    let fixture =
+        ClusterFixture::from_cluster(&lab, Cluster::bootstrap_release(&lab, &old).unwrap());
+    let (new, first) = (Cluster::attach(&lab).unwrap(), fixture.host(1));
+    let nodes = |field: &str| {
+        let status = new.status(first).unwrap_or_default();
+        Vec::from_iter(status["nodes"].as_array().into_iter().flatten().map(|it| it[field].clone()))
+    };
+    for (index, host) in lab.hosts().iter().enumerate() {
+        let before = nodes("life")[index].clone();
+        new.install(host, None).unwrap();
+        new.reload_daemon(host).unwrap();
+        let has_rejoined = || Ok(nodes("life").get(index).is_some_and(|it| *it != before));
+        wait_until("the daemon rejoins", WAIT_TIMEOUT, has_rejoined).unwrap();
+        fixture.restore_all_hosts();
+    }
+    new.run(first, "upgrade finalize").unwrap();
+    let restore = || {
+        fixture.restore_all_hosts();
+        let voters = || nodes("votes").iter().filter(|it| **it == true).count();
+        wait_until("the votes settle", WAIT_TIMEOUT, || Ok(voters() == usize::from(hosts.min(3))))
+            .unwrap();
+    };
+    restore();
+    new.run(first, "property set stonith-action=off dc-deadtime=2s").unwrap();
+    let place_service = |host: &Host| {
+        if !fixture.has_vip(host) {
+            new.run(first, &format!("resource move front {} --wait=60", host.name())).unwrap();
+            new.run(first, "resource clear front").unwrap();
+        }
+        assert_eq!(fixture.vip_host().name(), host.name());
+    };
+    let assert_recovers = |from: Instant, lost: &Host| {
+        fixture.probe.wait_for_failover(lost.name(), from, WAIT_TIMEOUT).unwrap();
+        restore();
+    };
+    for host in lab.hosts() {
+        for is_frozen in [false, true] {
+            place_service(host);
+            let from = Instant::now();
+            if is_frozen {
+                host.pause().unwrap();
+            } else {
+                host.power_off().unwrap();
+            }
+            assert_recovers(from, host);
+        }
+    }
+    // A pair needed both nodes for a cold start, and a larger cluster all but one.
+    for absent in lab.hosts().iter().filter(|_| hosts > 2) {
+        place_service(absent);
+        fixture.power_off_all();
+        let from = Instant::now();
+        let others = lab.hosts().iter().filter(|it| it.name() != absent.name());
+        others.for_each(|host| host.power_on().unwrap());
+        assert_recovers(from, absent);
+    }
+    fixture.power_off_all();
+    restore();
+}
+
+#[test]
+fn two_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+    assert_upgrade_keeps_failure_tolerance(2);
+}
+
+#[test]
+fn three_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+    assert_upgrade_keeps_failure_tolerance(3);
+}
+
+#[test]
+fn four_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+    assert_upgrade_keeps_failure_tolerance(4);
 }
 
 /// Runs a service on a remote node of another release than the members, through the loss of its gateway and its power.

@@ -259,8 +259,8 @@ impl World {
             }
             ClientAction::TakeBack(node) => self.cancel_fence_request(any_host, node),
             ClientAction::Confirm(node) => {
-                // The administrator first checks that it is off.
-                if self.hosts[node].boot.is_none() {
+                // The administrator first checks that it is off, and accepts no loss of committed changes.
+                if self.hosts[node].boot.is_none() && !self.is_outdated_without_leader(any_host) {
                     let target = self.name(node);
                     self.send_request(
                         any_host,
@@ -277,6 +277,13 @@ impl World {
                 self.send_request(any_host, action, ClientRequest::Change(change));
             }
         }
+    }
+
+    /// Whether a confirmation at this host would let it continue from an outdated Raft log.
+    fn is_outdated_without_leader(&self, host: usize) -> bool {
+        self.hosts[host].daemon.as_ref().map(|it| it.node.replica()).is_some_and(|replica| {
+            replica.leader().is_none() && replica.applied_index().0 < self.checks.latest_table.index
+        })
     }
 
     /// A write of an unused node attribute.

@@ -9,7 +9,7 @@ use crate::world::World;
 /// The table at the highest log index that any replica has applied.
 #[derive(Default)]
 pub(crate) struct LatestTable {
-    index: u64,
+    pub index: u64,
     pub table: Option<InstanceTable>,
 }
 

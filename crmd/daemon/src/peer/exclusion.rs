@@ -267,7 +267,9 @@ impl ExclusionFindings {
         let voters = report.nodes.iter().filter(|node| node.votes);
         let (lost, left): (Vec<_>, Vec<_>) =
             voters.partition(|node| self.nodes_without_log.contains(&NodeId(node.id)));
-        (!report.quorum && !lost.is_empty() && left.len() <= lost.len()).then(|| {
+        // One of two voters can continue alone, and the node's own warning names that command.
+        let is_pair = lost.len() == 1 && matches!(left[..], [node] if !node.witness);
+        (!report.quorum && !lost.is_empty() && left.len() <= lost.len() && !is_pair).then(|| {
             let nodes = lost.iter().map(|node| node.name.0.clone()).collect();
             HostWarning::TooFewLogs { nodes }
         })

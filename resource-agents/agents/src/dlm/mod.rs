@@ -5,6 +5,7 @@
 
 mod meta;
 
+use std::path::Path;
 use std::process::Command;
 use std::thread::sleep;
 use std::time::Duration;
@@ -16,6 +17,8 @@ use crate::process::{Process, run_checked, shutdown_grace, terminate};
 pub const AGENT: &dyn Agent = &Dlm;
 
 const DAEMON: &str = "dlm_controld";
+
+const CONFIGFS: &str = "/sys/kernel/config";
 
 /// Corosync's own tool. Rota's replacement precedes it in `PATH`.
 const CMAPCTL: &str = "/usr/sbin/corosync-cmapctl";
@@ -60,10 +63,7 @@ impl Agent for Dlm {
             return Ok(());
         }
         run_checked(Command::new("modprobe").arg("dlm"), call.time_left())?;
-        run_checked(
-            Command::new("systemctl").args(["start", "sys-kernel-config.mount"]),
-            call.time_left(),
-        )?;
+        retry(call, || mount_configfs(call))?;
         // Otherwise two groups of nodes would grant the same locks.
         retry(call, || require_corosync_members(call))?;
         run_checked(Command::new(DAEMON).args(OPTIONS), call.time_left())?;
@@ -84,6 +84,18 @@ impl Agent for Dlm {
 
 fn daemons() -> Vec<Process> {
     Process::all().into_iter().filter(|it| it.name == DAEMON).collect()
+}
+
+/// Fails if udev mounts it at the same moment, so the caller retries.
+fn mount_configfs(call: &AgentCall) -> Result<(), Failure> {
+    if Path::new(CONFIGFS).join("dlm").exists() {
+        return Ok(());
+    }
+    run_checked(
+        Command::new("mount").args(["-t", "configfs", "configfs", CONFIGFS]),
+        call.time_left(),
+    )
+    .map(drop)
 }
 
 fn require_no_lockspace() -> Result<(), Failure> {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_node::report::SchedulerContext;
+use rota_node::table::InstanceTable;
 use rota_policy::{Options, plan};
 use rota_transition::{Action, Graph, Task};
 
@@ -54,6 +55,9 @@ impl World {
         if self.setup.pieces.as_ref().is_some_and(|known| known.pieces.iter().any(ignores)) {
             return;
         }
+        if node.state().instance_table().is_some_and(|it| self.is_awaiting_handover(it)) {
+            return;
+        }
         let mut cib = rota_cib::Cib::clone(&node.state().cib);
         cib.header.have_quorum = Some(true);
         cib.header.dc_uuid = Some(self.hosts[host_index].id.to_string().into());
@@ -98,6 +102,21 @@ impl World {
             let description = format!("the DC rests, and this is left to do: {}", left.join("; "));
             self.record_violation(description);
         }
+    }
+
+    /// Whether an instance may still run with old parameters that another resource has now. Both then count as the same
+    /// service, so that resource must wait. The CIB does not show this, because it lacks the old parameters.
+    fn is_awaiting_handover(&self, table: &InstanceTable) -> bool {
+        let Some(specs) = &self.setup.pieces else { return false };
+        table.rows().filter(|(_, row)| row.may_be_active()).any(|(key, row)| {
+            let own = specs.index_of(strip_instance_suffix(&key.name));
+            let parameters = row.possible_definitions().flat_map(|it| &it.params);
+            parameters.filter(|(name, _)| name == "edition").any(|(_, edition)| {
+                let has_it = |spec: &ResourceSpec| *edition == spec.edition.to_string();
+                own.is_some_and(|own| !has_it(&specs.pieces[own]))
+                    && specs.pieces.iter().any(has_it)
+            })
+        })
     }
 
     /// The resources that would only move, and their dependents. As in Pacemaker, a better placement may wait for the
