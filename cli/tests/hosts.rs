@@ -280,6 +280,29 @@ fn slow_running_cluster_ignores_a_wrongly_recovered_host() {
     }
 }
 
+/// A host that was stopped before its removal does not know of it.
+#[test]
+fn slow_a_removed_host_that_was_unblocked_reports_the_other_cluster() {
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "cluster node remove n3");
+    hosts.run_ok_on("n1", "cluster stop n2");
+    let (live, saved) = (hosts.path("n2"), hosts.path("n2-saved"));
+    let copy = std::process::Command::new("cp").arg("-a").args([&live, &saved]).status();
+    assert!(copy.unwrap().success());
+    hosts.run_ok_on("n1", "cluster node remove n2");
+    std::fs::remove_dir_all(&live).unwrap();
+    std::fs::rename(&saved, &live).unwrap();
+    hosts.run_ok_on("n1", "cluster stop --force");
+    hosts.run_ok_on("n2", "cluster start");
+    hosts.wait_for_output("n2", "status", |output| output.contains("rota quorum unblock"));
+    hosts.run_ok_on("n2", "quorum unblock --force");
+    hosts.run_ok_on("n1", "cluster start");
+    hosts.wait_for_output("n2", "status", |output| {
+        output.contains("n1 is running as part of another cluster")
+    });
+}
+
 /// With two of three Raft logs lost, no leader can be elected.
 #[test]
 fn slow_status_reports_that_the_majority_lost_their_raft_logs() {

@@ -10,7 +10,7 @@ from cluster import Cluster, status, wait_until_idle
 from guest import Guest
 
 FILE = "/srv/shared/ledger"
-DROP_COROSYNC = "ip route add blackhole 10.10.0.0/24 table 7; ip rule add ipproto udp dport 5405 table 7"
+DROP_COROSYNC = "ip route add blackhole 10.10.0.0/24 table 7; ip rule add ipproto 17 dport 5405 table 7"
 
 
 class Appender:
@@ -33,8 +33,10 @@ class Appender:
         while not self.stopped.wait(0.5):
             number += 1
             line = f"{self.node.name}-{number}"
+            # On GFS2, O_APPEND is not atomic between nodes.
+            append = f"exec 9>>{FILE}; flock 9; echo {line} >&9; sync {FILE}"
             # The file exists only on the mounted file system.
-            if self.node.attempt(f"test -e {FILE}; echo {line} >>{FILE}; sync {FILE}", timeout=30)[0] == 0:
+            if self.node.attempt(f"test -e {FILE}; {append}", timeout=30)[0] == 0:
                 self.synced.append(line)
 
 
@@ -103,7 +105,7 @@ class Gfs2:
         survivor = self.cluster.peer_of(fenced)
         self.writers[survivor.name].wait_for_writes()
         resumed = time.monotonic()
-        survivor.run("ip rule del ipproto udp dport 5405 table 7 2>/dev/null || true")
+        survivor.run("ip rule del ipproto 17 dport 5405 table 7 2>/dev/null || true")
         self.wait_until_both_write()
         fencings = [it for it in status(survivor)["fencing_history"][history:] if it["action"] != "on"]
         require([it["target"] for it in fencings] == [fenced.name], f"fencings: {json.dumps(fencings)}")

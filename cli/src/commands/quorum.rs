@@ -127,9 +127,12 @@ fn unblock(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
     }
     for node in names {
-        client.fence(node, "confirm", DEFAULT_FENCE_TIMEOUT)?;
+        client.fence(node, "unblock", DEFAULT_FENCE_TIMEOUT)?;
     }
-    out!("This node continues without {list}, which can rejoin at any time.");
+    out!(
+        "This node continues without {list}. Do not start the cluster there while this node is down or unreachable: \
+         it may not know that its state is outdated."
+    );
     Ok(())
 }
 

@@ -190,6 +190,10 @@ fn attribute_action(name: &str, value: Option<&str>) -> Result<TicketAction, Fai
             let message = format!("crm_ticket: only the cluster can set '{name}'");
             return Err(Failure::new(EXIT_USAGE, message));
         }
+        TicketState::EXPIRES if value.is_some_and(|it| it.parse::<i64>().is_err()) => {
+            let message = format!("crm_ticket: '{name}' must be a Unix time in seconds");
+            return Err(Failure::new(EXIT_USAGE, message));
+        }
         _ => TicketAction::Attribute(name.into(), value.map(Into::into)),
     })
 }

@@ -52,6 +52,11 @@ pub enum HostWarning {
     )]
     PeerKeysDiffer { node: NodeName },
     #[error(
+        "{node} is running as part of another cluster, as after 'rota cluster node remove' or 'rota cluster recover', so \
+         resources may be running twice. Decide which side is current, and run 'rota cluster destroy' on the other"
+    )]
+    PeerInOtherCluster { node: NodeName },
+    #[error(
         "removed hosts are still running: {}. They could start resources from their outdated state. Power them \
          off, or run 'rota cluster destroy' there and join them again",
         .hosts.join(", ")

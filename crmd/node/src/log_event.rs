@@ -272,7 +272,7 @@ fn write_foreign_state(
 fn write_sole_voter(f: &mut fmt::Formatter<'_>, absent_peer: &NodeName) -> fmt::Result {
     write!(
         f,
-        "this node has all committed entries, and is the only voter until {absent_peer} has rejoined and caught up"
+        "this node continues alone, and is the only voter until {absent_peer} has rejoined and caught up"
     )
 }
 

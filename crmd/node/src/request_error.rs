@@ -32,6 +32,11 @@ pub(crate) enum RequestError {
     TooManyChanges,
     #[error("ticket {0} was revoked before this grant was committed")]
     GrantSuperseded(Text),
+    #[error(
+        "the grant was abandoned, because this node has no quorum. If quorum was lost only just now, the other nodes \
+         may have committed it: check 'rota status' there"
+    )]
+    GrantWithoutQuorum,
     #[error("too many clients are waiting for the cluster to be idle")]
     TooManyWaiters,
 

@@ -6,6 +6,8 @@
 
 use std::collections::BTreeSet;
 
+use rota_cib::change::TicketAction;
+use rota_cib::status::TicketState;
 use rota_ids::{Moment, Text};
 use rota_instance::Role;
 use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
@@ -102,6 +104,9 @@ impl Tickets {
         }
         if self.blocked_since.is_some_and(|since| cx.now.moment.since(since) >= QUORUM_GRACE) {
             self.enforce(cx, deps);
+            if !quorate {
+                withdraw_unlimited_grants(cx);
+            }
         } else {
             (self.enforced, self.transition) = Default::default();
         }
@@ -168,6 +173,19 @@ pub(crate) fn withdraw_superseded(entry: &ExtendedEntry, cx: &mut Context<impl L
     };
     for request in cx.proposals.withdraw(is_superseded) {
         cx.refuse(request, RequestError::GrantSuperseded(id.clone()));
+    }
+}
+
+/// Withdraws the grants that have no expiry. By the time that quorum returns, another site may hold the ticket.
+fn withdraw_unlimited_grants(cx: &mut Context<impl LogStore>) {
+    let sets_expiry = |action: &TicketAction| matches!(action, TicketAction::Attribute(name, Some(_)) if name == TicketState::EXPIRES);
+    let is_unlimited = |proposal: &ExtendedProposal, _| {
+        let extension = proposal.extension.as_ref();
+        matches!(requested_grant(&proposal.base.entry, extension), Some((_, true)))
+            && !matches!(extension, Some(Extension::Ticket(update, _)) if update.actions.iter().any(sets_expiry))
+    };
+    for request in cx.proposals.withdraw(is_unlimited) {
+        cx.refuse(request, RequestError::GrantWithoutQuorum);
     }
 }
 

@@ -74,7 +74,9 @@ fn lost_node_problems(
     conditions: &Conditions,
 ) -> impl Iterator<Item = StatusProblem> {
     let lost = report.nodes.iter().filter(move |node| {
-        node.state == NodeCondition::Unclean && !conditions.warned_nodes.contains(&node.name)
+        node.state == NodeCondition::Unclean
+            && !conditions.warned_nodes.contains(&node.name)
+            && !conditions.awaited_nodes.contains(&node.name)
     });
     lost.map(|node| {
         let name = &node.name;

@@ -38,7 +38,7 @@ pub enum Error {
     OtherCluster(PathBuf),
     /// The store was erased, or is another one.
     #[error(
-        "it does not hold this cluster's records: it was erased, or is not the store that was initialised"
+        "it does not hold this cluster's records: it was erased, or the nodes do not reach the same disk or arbiter"
     )]
     NoRecords,
     /// A record fails its checksum.

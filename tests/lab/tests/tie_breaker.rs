@@ -149,6 +149,8 @@ impl<'a> Pair<'a> {
         stale.power_on().unwrap();
         self.wait_for_warning(stale, "the peer has continued alone");
         std::thread::sleep(DECISION_WAIT);
+        let refusal = self.fixture.cluster.run(stale, "stonith confirm node2 --force").unwrap_err();
+        assert!(format!("{refusal:#}").contains("its changes would be lost"), "{refusal:#}");
         assert!(!self.fixture.has_vip(stale), "the outdated node has continued");
         stale.power_off().unwrap();
         current.power_on().unwrap();

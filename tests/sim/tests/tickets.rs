@@ -211,7 +211,7 @@ fn a_revocation_without_quorum_applies_in_the_partition_and_is_committed_later()
     world.run_for(10 * SECOND);
     world.client.done.clear();
     // The pending grant must not be committed after the revocation.
-    update(&mut world, 2, vec![TicketAction::Grant]);
+    grant_for(&mut world, 2, 600);
     update(&mut world, 2, vec![TicketAction::Revoke]);
     world.run_for(5 * SECOND);
     assert_eq!(world.client.done, [ClientAction::Admin]);
@@ -224,6 +224,19 @@ fn a_revocation_without_quorum_applies_in_the_partition_and_is_committed_later()
     assert!(!snapshot.cib().status.tickets[0].is_granted());
 
     [0, 3, 4].into_iter().for_each(|host| world.power_on(host, SECOND));
+    assert_returns_without_ticket(&mut world);
+}
+
+#[test]
+fn a_grant_without_quorum_or_expiry_is_refused_and_not_committed_later() {
+    let mut world = site(setup(3), "stop");
+    update(&mut world, 0, vec![TicketAction::Revoke]);
+    set_isolated(&mut world, 2, true);
+    break_fencing(&mut world);
+    world.run_for(5 * SECOND);
+    update(&mut world, 2, vec![TicketAction::Grant]);
+    assert!(world.client.refused.iter().any(|(_, why)| why.contains("has no quorum")));
+    set_isolated(&mut world, 2, false);
     assert_returns_without_ticket(&mut world);
 }
 

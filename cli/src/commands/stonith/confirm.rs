@@ -36,8 +36,13 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         check_not_powered_on(&mut client, &report, node)?;
         if !args.has_option(VERIFIED_OFF_FLAG) {
+            let loss = if conditions.awaited_nodes.contains(&node.into()) {
+                " Changes that it made without this node will be set aside."
+            } else {
+                ""
+            };
             return Err(Error::Refused(format!(
-                "if {node} is still running, its resources will run twice and data can be lost. After verifying that \
+                "if {node} is still running, its resources will run twice and data can be lost.{loss} After verifying that \
                  it is off and stays off, run: rota stonith confirm {node} {VERIFIED_OFF_FLAG}"
             )));
         }

@@ -23,6 +23,24 @@ pub async fn resolve_node_name(inputs: &InputSender, name: String) -> Result<Nod
     resolved.await.ok_or_else(shutting_down_error)
 }
 
+/// Refuses a mere confirmation of fencing if this node would then continue from a Raft log that is known to be outdated.
+pub(crate) async fn check_confirmation_loses_nothing(
+    inputs: &InputSender,
+    peer: &NodeName,
+) -> Result<(), Status> {
+    if inputs
+        .query(|node| node.is_outdated_by_tie_breaker())
+        .await
+        .ok_or_else(shutting_down_error)?
+    {
+        return Err(Status::failed_precondition(format!(
+            "{peer} has continued without this node, and its changes would be lost. Start the cluster on {peer}, or \
+             accept that loss with 'rota quorum unblock'"
+        )));
+    }
+    Ok(())
+}
+
 /// Waits on a client's behalf for the result of one manual fencing request.
 pub struct FenceWaiter {
     target: NodeName,

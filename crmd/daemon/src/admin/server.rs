@@ -324,7 +324,11 @@ impl Admin for AdminService {
         let node = fence::resolve_node_name(self.inputs(), node).await?;
         let target = node.clone();
         let client_request = match action.as_str() {
-            "confirm" => ClientRequest::Confirm { target, by: requester },
+            "confirm" => {
+                fence::check_confirmation_loses_nothing(self.inputs(), &target).await?;
+                ClientRequest::Confirm { target, by: requester }
+            }
+            "unblock" => ClientRequest::Confirm { target, by: requester },
             "cancel" => ClientRequest::TakeBack { target, by: requester },
             "off" => ClientRequest::Fence { target, wish: FenceGoal::Off, by: requester },
             "on" => ClientRequest::Fence { target, wish: FenceGoal::On, by: requester },
@@ -333,7 +337,7 @@ impl Admin for AdminService {
             }
             other => {
                 return Err(Status::invalid_argument(format!(
-                    "'{other}' is not one of off, reboot, on, cancel, confirm"
+                    "'{other}' is not one of off, reboot, on, cancel, confirm, unblock"
                 )));
             }
         };

@@ -117,7 +117,7 @@ impl ExclusionTracker {
     /// Records that a peer rejected this node as removed.
     pub fn record_rejection(&self, peer: NodeId, directory: &ConfigDir, inputs: &InputSender) {
         if self.update(|observed| observed.has_joined) {
-            return;
+            return self.record_key_mismatch(peer);
         }
         // Abstain from elections first, or other returning hosts could elect this node meanwhile.
         inputs.send(LoopInput::Event(Event::StandBack));
@@ -236,8 +236,10 @@ impl ExclusionFindings {
         report: &StatusReport,
         state: &ClusterState,
     ) {
-        // Report a key mismatch only without quorum: a member may briefly have newer keys in a rotation.
-        let other_keys = self.key_mismatch.filter(|_| !report.quorum);
+        // A member may briefly have newer keys in a rotation.
+        let other_keys = self
+            .key_mismatch
+            .filter(|peer| !report.quorum || !state.view.members.contains_key(peer));
         let name = |node: NodeId| {
             state.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
         };
@@ -247,7 +249,12 @@ impl ExclusionFindings {
         if let Some(by) = &self.rejected_by {
             warnings.push(HostWarning::RejectedAsRemoved { node: by.as_str().into() });
         } else if let Some(by) = other_keys {
-            warnings.push(HostWarning::PeerKeysDiffer { node: name(by).as_str().into() });
+            let node = name(by).as_str().into();
+            warnings.push(if report.quorum {
+                HostWarning::PeerInOtherCluster { node }
+            } else {
+                HostWarning::PeerKeysDiffer { node }
+            });
         }
         warnings.extend(self.lost_logs_warning(report));
         // Say so if a current node reuses the name, so that the operator does not destroy the wrong host.

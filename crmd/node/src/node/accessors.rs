@@ -25,7 +25,7 @@ use crate::protocol::stream::StreamId;
 use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
-use crate::voting::Obstacle;
+use crate::voting::{Obstacle, WaitReason};
 use crate::{request_checks, upgrade};
 
 impl<S: LogStore> Node<S> {
@@ -256,6 +256,13 @@ impl<S: LogStore> Node<S> {
     /// The absent nodes that keep this node from gaining quorum, and the reason.
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
         self.voting.obstacle(&self.cx)
+    }
+
+    /// Whether the tie-breaker shows that the absent peer has continued without this node.
+    pub fn is_outdated_by_tie_breaker(&self) -> bool {
+        self.obstacle().is_some_and(|it| {
+            matches!(it.reason, WaitReason::ClaimHeldByPeer | WaitReason::LogOutdated)
+        })
     }
 
     /// The owners of the records of a new tie-breaker.

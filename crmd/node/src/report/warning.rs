@@ -203,8 +203,8 @@ pub(super) enum Warning {
     )]
     StateDiverged { node: NodeName },
     #[error(
-        "committed changes were lost, probably because a node was restored from an old disk. The surviving copy \
-         is {store} on {node}: print its configuration there with 'rota cluster export-store {store}', reapply \
+        "committed changes were lost, probably because an outdated node was unblocked or restored from an old disk. \
+         The surviving copy is {store} on {node}: print its configuration there with 'rota cluster export-store {store}', reapply \
          what is missing, then delete or rename that directory"
     )]
     CommitsLost { node: NodeName, store: Text },

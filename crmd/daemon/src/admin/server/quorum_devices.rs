@@ -105,7 +105,7 @@ async fn remove_unless_usable(
         commit::submit(&inputs, ExtendedRequest::QuorumDevice(None, user), CommitWait::Limited)
             .await;
     Err(Status::failed_precondition(match removal {
-        Ok(_) => format!("{problem}. It was not added"),
+        Ok(_) => format!("{problem}. It was not added; an arbiter needs a new token"),
         Err(_) => format!("{problem}. Remove it with 'rota quorum device remove'"),
     }))
 }
