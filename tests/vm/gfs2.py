@@ -107,7 +107,7 @@ class Gfs2:
         resumed = time.monotonic()
         survivor.run("ip rule del ipproto 17 dport 5405 table 7 2>/dev/null || true")
         self.wait_until_both_write()
-        fencings = [it for it in status(survivor)["fencing_history"][history:] if it["action"] != "on"]
+        fencings = [it for it in status(survivor)["fencing_history"][history:] if it["proven"]]
         require([it["target"] for it in fencings] == [fenced.name], f"fencings: {json.dumps(fencings)}")
         require(rebooted() == [fenced], f"{survivor.name} was rebooted")
         require(fenced.power_ons + len(fenced.resets) == boots[fenced.name] + 1, f"{fenced.name} rebooted twice")
