@@ -325,6 +325,20 @@ fn blocked_checks_are_a_warning_and_do_not_shorten_the_timeout() {
 }
 
 #[test]
+fn a_host_whose_checks_were_just_blocked_survives_the_loss_of_its_gateway() {
+    for seconds in 1..12 {
+        let mut world = cluster_with(two_hosts(), true);
+        world.remotes.hosts[0].drops_checks = true;
+        world.run_for(seconds * SECOND);
+        let state = world.hosts[0].daemon.as_ref().unwrap().node.state();
+        let gateway = state.remotes().next().unwrap().gateway;
+        world.power_off(world.hosts.iter().position(|it| Some(it.id) == gateway).unwrap());
+        world.run_for(20 * SECOND);
+        assert_eq!(world.remotes.fenced, 0, "blocked for {seconds} s");
+    }
+}
+
+#[test]
 fn a_host_that_answers_checks_and_cannot_connect_is_recovered() {
     let mut world = cluster_with(
         RemoteFleet { parameters: vec![("fence_when_lost", "management")], ..two_hosts() },

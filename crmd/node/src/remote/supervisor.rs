@@ -209,12 +209,18 @@ impl Supervisor {
             .checked_since
             .get(&node)
             .is_some_and(|at| self.round - at > OBSERVATION_ROUNDS + 1);
+        // The loss of its gateway says nothing about a node, so it gets the whole timeout to connect to another member.
+        let is_changing_gateway = silent_for < Some(timeout)
+            && remote.gateway.is_some_and(|it| !self.observations.contains_key(&it));
         let checks = self.failing_checks_by_member(node, settings);
         let reach_of =
             |name: &str| match network_status(&checks, name, (silent_for, timeout), state) {
                 _ if name == MANAGEMENT_NETWORK && has_stream => NetworkStatus::Up,
                 _ if !is_checked(remote) => NetworkStatus::Unknown,
                 NetworkStatus::Up if !is_settled => NetworkStatus::Unknown,
+                NetworkStatus::Down if name == MANAGEMENT_NETWORK && is_changing_gateway => {
+                    NetworkStatus::Failing
+                }
                 found => found,
             };
         for name in network_names(definition) {
