@@ -135,14 +135,14 @@ async fn agent_without_status_cannot_confirm_off() {
 
 /// `fence_sbd`'s "status" only reads back the message that "off" wrote, regardless of the host's state.
 #[tokio::test]
-async fn agent_that_needs_corosync_cannot_confirm_off() {
+async fn agent_that_needs_sbd_cannot_confirm_off() {
     let directory = tempfile::tempdir().unwrap();
     let registry = install_agent(directory.path(), CONFORMING_AGENT);
     let path = |name: &str| directory.path().join(name);
     std::fs::rename(path("fence_test"), path("fence_sbd")).unwrap();
     let call = device_call("fence_sbd", params());
     let reply = registry.run(&call, Action::Off, LONG_TIMEOUT).await;
-    assert!(expect_refused(&reply).contains("runs only with Corosync"), "{reply}");
+    assert!(expect_refused(&reply).contains("needs the sbd daemon"), "{reply}");
     // The device test reports the problem too.
     expect_refused(&registry.preflight(&call, LONG_TIMEOUT).await.reply);
 }

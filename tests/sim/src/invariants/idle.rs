@@ -110,9 +110,14 @@ impl World {
         let Some(specs) = &self.setup.pieces else { return false };
         table.rows().filter(|(_, row)| row.may_be_active()).any(|(key, row)| {
             let own = specs.index_of(strip_instance_suffix(&key.name));
-            let parameters = row.possible_definitions().flat_map(|it| &it.params);
-            parameters.filter(|(name, _)| name == "edition").any(|(_, edition)| {
-                let has_it = |spec: &ResourceSpec| *edition == spec.edition.to_string();
+            row.possible_definitions().any(|definition| {
+                let has_it = |spec: &ResourceSpec| {
+                    definition.params.iter().all(|(name, value)| match name.as_str() {
+                        "edition" => *value == spec.edition.to_string(),
+                        "level" => *value == spec.level.to_string(),
+                        _ => true,
+                    })
+                };
                 own.is_some_and(|own| !has_it(&specs.pieces[own]))
                     && specs.pieces.iter().any(has_it)
             })
