@@ -475,7 +475,9 @@ fn a_host_that_left_in_a_cluster_shutdown_is_neither_awaited_nor_powered_on() {
     assert!(world.run_until_true(10 * SECOND, gone), "they do not leave");
     (0..3).for_each(|host| world.power_off(host));
     world.run_for(10 * SECOND);
-    let logged = |world: &World| world.story.iter().filter(|(_, l)| l.contains("card of")).count();
+    // A cold start queries the absent host's power status, but must not change it.
+    let is_switch = |line: &str| line.contains("card of") && !line.contains("is told 'status'");
+    let logged = |world: &World| world.story.iter().filter(|(_, line)| is_switch(line)).count();
     let before = logged(&world);
     (0..2).for_each(|host| world.power_on(host, 2 * SECOND));
     let runs = |world: &World| !world.active_hosts("vip").is_empty();
