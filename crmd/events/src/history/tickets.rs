@@ -1,4 +1,4 @@
-//! Describes the changes to tickets, including the revocations that nobody requested.
+//! Describes the changes to tickets, including automatic revocations.
 
 use std::collections::BTreeSet;
 
