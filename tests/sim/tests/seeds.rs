@@ -79,6 +79,7 @@ fn regression_seeds_pass_long_runs_with_options() {
     assert_program_succeeds(&[
         "--hosts 3 --tangled --short-logs --seed 98000221 --until 260",
         "--hosts 3 --witness --seed 102003770 --until 450",
+        "--hosts 2 --minutes 5 --seed 7821021 --until 75",
         "--hosts 3 --witness --seed 105000663 --until 380",
         "--hosts 3 --witness --tangled --seed 140001733 --until 490",
         "--hosts 3 --tangled --seed 105000611 --until 460",

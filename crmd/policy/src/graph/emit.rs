@@ -1,5 +1,7 @@
 //! Converts the scheduled actions into a transition graph.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use rota_cib::Text;
 use rota_cib::options::START_DELAY;
 use rota_ids::NodeName;
@@ -11,6 +13,7 @@ use crate::graph::action_order::ordered_actions;
 use crate::graph::cycles::EdgeWeight;
 use crate::model::{NodeIdx, ResourceIdx};
 use crate::nvset_resolver::to_millis;
+use crate::options::Semantics;
 use crate::schedule::actions::{
     ActionIdx, ActionKind, Actions, DraftAction, Edge, MemberRule, ParamChange, edge,
 };
@@ -20,7 +23,7 @@ const CHECK_LEVEL: &str = "OCF_CHECK_LEVEL";
 /// Builds the transition graph.
 pub(crate) fn build_graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
     let order = ordered_actions(world, acts);
-    let inputs = action_inputs(acts, &order);
+    let inputs = action_inputs(acts, &order, world.options.semantics);
     let mut graph = Graph {
         actions: Vec::with_capacity(order.len()),
         batch_limit: world.props.batch_limit,
@@ -65,7 +68,7 @@ fn router_node(world: &Assignment<'_>, nid: NodeIdx) -> Option<NodeName> {
 }
 
 /// The inputs of each action in `order`. Cycles are broken at the lightest edge, then at the earliest created action.
-fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
+fn action_inputs(acts: &Actions, order: &[ActionIdx], semantics: Semantics) -> Vec<Vec<ActionId>> {
     let scheduled: Vec<ActionIdx> = acts.acts.ids().filter(|&a| acts.is_scheduled(a)).collect();
     let number = |order: &[ActionIdx]| {
         let mut ids = acts.acts.map(|_| None);
@@ -92,6 +95,13 @@ fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
             false => EdgeWeight::Implicit,
         });
     }
+    if semantics == Semantics::Live {
+        for (first, then) in stops_across_blocked_collectives(acts) {
+            let (Some(first), Some(then)) = (ids[first], ids[then]) else { continue };
+            inputs[then.index()].push(first);
+            weights[then.index()].push(EdgeWeight::Tentative);
+        }
+    }
     for (list, weights) in inputs.iter_mut().zip(&mut weights).filter(|(list, _)| list.len() > 1) {
         let mut pairs: Vec<(ActionId, EdgeWeight)> =
             list.iter().copied().zip(weights.iter().copied()).collect();
@@ -112,6 +122,37 @@ fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
             own
         })
         .collect()
+}
+
+/// A group or clone with a blocked member never counts as stopped, so the orderings that lead through that event are
+/// not in the graph. Returns the stops of its other members, each with a stop that still has to wait for it.
+fn stops_across_blocked_collectives(acts: &Actions) -> Vec<(ActionIdx, ActionIdx)> {
+    let is_blocked = |aid: ActionIdx| {
+        let act = &acts.acts[aid];
+        act.kind == ActionKind::Stopped && !act.optional && !act.runnable
+    };
+    let is_stop = |aid: ActionIdx| {
+        matches!(acts.acts[aid].kind, ActionKind::Stop | ActionKind::Stopped)
+            && acts.is_scheduled(aid)
+    };
+    let orderings =
+        || acts.edges.iter().filter(|e| !e.flags.has(edge::COLOCATION | edge::NOT_IN_GRAPH));
+    let mut earlier: BTreeMap<ActionIdx, Vec<ActionIdx>> = BTreeMap::new();
+    for e in orderings().filter(|e| is_blocked(e.then)) {
+        earlier.entry(e.then).or_default().push(e.first);
+    }
+    let mut pairs = Vec::new();
+    for e in orderings().filter(|e| is_blocked(e.first) && is_stop(e.then)) {
+        let (mut open, mut seen) = (vec![e.first], BTreeSet::new());
+        while let Some(aid) = open.pop() {
+            if is_stop(aid) && aid != e.then {
+                pairs.push((aid, e.then));
+            } else if seen.insert(aid) {
+                open.extend(earlier.get(&aid).into_iter().flatten());
+            }
+        }
+    }
+    pairs
 }
 
 /// Whether an ordering leads from a clone's start or promotion to that of an instance. Only this makes the instance wait
