@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
 
 use rota_cib::nvset::NvSet;
+use rota_cib::resource::Resource;
 use rota_ids::{Incarnation, NodeId, Text};
 use rota_node::LogEvent;
 
@@ -373,7 +374,11 @@ impl World {
                     .any(|it| it.node.state().incoming_migrations(&host.name).contains(resource))
             };
             let is_known = |one: &&Text| !services.unannounced.contains(*one) || is_told(one);
-            let mut active = services.active.iter().filter(can_stop).filter(is_known);
+            let is_managed = |one: &&Text| {
+                !host.daemon.iter().any(|it| is_unmanaged(&it.node.state().cib, one))
+            };
+            let active = services.active.iter().filter(can_stop).filter(is_known);
+            let mut active = active.filter(is_managed);
             let found = match self.setup.no_quorum {
                 Some("freeze") => None,
                 // Unpromoted instances may keep running.
@@ -517,4 +522,12 @@ impl World {
 pub(crate) fn is_in_maintenance(cib: &rota_cib::Cib) -> bool {
     let sets = cib.config.properties.iter();
     sets.filter_map(|set| set.get("maintenance-mode")).any(|value| value == "true")
+}
+
+/// Whether a top-level primitive has `is-managed=false`, which also exempts it from `no-quorum-policy`.
+fn is_unmanaged(cib: &rota_cib::Cib, resource: &str) -> bool {
+    let Some(Resource::Primitive(primitive)) = cib.config.top_level_resource(resource) else {
+        return false;
+    };
+    primitive.meta.iter().filter_map(|set| set.get("is-managed")).any(|value| value == "false")
 }

@@ -53,7 +53,11 @@ fn worst_case_cib(memory: &PersistentState, cx: &Context<impl LogStore>) -> Cib 
     let own = state.instance_table().zip(state.node_named(&cx.config.name).map(|member| member.id));
     if let Some((table, node)) = own {
         for (key, row) in table.services_on(node) {
-            if row.probe_due.is_some() || row.possible_roles() != RoleSet::only(row.presumed) {
+            // The CIB has no history of a node that has left, although it may have left resources running.
+            let is_shown = table.is_present(node)
+                && row.probe_due.is_none()
+                && row.possible_roles() == RoleSet::only(row.presumed);
+            if !is_shown {
                 cib::replace_history(&mut cib, &cx.config.name, table.worst_case_history(key, row));
             }
         }
