@@ -1,159 +1,187 @@
-"""The clusters under comparison: three members with fencing and a virtual IP, and a spare host for a remote node."""
+"""What the clusters under comparison share: a lab with members, a virtual IP, and a spare host for remote nodes."""
 
-import os
-import secrets
 import shutil
+from collections.abc import Callable
 from pathlib import Path
 
 import stacks
 from lab import NODES, Lab, built, wait_until
 
 VIRTUAL_IP = "10.10.0.100"
-REMOTE, REMOTE_ADDRESS, REMOTE_BMC = "node4", "10.10.0.14", "10.10.9.14"
+SPARE = "node4"
 TIMEOUT_S = 240
 
 
-class Cluster(stacks.Stack):
-    """The operations that are the same on both stacks."""
+def host_number(host: str) -> int:
+    return int(host.removeprefix("node"))
 
-    def __init__(self, programs=None):
+
+def address(host: str, network: int = 0) -> str:
+    """Networks 0 and 1 are the cluster's links. On network 9, this is the address of the host's BMC."""
+    return f"10.10.{network}.{10 + host_number(host)}"
+
+
+class Cluster:
+    """Anything that keeps a virtual IP on one of its members."""
+
+    lab: Lab
+    is_started = False
+    member_hosts: list[str] = NODES
+    spare_hosts: list[str] = [SPARE]
+    #: How the file names of its daemons begin.
+    daemon_prefixes: tuple[str, ...]
+
+    def required_programs(self, with_remote: bool) -> list[str]:
+        raise NotImplementedError
+
+    def deploy(self) -> None:
+        """Forms the cluster and starts the virtual IP."""
+        raise NotImplementedError
+
+    def busiest_member(self) -> str:
+        raise NotImplementedError
+
+    def prepare_failover(self) -> str:
+        """Returns the member that holds the virtual IP and is to lose power."""
+        raise NotImplementedError
+
+    def recover(self, host: str) -> None:
+        """Waits until a host is back in the cluster after a power cut."""
+        raise NotImplementedError
+
+    def hosts(self) -> list[str]:
+        return self.member_hosts + self.spare_hosts
+
+    def start(self) -> None:
+        self.lab = Lab(built()[1], hosts=len(self.hosts()))
+        self.is_started = True
+        self.lab.by_age = self.hosts()
+        self._init_pids = {host: self.lab.init_pid(host) for host in self.hosts()}
+        self.deploy()
+
+    def stop(self) -> None:
+        if self.is_started:
+            self.lab.down()
+            self.is_started = False
+
+    def log_directory(self, host: str) -> Path:
+        """The host's /var/log, which can be read while the host is off."""
+        return Path(self.lab.files, host, "disk/var/log")
+
+    def keep_logs(self) -> Path:
+        kept = Path(f"{self.lab.files}-logs")
+        for host in self.hosts():
+            if self.log_directory(host).exists():
+                shutil.copytree(self.log_directory(host), kept / host, symlinks=True)
+        return kept
+
+    def wait_booted(self, host: str) -> None:
+        wait_until(f"{host} is powered on", TIMEOUT_S, lambda: self.lab.init_pid(host))
+        self._init_pids[host] = self.lab.init_pid(host)
+
+    def check_no_reboots(self) -> None:
+        for host, pid in self._init_pids.items():
+            if self.lab.init_pid(host) != pid:
+                raise RuntimeError(f"{host} was fenced unexpectedly")
+
+    def enable_daemon(self, host: str, command: str, setup: str = "") -> None:
+        """Starts a daemon now, and at each boot after the simulated boot time. /var/log/boots has a line per boot."""
+        script = f"""#!/bin/sh -e
+            [ "$1" = now ] || {{ date >>/var/log/boots; sleep {stacks.BOOT_S}; }}
+            mkdir -p -m 1755 /run/resource-agents
+            {setup}
+            exec {command} >>/var/log/daemon.log 2>&1
+        """
+        self.lab.write(host, "/etc/rota-lab/boot", script)
+        self.lab.run(host, "chmod 755 /etc/rota-lab/boot")
+        self.start_daemon(host)
+
+    def start_daemon(self, host: str) -> None:
+        self.lab.run(host, "setsid /etc/rota-lab/boot now </dev/null >>/var/log/boot.log 2>&1 &")
+
+
+class ResourceManager(Cluster, stacks.Stack):
+    """The operations that are the same on Rota and Pacemaker."""
+
+    # The stacks of tests/services provide these.
+    tools: str
+    fence_agent: str
+    words: Callable[[str], str]
+    form: Callable[[], None]
+    settle: Callable[[int], None]
+
+    vip_agent: str
+    vip_options = ""
+    #: How often the connection to a remote node is monitored, if its loss is detected only then.
+    remote_monitor_s: int | None = None
+
+    def __init__(self, programs: str | None = None) -> None:
         super().__init__(None, programs)
-        self._init_pids = {}
 
-    def start(self):
-        self.lab = Lab(built()[1], hosts=len(NODES) + 1)
-        self._init_pids = {host: self.lab.init_pid(host) for host in [*NODES, REMOTE]}
+    def connect_remote(self, host: str) -> None:
+        raise NotImplementedError
+
+    def deploy(self) -> None:
         self.form()
+        self.create_virtual_ip(self.vip_agent)
+
+    def create_virtual_ip(self, agent: str) -> None:
         self.command(
-            f"rota resource create vip ocf:heartbeat:IPaddr2 ip={VIRTUAL_IP} cidr_netmask=24 nic=ring0 "
-            "op monitor interval=10s timeout=20s"
+            f"rota resource create vip {agent} ip={VIRTUAL_IP} cidr_netmask=24 nic=ring0 "
+            f"op monitor interval=10s timeout=20s {self.vip_options}"
         )
         self.settle(TIMEOUT_S)
 
-    def stop(self):
-        if self.lab:
-            self.lab.down()
-            self.lab = None
-
-    def tool(self, arguments):
+    def tool(self, arguments: str) -> str:
         """The command line of a Pacemaker tool, or of Rota's replacement for it."""
         return self.words(self.tools + arguments)
 
-    def dc(self):
+    def dc(self) -> str:
         return next(self._shown("summary/current_dc")).attrib["name"]
 
-    def non_dc(self):
-        return min(set(NODES) - {self.dc()})
+    def non_dc(self) -> str:
+        return min(set(self.member_hosts) - {self.dc()})
 
-    def started_resources(self):
+    def busiest_member(self) -> str:
+        return self.dc()
+
+    def started_resources(self) -> set[str]:
         return {resource.get("id") for resource in self._shown("resources/resource[@role='Started'][@failed='false']")}
 
-    def wait_online(self, node):
+    def wait_online(self, node: str) -> None:
         wait_until(f"{node} is online", TIMEOUT_S, lambda: node in self.members(), 0.5)
 
-    def move_virtual_ip(self, node):
+    def move_virtual_ip(self, node: str) -> None:
         """Leaves no constraint behind; stickiness keeps the address on the node."""
         self.command(f"rota constraint location add vip-placement vip {node} INFINITY")
         self.settle(TIMEOUT_S)
         self.command("rota constraint delete vip-placement")
         self.settle(TIMEOUT_S)
 
-    def wait_fenced(self, host):
-        """Waits until a host boots after a power cut. Only fencing powers it on, so this proves that it was fenced."""
-        wait_until(f"fencing reboots {host}", TIMEOUT_S, lambda: self.lab.init_pid(host))
-        self._init_pids[host] = self.lab.init_pid(host)
+    def prepare_failover(self) -> str:
+        """Never the DC, so that all runs measure the same recovery."""
+        node = self.non_dc()
+        self.move_virtual_ip(node)
+        return node
 
-    def check_no_reboots(self):
-        for host, pid in self._init_pids.items():
-            if self.lab.init_pid(host) != pid:
-                raise RuntimeError(f"{host} was fenced unexpectedly")
+    def recover(self, host: str) -> None:
+        # Only fencing powers the host on, so its boot proves that it was fenced.
+        self.wait_booted(host)
+        self.wait_online(host)
+        self.settle(TIMEOUT_S)
 
-    def add_remote(self):
-        self.lab.by_age.append(REMOTE)
+    def add_fence_device(self, host: str) -> None:
         self.command(
-            f"rota stonith create fence-{REMOTE} {self.fence_agent} ip={REMOTE_BMC} {stacks.BMC} "
-            f"pcmk_host_list={REMOTE} op monitor interval=60s"
+            f"rota stonith create fence-{host} {self.fence_agent} ip={address(host, 9)} {stacks.BMC} "
+            f"pcmk_host_list={host} op monitor interval=60s"
         )
-        self._connect_remote()
-        self.wait_online(REMOTE)
-        self.lab.run(REMOTE, f"sed -i '2i sleep {stacks.BOOT_S}' /etc/rota-lab/boot")
 
-    def _enable_daemon(self, host, command):
-        """Starts a daemon now and at each boot."""
-        script = f"#!/bin/sh\nmkdir -p -m 1755 /run/resource-agents\nexec {command} >>/var/log/daemon.log 2>&1\n"
-        self.lab.write(host, "/etc/rota-lab/boot", script)
-        self.lab.run(host, "chmod 755 /etc/rota-lab/boot; setsid /etc/rota-lab/boot </dev/null >/dev/null 2>&1 &")
+    def add_remote(self, host: str) -> None:
+        self.add_fence_device(host)
+        self.connect_remote(host)
+        self.wait_online(host)
 
-
-class Rota(Cluster, stacks.Rota):
-    daemon_prefixes = ("rotad", "rota-remoted")
-    remote_monitor_s = None
-
-    def required_programs(self, with_remote):
-        return [f"{self.programs}/{name}" for name in ["rota", "rotad"] + ["rota-remoted"] * with_remote]
-
-    def form(self):
-        # 'rota-lab-tool up COUNT rota' would make the spare host a member too.
-        self.command(f"rota compat install {self.programs}/tools")
-        for number, node in enumerate(NODES, 1):
-            action = "init lab" if number == 1 else "join " + self.command("rota cluster token").split()[-1]
-            links = f"--link 10.10.0.{10 + number} --link 10.10.1.{10 + number}"
-            self.lab.run(node, self.words(f"rota cluster {action} --no-start --node {node} {links}"))
-            self._enable_daemon(node, self.words("rotad"))
-            self.wait_online(node)
-        self.make_ready()
-
-    def _connect_remote(self):
-        join = self.command(f"rota cluster node add-remote {REMOTE} {REMOTE_ADDRESS}")
-        self.lab.run(REMOTE, self.words(join))
-        self._enable_daemon(REMOTE, self.words("rota-remoted"))
-
-
-class Pacemaker(Cluster, stacks.Pacemaker):
-    daemon_prefixes = ("corosync", "pacemaker")
-    #: The interval of the monitor that pcs adds to a connection resource.
-    remote_monitor_s = 60
-    remoted = os.environ.get("ROTA_PACEMAKER_REMOTE", "") + "/usr/sbin/pacemaker-remoted"
-
-    def required_programs(self, with_remote):
-        return ["corosync", "pacemakerd", "pcs", "fence_ipmilan", "ipmitool"] + [self.remoted] * with_remote
-
-    def _connect_remote(self):
-        key = secrets.token_hex(128)
-        for host in [*NODES, REMOTE]:
-            self.lab.write(host, "/etc/pacemaker/authkey", key)
-            self.lab.run(host, "chown -R hacluster:haclient /etc/pacemaker")
-        # The unpacked package may be in a directory that the host cannot see.
-        daemon = "/var/lib/pacemaker-remoted"
-        self.lab.run(REMOTE, f"cat >{daemon} && chmod 755 {daemon}", Path(self.remoted).read_bytes())
-        self._enable_daemon(REMOTE, f"env PCMK_logfacility=none {daemon}")
-        # 'pcs cluster node add-remote' needs pcsd, which the lab does not run.
-        self.command(f"pcs resource create {REMOTE} ocf:pacemaker:remote server={REMOTE_ADDRESS} --force")
-        monitor = self.command(f"""cibadmin --query --xpath '//primitive[@id="{REMOTE}"]//op[@name="monitor"]'""")
-        if f'interval="{self.remote_monitor_s}s"' not in monitor:
-            raise RuntimeError(f"expected a {self.remote_monitor_s} s connection monitor, but pcs created {monitor}")
-
-
-class TunedPacemaker(Pacemaker):
-    """Detects a lost member as fast as Rota, and does not pause after a power command."""
-
-    totem = " token: 400\n token_coefficient: 0\n"
-    fence_agent = f"{Pacemaker.fence_agent} power_wait=0"
-
-
-def for_column(column, with_remote):
-    """The cluster for a COLUMN argument, not yet started. Raises ValueError if it is unknown or lacks a program."""
-    programs, lab_tool = built()
-    name, _, directory = column.partition("=")
-    if column == "rota" or (name and directory):
-        cluster = Rota(os.path.realpath(directory or programs))
-    elif column == "pacemaker":
-        cluster = Pacemaker()
-    elif column == "pacemaker-tuned":
-        cluster = TunedPacemaker()
-    else:
-        raise ValueError(f"unknown column '{column}'; use rota, NAME=BIN_DIR, pacemaker or pacemaker-tuned")
-    for program in [lab_tool, *cluster.required_programs(with_remote)]:
-        if not shutil.which(program):
-            raise ValueError(f"column {name}: could not find {program}; see --help")
-    return cluster
+    def command(self, line: str) -> str:
+        """Runs a command on the member that has been powered on for longest."""
+        member = next(host for host in self.lab.by_age if host in self.member_hosts)
+        return self.lab.run(member, self.words(line)).decode()

@@ -7,19 +7,22 @@ import re
 import time
 from pathlib import Path
 
+from .clusters import Cluster
 
-def daemons(cluster, host):
+
+def daemons(cluster: Cluster, host: str) -> set[int]:
     """The pids of the stack's long-running processes on a host."""
     # Two samples exclude the children that exist only while an agent runs.
-    pids = _matching_pids(cluster, host)
+    pids = daemon_processes(cluster, host)
     time.sleep(1)
-    pids &= _matching_pids(cluster, host)
+    pids &= daemon_processes(cluster, host)
     if not pids:
         raise RuntimeError(f"no cluster daemon is running on {host}")
     return pids
 
 
-def _matching_pids(cluster, host):
+def daemon_processes(cluster: Cluster, host: str) -> set[int]:
+    """The pids of all processes on a host that run one of the stack's daemon programs."""
     namespace = Path(f"/proc/{cluster.lab.init_pid(host)}/ns/pid").readlink()
     pids = set()
     for process in Path("/proc").glob("[0-9]*"):
@@ -31,15 +34,15 @@ def _matching_pids(cluster, host):
     return pids
 
 
-def memory_mib(pids, field):
+def memory_mib(pids: set[int], field: str) -> float:
     """The sum of `Pss` or `Rss`. PSS divides shared pages among all hosts of the lab, because they share a kernel."""
     rollups = [Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in pids]
-    return sum(int(re.search(rf"^{field}: +(\d+)", rollup, re.MULTILINE)[1]) for rollup in rollups) / 1024
+    return sum(int(re.findall(rf"^{field}: +(\d+)", rollup, re.MULTILINE)[0]) for rollup in rollups) / 1024
 
 
-def cpu_seconds(pids):
+def cpu_seconds(pids: set[int]) -> float:
     """The CPU time so far, without child processes. The 10 ms ticks in /proc are too coarse for an idle daemon."""
-    libc, clock, total = ctypes.CDLL(None), ctypes.c_int(), 0
+    libc, clock, total = ctypes.CDLL(None), ctypes.c_int(), 0.0
     for pid in pids:
         if error := libc.clock_getcpuclockid(pid, ctypes.byref(clock)):
             raise OSError(error, f"could not read the CPU time of process {pid}: {os.strerror(error)}")

@@ -1,0 +1,42 @@
+"""Maps the COLUMN arguments to clusters."""
+
+import os
+import shutil
+
+from lab import built
+
+from .clusters import Cluster
+from .keepalived import Keepalived
+from .pacemaker import Pacemaker, TunedPacemaker
+from .rota import QuorumRota, Rota
+
+ROTA_DEFAULT_DETECTION_MS = 400
+#: Keepalived's detection time with advert_int 0.1.
+VRRP_TUNED_DETECTION_MS = 300
+
+
+def for_column(column: str, detection_ms: int | None, with_remote: bool) -> Cluster:
+    """Returns a cluster that is not yet started. Raises ValueError if the column is unknown or lacks a program."""
+    programs, lab_tool = built()
+    name, _, directory = column.partition("=")
+    cluster: Cluster
+    if column in ("rota", "rota-quorum") or (name and directory):
+        programs = os.path.realpath(directory or programs)
+        if name.endswith("-quorum"):
+            cluster = QuorumRota(programs, detection_ms or VRRP_TUNED_DETECTION_MS)
+        else:
+            cluster = Rota(programs, detection_ms)
+    elif column == "pacemaker":
+        cluster = Pacemaker()
+    elif column == "pacemaker-tuned":
+        cluster = TunedPacemaker(detection_ms or ROTA_DEFAULT_DETECTION_MS)
+    elif column == "keepalived":
+        cluster = Keepalived(None)
+    elif column == "keepalived-tuned":
+        cluster = Keepalived(detection_ms or VRRP_TUNED_DETECTION_MS)
+    else:
+        raise ValueError(f"unknown column '{column}'; see --help")
+    for program in [lab_tool, *cluster.required_programs(with_remote)]:
+        if not shutil.which(program):
+            raise ValueError(f"column {name}: could not find {program}; see --help")
+    return cluster

@@ -1,0 +1,99 @@
+"""The scenarios in which a client sees an outage."""
+
+import random
+import time
+
+from lab import built, wait_until
+
+from . import phases
+from .client import Client
+from .clusters import SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
+from .measurement import Runs, Sizes
+from .processes import daemons, memory_mib
+from .rota import Rota
+
+SERVICE_PORT = 7778
+#: The service's monitor interval, and the longest heartbeat interval of any column.
+PERIOD_S = 1
+
+
+def power_cut(cluster: Cluster, sizes: Sizes) -> Runs:
+    for _ in range(sizes.failovers):
+        yield cut_power(cluster, cluster.prepare_failover())
+
+
+def power_cut_with_ipaddr2(cluster: Rota, sizes: Sizes) -> Runs:
+    cluster.command("rota resource delete vip")
+    cluster.create_virtual_ip("ocf:bench:IPaddr2")
+    yield from power_cut(cluster, sizes)
+
+
+def dc_loss(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    for _ in range(sizes.failovers):
+        node = cluster.dc()
+        cluster.move_virtual_ip(node)
+        yield cut_power(cluster, node)
+
+
+def cut_power(cluster: Cluster, node: str, not_before: float = 0) -> dict[str, float]:
+    """Cuts the power of the node that has the virtual IP, and returns when that node is back."""
+    with Client(VIRTUAL_IP) as client:
+        wait_until(f"the virtual IP answers from {node}", 30, lambda: client.steady_host() == node)
+        time.sleep(max(0, not_before - time.monotonic()))
+        _wait_for_random_phase()
+        cut = time.time()
+        cluster.lab.power_off(node)
+        wait_until("the virtual IP fails over", TIMEOUT_S, lambda: client.steady_host(cut) not in (None, node))
+    outage = client.outage_since(cut)
+    figures = {"outage": outage.seconds}
+    if isinstance(cluster, Rota) and node in cluster.member_hosts:
+        figures |= phases.split(cluster, node, outage)
+    cluster.recover(node)
+    return figures
+
+
+def _wait_for_random_phase() -> None:
+    """Otherwise each fault would come at the same point between two heartbeats or monitors."""
+    time.sleep(random.uniform(0, PERIOD_S))
+
+
+def killed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    """A process behind the virtual IP is killed. A monitor detects that, and the process restarts on the same node."""
+    node, pid_file = cluster.prepare_failover(), "/run/service.pid"
+    cluster.command(f"rota constraint location vip prefers {node}")
+    cluster.command(
+        f"rota resource create service ocf:heartbeat:anything binfile={built()[1]} pidfile={pid_file} "
+        f"cmdline_options='names {SERVICE_PORT}' op monitor interval={PERIOD_S}s timeout=20s"
+    )
+    cluster.command("rota constraint colocation add service with vip")
+    for _ in range(sizes.failovers):
+        cluster.settle(TIMEOUT_S)
+        yield {"outage": _kill_service(cluster, node, pid_file)}
+
+
+def _kill_service(cluster: ResourceManager, node: str, pid_file: str) -> float:
+    with Client(VIRTUAL_IP, SERVICE_PORT) as client:
+        wait_until(f"the service answers from {node}", 30, lambda: client.steady_host() == node)
+        _wait_for_random_phase()
+        before = time.time()
+        cluster.lab.run(node, f"kill -KILL $(cat {pid_file})")
+        killed = time.time()
+        wait_until("the service restarts", TIMEOUT_S, lambda: client.steady_host(killed))
+    return client.outage_since(before).seconds
+
+
+def remote(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    """A remote node with the virtual IP loses power. Its daemon's memory is read while it holds the address.
+
+    Pacemaker detects the loss at its next connection monitor, so its outage depends on the moment of the cut. One
+    run, halfway through the monitor interval, gives the average case. Further runs would only repeat the timers."""
+    cluster.add_remote(SPARE)
+    interval = cluster.remote_monitor_s
+    cut = time.monotonic() + interval / 2 if interval else 0
+    for _ in range(1 if interval else sizes.runs):
+        cluster.move_virtual_ip(SPARE)
+        pids = daemons(cluster, SPARE)
+        memory = {"rss": memory_mib(pids, "Rss"), "pss": memory_mib(pids, "Pss")}
+        if interval and time.monotonic() > cut:
+            cut += interval
+        yield cut_power(cluster, SPARE, cut) | memory

@@ -1,0 +1,60 @@
+"""Many remote nodes, as rota-remoted processes on the spare host. Each runs one instance of a clone."""
+
+from lab import wait_until
+
+from .clusters import SPARE, TIMEOUT_S, address
+from .rota import Rota
+
+FIRST_PORT = 20000
+#: Nodes are added in batches, so that no join token expires before it is used.
+BATCH = 50
+
+
+def add(cluster: Rota, count: int) -> None:
+    """The name of each node begins with that of its preferred gateway."""
+    members = cluster.member_hosts
+    cluster.command("rota constraint location vip rule resource-discovery=never score=-INFINITY '#kind' ne cluster")
+    names = [f"{members[number % len(members)]}-remote{number}" for number in range(count)]
+    for first in range(0, count, BATCH):
+        numbers = range(first, min(first + BATCH, count))
+        script = "".join(_join_script(cluster, names[number], FIRST_PORT + number) for number in numbers)
+        cluster.lab.run(SPARE, "sh -e", script.encode())
+    for member in members:
+        cluster.command(f"rota constraint location 'regexp%^{member}-remote' prefers {member}")
+    cluster.command("rota resource create compute ocf:bench:minimal op monitor interval=24h clone --disabled")
+    cluster.command(
+        "rota constraint location compute-clone rule resource-discovery=never score=-INFINITY '#kind' ne remote"
+    )
+    cluster.command("rota resource enable compute-clone")
+    wait_balanced(cluster, count)
+    if (running := len(start_times(cluster))) != count:
+        raise RuntimeError(f"the clone runs on {running} of {count} remote nodes")
+
+
+def _join_script(cluster: Rota, name: str, port: int) -> str:
+    join = cluster.command(f"rota cluster node add-remote {name} {address(SPARE)} port={port}").split()[-1]
+    daemon = cluster.words(f"rota-remoted --config /var/lib/{name}")
+    settings = f"state_dir = '/var/lib/{name}'\nrun_dir = '/run/{name}'\nagent_env.HA_RSCTMP = '/run/{name}'"
+    # Real remote nodes have processors of their own, so these must yield to the members.
+    return f"""
+        mkdir /var/lib/{name} /run/{name}
+        echo "{settings}" >/var/lib/{name}/rota-remoted.toml
+        {daemon} join {join} </dev/null
+        nice -n 19 {daemon} </dev/null >/var/log/{name}.log 2>&1 &
+    """
+
+
+def wait_balanced(cluster: Rota, count: int) -> None:
+    """Waits until each remote node is online through its preferred gateway."""
+
+    def is_balanced() -> bool:
+        online = [node for node in cluster.status(cluster.member_hosts[0])["remotes"] if node["state"] == "online"]
+        return sum(node["name"].startswith(f"{node['gateway']}-") for node in online) == count
+
+    wait_until(f"{count} remote nodes use their preferred gateways", TIMEOUT_S, is_balanced, 1)
+    cluster.settle(TIMEOUT_S)
+
+
+def start_times(cluster: Rota) -> list[bytes]:
+    """A line for each running instance of the clone, which changes if the instance restarts."""
+    return sorted(cluster.lab.run(SPARE, "find /run -name 'minimal-compute*' -size +0 -printf '%p %T@\n'").splitlines())

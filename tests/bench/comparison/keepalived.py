@@ -1,0 +1,66 @@
+"""Keepalived, with one VRRP instance for the virtual IP. It has neither quorum nor fencing."""
+
+from lab import wait_until
+
+from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster, host_number
+
+#: A backup takes over after this many advertisement intervals, plus a skew that shrinks as its priority nears 255.
+MISSED_ADVERTISEMENTS = 3
+
+
+class Keepalived(Cluster):
+    daemon_prefixes = ("keepalived",)
+
+    def __init__(self, detection_ms: int | None) -> None:
+        self._version, self._interval_s = 2, 1.0
+        if detection_ms:
+            # Only VRRP version 3 has intervals below a second, in hundredths.
+            self._version, self._interval_s = 3, round(detection_ms / MISSED_ADVERTISEMENTS / 1000, 2)
+
+    def required_programs(self, with_remote: bool) -> list[str]:
+        return ["keepalived"]
+
+    def deploy(self) -> None:
+        for host in self.member_hosts:
+            self.lab.write(host, "/etc/keepalived/keepalived.conf", self._configuration(host))
+            self.enable_daemon(host, "keepalived --dont-fork --log-console --no-syslog --vrrp")
+            self._wait_running(host)
+        wait_until("one host has the virtual IP", TIMEOUT_S, self._holder)
+
+    def _configuration(self, host: str) -> str:
+        return f"""
+            global_defs {{
+                vrrp_version {self._version}
+            }}
+            vrrp_instance vip {{
+                state BACKUP
+                nopreempt
+                interface ring0
+                virtual_router_id 1
+                priority {264 - 10 * host_number(host)}
+                advert_int {self._interval_s:g}
+                virtual_ipaddress {{
+                    {VIRTUAL_IP}/24
+                }}
+            }}
+        """
+
+    def _wait_running(self, host: str) -> None:
+        wait_until(f"VRRP runs on {host}", TIMEOUT_S, lambda: self.lab.run(host, "cat /run/vrrp.pid"))
+
+    def _holder(self) -> str:
+        holders = [host for host in self.member_hosts if self.lab.run(host, f"ip -brief address show to {VIRTUAL_IP}")]
+        if len(holders) != 1:
+            raise RuntimeError(f"expected one host with the virtual IP, found {holders}")
+        return holders[0]
+
+    def busiest_member(self) -> str:
+        return self._holder()
+
+    def prepare_failover(self) -> str:
+        return self._holder()
+
+    def recover(self, host: str) -> None:
+        self.lab.power_on(host)
+        self.wait_booted(host)
+        self._wait_running(host)
