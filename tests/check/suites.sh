@@ -53,7 +53,8 @@ clients           full           pcs, crmsh, crm_mon, and a takeover from Pacema
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
-side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker
+side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker and Keepalived
+soak              full           lab: an hour of mixed faults on five members and two remote nodes, under a writer
 model             full           the models of instances, remote nodes and votes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           7,000 simulator seeds, and 1,000 with remote nodes
@@ -411,10 +412,16 @@ suite_bench() {
 
 suite_side_by_side() {
     require_root
-    require_packages pacemaker corosync
+    require_packages pacemaker corosync keepalived
     require_pacemaker_remote
     build_release
-    tests/bench/side-by-side rota pacemaker pacemaker-tuned
+    tests/bench/side-by-side rota rota-quorum pacemaker{,-tuned} keepalived{,-tuned}
+}
+
+suite_soak() {
+    require_root
+    build_release
+    tests/soak/run --seconds "${ROTA_SOAK_SECONDS:-3600}" --seed "${ROTA_SOAK_SEED:-1}"
 }
 
 suite_sweep() {

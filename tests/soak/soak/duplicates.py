@@ -1,0 +1,27 @@
+"""The check for a second instance, which tests/soak/agent records."""
+
+import contextlib
+
+from comparison.rota import AGENTS
+
+from .cluster import MEMBERS, REMOTES, SoakCluster
+
+
+def check(cluster: SoakCluster) -> None:
+    with contextlib.suppress(FileNotFoundError):
+        raise AssertionError(f"second instance: {(cluster.locks / 'duplicates').read_text().strip()}")
+
+
+def verify_detection(cluster: SoakCluster) -> None:
+    """Starts a service on two hosts, outside the cluster, to prove that the check would fail."""
+    agent = f"OCF_RESOURCE_INSTANCE=calibration OCF_RESKEY_directory={cluster.locks} {AGENTS}/soak/exclusive"
+    check(cluster)
+    cluster.lab.run(MEMBERS[0], f"{agent} start")
+    cluster.lab.run(REMOTES[0], f"! {agent} start")
+    cluster.lab.run(MEMBERS[0], f"{agent} stop")
+    try:
+        check(cluster)
+    except AssertionError:
+        (cluster.locks / "duplicates").unlink()
+    else:
+        raise RuntimeError("the agent did not record a deliberate second instance")

@@ -1,0 +1,83 @@
+"""Faults of hosts, daemons and services. Each function returns when its fault is over."""
+
+import contextlib
+import os
+import signal
+import time
+
+from comparison.clusters import TIMEOUT_S
+from comparison.processes import daemon_processes
+from lab import wait_until
+
+from . import switch
+from .cluster import HOSTS, MEMBERS, service_of
+from .round import Round
+
+
+def power_cut(round_: Round) -> None:
+    _cut_power(round_, round_.pick())
+
+
+def power_cut_of_two(round_: Round) -> None:
+    _cut_power(round_, round_.pick(MEMBERS), round_.pick())
+
+
+def _cut_power(round_: Round, *hosts: str) -> None:
+    round_.allow_reboot(*hosts)
+    for host in hosts:
+        round_.lab.power_off(host)
+    round_.wait_fenced(*hosts)
+
+
+def full_outage(round_: Round) -> None:
+    """All members lose power. The remote nodes keep running."""
+    round_.allow_reboot(*MEMBERS)
+    # The lab cuts the power host by host, and the last hosts must not fence the first meanwhile.
+    with switch.dropping(round_.lab, switch.at(switch.ports(MEMBERS, [*switch.RINGS, "bmc"]))):
+        for host in MEMBERS:
+            round_.lab.power_off(host)
+    for host in MEMBERS:
+        round_.lab.power_on(host)
+
+
+def hung_daemon(round_: Round) -> None:
+    """The daemon and its supervisor stop, while the services keep running."""
+    host = round_.pick()
+    round_.allow_reboot(host)
+    for pid in daemon_processes(round_.cluster, host):
+        # The helper of an agent may have exited.
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGSTOP)
+    round_.wait_fenced(host)
+
+
+def brief_pause(round_: Round) -> None:
+    pid = round_.cluster.daemon_pid(round_.pick(harmless=True))
+    os.kill(pid, signal.SIGSTOP)
+    time.sleep(round_.detection_s / 4)
+    os.kill(pid, signal.SIGCONT)
+
+
+def killed_daemon(round_: Round) -> None:
+    host = round_.pick()
+    round_.allow_daemon_restart(host)
+    pid = round_.cluster.daemon_pid(host)
+    os.kill(pid, signal.SIGKILL)
+    wait_until(f"the daemon on {host} restarts", TIMEOUT_S, lambda: round_.cluster.daemon_pid(host) != pid)
+    round_.hold()
+
+
+def killed_service(round_: Round) -> None:
+    host = round_.pick(HOSTS, harmless=True)
+    pid_file = f"/run/soak-{round_.rng.choice([service_of(host), 'database'])}.pid"
+    pid = round_.lab.run(host, f"cat {pid_file}; kill -KILL $(cat {pid_file})")
+    wait_until("the service restarts", TIMEOUT_S, lambda: round_.lab.run(host, f"cat {pid_file}") != pid)
+
+
+def failed_stop(round_: Round) -> None:
+    host = round_.pick()
+    round_.allow_reboot(host)
+    round_.lab.run(host, f"touch /run/soak-{service_of(host)}.fail-stop")
+    round_.operator(f"rota resource ban {service_of(host)} {host}")
+    round_.wait_fenced(host)
+    round_.operator(f"rota resource clear {service_of(host)}")
