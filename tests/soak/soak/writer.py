@@ -83,5 +83,13 @@ class Writer:
         for property_set in self._properties(MEMBERS[0]):
             prefix, _, suffix = property_set.attrib["id"].partition("-")
             if prefix == "soak" and int(suffix) < oldest:
-                xml = f'<cluster_property_set id="soak-{suffix}"/>'
-                self._cluster.command(f"{self._cluster.tools}cibadmin --delete --xml-text '{xml}'")
+                self._delete(property_set.attrib["id"])
+
+    def _delete(self, name: str) -> None:
+        def attempt() -> bool:
+            xml = f'<cluster_property_set id="{name}"/>'
+            self._cluster.command(f"{self._cluster.tools}cibadmin --delete --xml-text '{xml}'")
+            return True
+
+        # cibadmin gives up if the writer's changes keep coming first.
+        wait_until(f"{name} is deleted", WRITE_TIMEOUT_S, attempt)
