@@ -14,13 +14,14 @@ def add(cluster: Rota, count: int) -> None:
     """The name of each node begins with that of its preferred gateway."""
     members = cluster.member_hosts
     cluster.command("rota constraint location vip rule resource-discovery=never score=-INFINITY '#kind' ne cluster")
+    # These come first, so that each node has to change its gateway at most once.
+    for member in members:
+        cluster.command(f"rota constraint location 'regexp%^{member}-remote' prefers {member}")
     names = [f"{members[number % len(members)]}-remote{number}" for number in range(count)]
     for first in range(0, count, BATCH):
         numbers = range(first, min(first + BATCH, count))
         script = "".join(_join_script(cluster, names[number], FIRST_PORT + number) for number in numbers)
         cluster.lab.run(SPARE, "sh -e", script.encode())
-    for member in members:
-        cluster.command(f"rota constraint location 'regexp%^{member}-remote' prefers {member}")
     cluster.command("rota resource create compute ocf:bench:minimal op monitor interval=24h clone --disabled")
     cluster.command(
         "rota constraint location compute-clone rule resource-discovery=never score=-INFINITY '#kind' ne remote"
