@@ -339,6 +339,17 @@ fn a_host_whose_checks_were_just_blocked_survives_the_loss_of_its_gateway() {
 }
 
 #[test]
+fn a_lost_host_is_fenced_while_the_configuration_keeps_changing() {
+    let mut world = cluster_with(two_hosts(), true);
+    world.power_off_remote(0);
+    for edit in 0..300 {
+        world.set_property("cluster-recheck-interval", &format!("{}s", 900 + edit));
+        world.run_for(SECOND / 20);
+    }
+    assert_eq!(world.remotes.fenced, 1, "{}", log_tail(&world));
+}
+
+#[test]
 fn a_host_that_answers_checks_and_cannot_connect_is_recovered() {
     let mut world = cluster_with(
         RemoteFleet { parameters: vec![("fence_when_lost", "management")], ..two_hosts() },

@@ -21,6 +21,8 @@ pub struct RemoteSettings {
     /// The version of the configuration that was read: its admin epoch, and the epoch of its last edit.
     pub version: Option<(u64, u64)>,
     pub definitions: BTreeMap<NodeName, Definition>,
+    /// For each remote node, the version in which its definition last changed, or was first read.
+    defined_in: BTreeMap<NodeName, (u64, u64)>,
     /// The `remote-timeout` property, in seconds (one round of network checks each).
     timeout: u32,
     /// The `remote-max-lost` property: the percentage of lost remote nodes above which fencing pauses.
@@ -40,7 +42,15 @@ impl RemoteSettings {
             return false;
         }
         let definitions = remote::definitions(&state.cib.config, now, zone);
-        self.definitions = definitions.into_iter().map(|it| (it.name.clone(), it)).collect();
+        let definitions = definitions.into_iter().map(|it| (it.name.clone(), it)).collect();
+        let before = std::mem::replace(&mut self.definitions, definitions);
+        let names = self.definitions.keys().chain(state.remotes().map(|it| &it.node.name));
+        let defined_in = names.map(|name| {
+            let is_unchanged = before.get(name) == self.definitions.get(name);
+            let since = self.defined_in.get(name).filter(|_| is_unchanged);
+            (name.clone(), since.map_or(version, |since| version.min(*since)))
+        });
+        self.defined_in = defined_in.collect();
         let property = |name| Property { cib: &state.cib, name, now, zone };
         let number = |value: &str| usize::try_from(lenient_integer(value)?).ok();
         let timeout = property("remote-timeout").parse(parse_duration).as_secs();
@@ -68,6 +78,12 @@ impl RemoteSettings {
     pub fn timeout_of(&self, remote: &RemoteNode) -> u32 {
         let own = self.definition_of(remote).map_or(0, |it| it.monitor_timeout.as_secs());
         self.timeout.max(u32::try_from(own).unwrap_or(u32::MAX))
+    }
+
+    /// Whether a node has the same definition now as in an earlier version of the configuration.
+    pub fn is_unchanged_since(&self, remote: &RemoteNode, version: (u64, u64)) -> bool {
+        let defined_in = self.defined_in.get(&remote.node.name).copied().or(self.version);
+        defined_in <= Some(version) && Some(version) <= self.version
     }
 
     pub fn definition_of(&self, remote: &RemoteNode) -> Option<&Definition> {

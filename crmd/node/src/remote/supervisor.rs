@@ -122,7 +122,7 @@ impl Supervisor {
         settings: &RemoteSettings,
     ) -> bool {
         let (id, mut names) = (remote.node.id, network_names(settings.definition_of(remote)));
-        let checks = self.failing_checks_by_member(id, settings);
+        let checks = self.failing_checks_by_member(remote, settings);
         let answers = |name| is_answered(&checks, name);
         state.is_online(id) && !self.disconnected.contains_key(&id)
             || state.node_state(id).live().is_some() && is_checked(remote) && names.any(answers)
@@ -182,11 +182,15 @@ impl Supervisor {
         }
     }
 
-    /// The failing checks of `node`, from each member whose report uses the current configuration.
-    fn failing_checks_by_member(&self, node: NodeId, settings: &RemoteSettings) -> Vec<Checks<'_>> {
+    /// The failing checks of a node, from each member whose report uses its current definition.
+    fn failing_checks_by_member(
+        &self,
+        remote: &RemoteNode,
+        settings: &RemoteSettings,
+    ) -> Vec<Checks<'_>> {
         let all = self.observations.values().map(|(_, observation)| observation);
-        let current = all.filter(|it| Some(it.configuration) == settings.version);
-        current.map(|it| it.unanswered.get(&node)).collect()
+        let current = all.filter(|it| settings.is_unchanged_since(remote, it.configuration));
+        current.map(|it| it.unanswered.get(&remote.node.id)).collect()
     }
 
     fn examine<'a>(
@@ -212,7 +216,7 @@ impl Supervisor {
         // The loss of its gateway says nothing about a node, so it gets the whole timeout to connect to another member.
         let is_changing_gateway = silent_for < Some(timeout)
             && remote.gateway.is_some_and(|it| !self.observations.contains_key(&it));
-        let checks = self.failing_checks_by_member(node, settings);
+        let checks = self.failing_checks_by_member(remote, settings);
         let reach_of =
             |name: &str| match network_status(&checks, name, (silent_for, timeout), state) {
                 _ if name == MANAGEMENT_NETWORK && has_stream => NetworkStatus::Up,
