@@ -73,6 +73,21 @@ fn only_service_connections_with_a_lost_node_are_closed() {
 }
 
 #[test]
+fn a_node_without_its_link_closes_its_own_ends() {
+    let Some([a, b]) = create_hosts() else { return };
+    let guard = Guard(&a, tempfile::tempdir().unwrap());
+    let _listeners = [listen(&b, 5672), listen(&b, 7610), listen(&a, 5672)];
+    a.run_ip("link set lo up");
+    let streams =
+        ["10.0.0.2:5672", "10.0.0.2:7610", "10.0.0.1:5672"].map(|to| connect(&a, to).unwrap());
+    assert_eq!(guard.call("start", &[]), 0);
+    a.run_ip("link set eth0 down");
+    assert_eq!(guard.call("monitor", &[]), 1);
+    assert_eq!(streams.each_ref().map(is_open), [false, true, true]);
+    connect(&a, "10.0.0.1:5672").unwrap();
+}
+
+#[test]
 fn new_connections_are_refused_until_the_node_returns() {
     let Some([a, b]) = create_hosts() else { return };
     let (guard, _listener) = (Guard(&a, tempfile::tempdir().unwrap()), listen(&b, 5672));

@@ -63,14 +63,27 @@ pub(super) fn close_connections(
     ip: IpAddr,
     ports: &[u16],
 ) -> Result<(), Failure> {
+    close(call, &format!("dst {ip}"), ports)
+}
+
+/// Closes the connections between the local address `own` and other hosts that have one of `ports` at either end.
+pub(super) fn close_connections_from(
+    call: &AgentCall,
+    own: IpAddr,
+    ports: &[u16],
+) -> Result<(), Failure> {
+    close(call, &format!("src {own} and not dst {own}"), ports)
+}
+
+fn close(call: &AgentCall, addresses: &str, ports: &[u16]) -> Result<(), Failure> {
     let ports = any_of(ports.iter().map(|port| format!("sport = :{port} or dport = :{port}")));
-    let sockets = format!("dst {ip} and {ports}");
+    let sockets = format!("{addresses} and {ports}");
     ss(call, &["-K", &sockets])?;
     // ss succeeds even if the kernel cannot close sockets.
     if ss(call, &["state", "established", &sockets])?.is_empty() {
         return Ok(());
     }
     Err(Failure::generic(format!(
-        "failed to close the connections with {ip}; the kernel may lack CONFIG_INET_DIAG_DESTROY"
+        "failed to close the connections ({addresses}); the kernel may lack CONFIG_INET_DIAG_DESTROY"
     )))
 }

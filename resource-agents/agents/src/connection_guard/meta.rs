@@ -10,7 +10,7 @@ A host that loses power closes no connections, so its peers wait for their timeo
 cluster reports that a node's instance has stopped, as it does after fencing, and the node's address \
 does not answer, this agent closes the connections to and from that address and refuses new ones. \
 The first packet from the address ends the refusal. An instance fails while the link of its own \
-address is down, so the other nodes close those connections too. It then sets the node attribute \
+address is down, so that both ends close those connections. It then sets the node attribute \
 RESOURCE-link-down, which its next start with a working link deletes.
 
 Configure it as a clone with notify=true on all nodes, including remote nodes. It requires nft, ss \

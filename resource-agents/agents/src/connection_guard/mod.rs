@@ -140,23 +140,31 @@ fn link_attribute(call: &AgentCall) -> String {
     format!("{}-link-down", call.resource())
 }
 
-/// Sets the node attribute and fails if the link is down.
+/// If the link is down: closes its connections, sets the node attribute, and fails.
 fn check_and_report_link(call: &AgentCall) -> Result<(), Failure> {
     let Some(reason) = link_down_reason(call)? else { return Ok(()) };
+    // The other nodes close their ends. A broker that did not notice would serve on as a partition of its own.
+    for own in own_addresses(call)? {
+        log_and_ignore(filter::close_connections_from(call, own, &service_ports(call)?));
+    }
     log_and_ignore(set_public_attribute(&link_attribute(call), "true"));
     Err(Failure::generic(reason))
 }
 
 /// Why the interface with this node's address is down; `None` if it is up.
 fn link_down_reason(call: &AgentCall) -> Result<Option<String>, Failure> {
-    let (host, local) = (Host::read_interfaces()?, call.node());
-    let own = address_map(call)?.into_iter().filter(|(node, _)| *node == local);
-    for address in host.assigned_addresses(&own.map(|(_, ip)| ip).collect::<Vec<_>>(), None)? {
+    let host = Host::read_interfaces()?;
+    for address in host.assigned_addresses(&own_addresses(call)?, None)? {
         if let Some(reason) = host.link(address.link_index)?.down_reason() {
             return Ok(Some(reason));
         }
     }
     Ok(None)
+}
+
+fn own_addresses(call: &AgentCall) -> Result<Vec<IpAddr>, Failure> {
+    let (all, local) = (address_map(call)?, call.node());
+    Ok(all.into_iter().filter(|(node, _)| *node == local).map(|(_, ip)| ip).collect())
 }
 
 fn state_file(call: &AgentCall) -> StateFile {

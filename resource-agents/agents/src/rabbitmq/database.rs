@@ -21,7 +21,7 @@ use crate::ocf::Failure;
 const SCHEMA: &str = "schema.DAT";
 /// The file that lists all nodes and those that store data: `{[rabbit@a,'rabbit@b-1'],[...]}.`
 const MEMBERS: &str = "cluster_nodes.config";
-/// The file that lists the nodes which were running when this node stopped.
+/// The file that lists the nodes which are running, or were when this node stopped.
 const RUNNING: &str = "nodes_running_at_shutdown";
 /// The agent's backup of the member list. With Khepri it is the only list.
 const MEMBERS_BACKUP: &str = "rota-members";
@@ -80,6 +80,11 @@ impl Database {
             return Err(Failure::generic(reason));
         }
         Ok(members)
+    }
+
+    /// The members that Mnesia counts as running, including this node. `None` with Khepri, which cannot be partitioned.
+    pub fn running_members(&self) -> Option<Vec<String>> {
+        self.read(RUNNING).filter(|_| !self.is_khepri()).map(|text| parse_members(&text))
     }
 
     /// Saves the member list reported by Khepri.
@@ -166,7 +171,8 @@ fn feature_flags_path(database: &Path) -> PathBuf {
     path.into()
 }
 
-fn parse_members(text: &str) -> Vec<String> {
+/// The node names in an Erlang term.
+pub fn parse_members(text: &str) -> Vec<String> {
     let atoms = text.split(|letter: char| "{}[],' \n".contains(letter));
     let members: BTreeSet<&str> = atoms.filter(|atom| atom.contains('@')).collect();
     members.into_iter().map(str::to_owned).collect()

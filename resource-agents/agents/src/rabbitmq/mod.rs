@@ -7,6 +7,7 @@ mod database;
 mod formation;
 mod meta;
 mod node;
+mod partition;
 mod queue_replicas;
 mod server;
 mod stopped_peers;
@@ -61,6 +62,7 @@ impl Agent for RabbitMq {
                 AmqpStatus::Serving | AmqpStatus::NotListening if call.is_probe() => {}
                 AmqpStatus::Serving => {
                     node.maintain_membership()?;
+                    partition::check(call, &node.server, &node.serving_brokers())?;
                     if node.has_two_brokers() {
                         return Ok(ResourceState::Degraded(TWO_BROKERS.to_owned()));
                     }

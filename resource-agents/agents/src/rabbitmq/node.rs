@@ -122,6 +122,13 @@ impl<'a> Node<'a> {
         Ok(nodes.split([',', ' ']).filter(|node| !node.is_empty()).map(str::to_owned).collect())
     }
 
+    /// The brokers that report that they accept clients; none if the cluster manager does not answer.
+    pub fn serving_brokers(&self) -> Vec<String> {
+        let states = self.published_states().unwrap_or_default().into_iter();
+        let serving = states.filter(|(_, state)| *state == PublishedState::Serving);
+        serving.map(|(node, _)| Server::node_name_for(&node)).collect()
+    }
+
     /// Whether the RabbitMQ cluster has two brokers, and is not about to get more.
     pub fn has_two_brokers(&self) -> bool {
         let is_pair = |names: Result<Vec<String>, Failure>| names.is_ok_and(|all| all.len() == 2);
