@@ -8,7 +8,7 @@ use crate::compat::is_from_earlier_release;
 use crate::files::GeneratedFile;
 use crate::placement::{Placement, ServiceTier, role_name};
 use crate::site::Site;
-use crate::spec::{DatabaseKind, QueueType, Service, SstMethod};
+use crate::spec::{DatabaseKind, QueueType, Role, Service, SstMethod};
 
 /// Returns a warning for each gap in the spec's high availability.
 pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
@@ -28,6 +28,13 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
         );
     }
     warnings.extend(horizon_warning(site));
+    if site.cloud.has_masakari && !site.cloud.roles_left_off.contains(&Role::Compute) {
+        warnings.push(
+            "Nova does not evacuate a compute host that has booted again, so its servers may stay down. \
+             Set compute = \"off\" in [fencing]"
+                .to_owned(),
+        );
+    }
     if site.settings.queue_type == QueueType::Classic {
         warnings.push(
             "OpenStack's queues are not replicated, so queued requests are lost when a broker stops. \

@@ -1,7 +1,7 @@
 //! Releases, tenant networks, compute hosts, volumes and the other services of a whole cloud.
 
 use rota_oslo_config::Config;
-use rota_topology::{DeploymentPlan, Migration, Topology, example, generate, migrations};
+use rota_topology::{DeploymentPlan, Migration, Topology, example, generate, migrations, warnings};
 
 use crate::settings::{commands, file, plan};
 use crate::spec::haproxy_errors;
@@ -167,4 +167,15 @@ fn settings_that_cannot_work_are_refused() {
             .unwrap_err();
         assert!(error.wrong.contains(expected) && error.line > 1, "{new}: {error}");
     }
+}
+
+#[test]
+fn masakari_with_rebooted_compute_hosts_gets_a_warning() {
+    let warns = |action: &str| {
+        let spec = example(Topology::Collapsed).replace(COMPUTES.0, COMPUTES.1);
+        let spec =
+            format!("{spec}[compute]\nremote = true\n[masakari]\n[fencing]\ncompute = '{action}'");
+        warnings(Topology::Collapsed, &spec).unwrap().concat().contains("does not evacuate")
+    };
+    assert_eq!(["reboot", "off"].map(warns), [true, false]);
 }

@@ -17,7 +17,7 @@ const TIMING_ADVICE: &str =
 const ONE_VOTE_ADVICE: &str = "each node has one vote";
 
 /// Options that are not imported: the path, the value that needs no warning, and advice.
-const IGNORED_OPTIONS: [(&str, &str, &str); 10] = [
+const IGNORED_OPTIONS: [(&str, &str, &str); 11] = [
     ("totem.token", "", TIMING_ADVICE),
     ("totem.consensus", "", TIMING_ADVICE),
     (
@@ -48,6 +48,12 @@ const IGNORED_OPTIONS: [(&str, &str, &str); 10] = [
         "",
         "replace qnetd with 'systemctl enable --now rota-arbiter' and 'rota arbiter token ADDRESS' on its host. With \
          more than two nodes, let that host join as a witness: rota cluster join … --witness",
+    ),
+    (
+        "quorum.device.heuristics.mode",
+        "off",
+        "a tie-breaker runs no heuristics. To keep resources off a node that has lost its network, use \
+         ocf:pacemaker:ping and a location rule",
     ),
     ("nodelist.node.quorum_votes", "1", ONE_VOTE_ADVICE),
 ];
@@ -217,6 +223,13 @@ mod tests {
     const CONF: &str = "# a cluster\r\ntotem {\r\n cluster_name: shop\n token: 5000\n link_mode: passive\n}\n\
         nodelist {\n node {\n ring1_addr: fd00::1\n ring0_addr: 10.0.0.1\n name: a\n }\n node {\n ring0_addr: b\n }\n}\n\
         quorum {\n device {\n model: net\n }\n}\n";
+
+    #[test]
+    fn qdevice_heuristics_are_reported() {
+        let conf = CorosyncConf::parse("quorum {\n device {\n heuristics {\n mode: on\n }\n }\n}");
+        let warnings = Vec::from_iter(conf.unwrap().ignored_option_warnings());
+        assert!(warnings.concat().contains("heuristics.mode=on"), "{warnings:?}");
+    }
 
     #[test]
     fn node_names_and_link_order_are_kept() {
