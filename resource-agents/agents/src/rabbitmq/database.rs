@@ -87,6 +87,12 @@ impl Database {
         self.read(RUNNING).filter(|_| !self.is_khepri()).map(|text| parse_members(&text))
     }
 
+    /// When Mnesia last saw a member stop or start. `None` with Khepri.
+    pub fn running_members_changed_at(&self) -> Option<SystemTime> {
+        let changed_at = fs::metadata(self.0.join(RUNNING)).and_then(|file| file.modified());
+        changed_at.ok().filter(|_| !self.is_khepri())
+    }
+
     /// Saves the member list reported by Khepri.
     ///
     /// # Errors

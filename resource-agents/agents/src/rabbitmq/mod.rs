@@ -5,9 +5,11 @@
 
 mod database;
 mod formation;
+mod lost_queues;
 mod meta;
 mod node;
 mod partition;
+mod queue_leaders;
 mod queue_replicas;
 mod server;
 mod stopped_peers;
@@ -63,6 +65,7 @@ impl Agent for RabbitMq {
                 AmqpStatus::Serving => {
                     node.maintain_membership()?;
                     partition::check(call, &node.server, &node.serving_brokers())?;
+                    node_attributes::log_and_ignore(lost_queues::repair(call, &node.server));
                     if node.has_two_brokers() {
                         return Ok(ResourceState::Degraded(TWO_BROKERS.to_owned()));
                     }
@@ -92,7 +95,11 @@ impl Agent for RabbitMq {
         let node = Node::from_call(call)?;
         node.unpublish_state();
         node_attributes::log_and_ignore(queue_replicas::stop_grow_task(call));
-        node.server.stop()?;
+        let status = node.server.amqp_status().ok();
+        if status == Some(AmqpStatus::Serving) {
+            node_attributes::log_and_ignore(queue_leaders::hand_over(call));
+        }
+        node.server.stop(status == Some(AmqpStatus::Unresponsive))?;
         node.remove_state_file()
     }
 

@@ -19,7 +19,7 @@ pub fn check(call: &AgentCall, server: &Server<'_>, serving: &[String]) -> Resul
     // The status file can lag behind, but asking the broker costs a second of CPU time.
     let mut tool = Server::cli_command("rabbitmqctl");
     tool.args(["-q", "eval", "rabbit_node_monitor:partitions()."]);
-    match run_checked(&mut tool, call.time_left()) {
+    match run_checked(&mut tool, call.time_left() / 2) {
         Ok(output) if parse_members(&output).iter().any(|it| winners.contains(&it.as_str())) => {
             Err(Failure::generic(format!(
                 "RabbitMQ is partitioned from {}, and has to restart to rejoin",

@@ -171,10 +171,9 @@ impl<'a> Server<'a> {
         Ok(if responds_to_amqp(address) { AmqpStatus::Serving } else { AmqpStatus::Unresponsive })
     }
 
-    /// Stops the server gracefully, and kills it when the timeout is near.
-    pub fn stop(&self) -> Result<(), Failure> {
+    /// Stops the server gracefully, and kills it when the timeout is near, or sooner if it `is_hung`.
+    pub fn stop(&self, is_hung: bool) -> Result<(), Failure> {
         let matcher = self.process_matcher()?;
-        let is_hung = matches!(self.amqp_status(), Ok(AmqpStatus::Unresponsive));
         let left = self.call.time_left();
         terminate(
             &erlang_vms(&matcher),
