@@ -375,7 +375,7 @@ impl World {
             }
             ClientAction::SwitchOff(node) => {
                 self.log(format!("client at {}: {action:?} is taken", self.name(host_index)));
-                self.record_power_off_ack(node);
+                self.record_power_off_ack(node, host_index);
             }
             ClientAction::Change => {
                 let applied = self.hosts[host_index]

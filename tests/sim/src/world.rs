@@ -531,6 +531,7 @@ impl World {
         }
         self.log(format!("* {} loses its power", self.hosts[host_index].name));
         self.record_outage(host_index);
+        self.record_requester_failure(host_index);
         self.terminate_daemon(host_index);
         let unsynced = self.hosts[host_index].disk.log.unsynced_steps();
         let keep = self.rng.index(unsynced + 1);

@@ -26,18 +26,31 @@ pub(super) struct PowerOffChecker {
     target_boots: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
     /// The hosts with an acknowledged power-off request, and since when.
     acked_at: BTreeMap<usize, Time>,
+    /// The host that acknowledged the latest request against each target.
+    requesters: BTreeMap<usize, usize>,
     /// Each host's latest period without the log.
     offline_periods: BTreeMap<usize, OfflinePeriod>,
 }
 
 impl World {
-    /// A power-off request for this host was acknowledged.
-    pub(crate) fn record_power_off_ack(&mut self, host_index: usize) {
+    /// A power-off request for this host was acknowledged by `requester`.
+    pub(crate) fn record_power_off_ack(&mut self, host_index: usize, requester: usize) {
         // A request applies to the current or last boot, so a newer boot has already satisfied it.
         let boot = self.hosts[host_index].boot;
         if self.expect.power_off.target_boots.get(&host_index) == Some(&(boot, true)) {
             self.expect.power_off.acked_at.insert(host_index, self.now);
+            self.expect.power_off.requesters.insert(host_index, requester);
         }
+    }
+
+    /// Ends the guarantee of a failed host's requests that are still waiting, because its fencing cancels them.
+    pub(crate) fn record_requester_failure(&mut self, requester: usize) {
+        let PowerOffChecker { acked_at, requesters, .. } = &mut self.expect.power_off;
+        acked_at.retain(|target, _| {
+            requesters.get(target) != Some(&requester)
+                || *target == requester
+                || self.hosts[*target].boot.is_none()
+        });
     }
 
     /// Records a power-off request.
