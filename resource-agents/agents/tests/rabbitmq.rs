@@ -135,6 +135,51 @@ fn node_that_is_alone_after_a_join_fails() {
     assert!(code == 1 && stderr.contains("MNESIA_BASE"), "{code} {stderr}");
 }
 
+/// A serving broker of three, of which Mnesia counts only `running` as running besides itself.
+fn serving_host(running: &str) -> Host {
+    let host = Host::new();
+    host.write_members(",rabbit@node1,rabbit@node2");
+    let text = format!("['{}'{running}].\n", host.name);
+    fs::write(host.database().join("nodes_running_at_shutdown"), text).unwrap();
+    fs::write(host.path("run/rota-rabbitmq-mq"), "serves").unwrap();
+    fs::create_dir(host.path("store/mq-rabbitmq")).unwrap();
+    for node in ["node1", "node2"] {
+        let state = format!("serves,{},rabbit@node1,rabbit@node2", host.name);
+        fs::write(host.path("store/mq-rabbitmq").join(node), state).unwrap();
+    }
+    host
+}
+
+#[test]
+fn only_a_confirmed_minority_partition_fails_the_monitor() {
+    for (running, partitions, fails) in [
+        ("", "[rabbit@node1,rabbit@node2]", true),
+        ("", "[]", false),
+        (",rabbit@node1", "[rabbit@node2]", false),
+    ] {
+        let host = serving_host(running);
+        let (_server, port) = (MockServer::spawn(&host), spawn_amqp_listener());
+        write_program(&host.path("bin/rabbitmqctl"), &format!("#!/bin/sh\necho '{partitions}'\n"));
+        let (code, stderr) = host.call("monitor", &port);
+        assert_eq!((code, stderr.contains("partitioned")), (i32::from(fails), fails), "{stderr}");
+    }
+}
+
+#[test]
+fn lost_queues_are_sought_once_after_each_change_of_the_brokers() {
+    let host = serving_host(",rabbit@node1,rabbit@node2");
+    let (_server, port) = (MockServer::spawn(&host), spawn_amqp_listener());
+    let searches = || {
+        assert_eq!(host.call("monitor", &port).0, 0);
+        let calls = fs::read_to_string(host.path("store/calls")).unwrap();
+        calls.matches("rabbit_amqqueue_process").count()
+    };
+    assert_eq!([searches(), searches()], [1, 1]);
+    let file = fs::File::open(host.database().join("nodes_running_at_shutdown")).unwrap();
+    file.set_modified(SystemTime::now() + Duration::from_secs(1)).unwrap();
+    assert_eq!([searches(), searches()], [2, 2]);
+}
+
 /// Regression: replicas were added only once, so a queue that refused because another node was down never got one.
 #[test]
 fn adding_queue_replicas_is_retried() {
