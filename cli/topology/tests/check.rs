@@ -99,6 +99,18 @@ fn a_correct_host_has_no_problems() {
 }
 
 #[test]
+fn active_active_volumes_need_a_working_etcd_client() {
+    let spec = format!("{}[volumes]\nmode = 'active-active'", example(Topology::Collapsed));
+    let is_reported = |version: &str| {
+        let path = format!("/usr/lib/python3/dist-packages/etcd3gw-{version}.egg-info");
+        let host = MockHost::installed().with_file(&path, "");
+        let problems = find_problems(Topology::Collapsed, &spec, "ctl1", &host).unwrap().unwrap();
+        problems.concat().contains("etcd3gw")
+    };
+    assert_eq!(["2.0.0", "2.1.0"].map(is_reported), [true, false]);
+}
+
+#[test]
 fn each_fault_is_reported_once() {
     let unit = |name, state| MockHost { units: [(name, state)].into(), ..MockHost::installed() };
     let file = |path, text| MockHost::installed().with_file(path, text);

@@ -1,4 +1,4 @@
-//! Checks what Neutron's agents, Swift's proxy and Horizon need from the host.
+//! Checks what Neutron's agents, Cinder's locks, Swift's proxy and Horizon need from the host.
 
 use rota_oslo_config::Config;
 
@@ -11,6 +11,7 @@ const SWIFT_CONFIG: &str = "/etc/swift/proxy-server.conf";
 
 pub(super) fn check_services(check: &mut HostCheck<'_>) {
     check_network_host(check);
+    check_lock_client(check);
     let site = check.placement.site;
     let has_proxy = site.cloud.has_swift && site.units.iter().any(|unit| unit.name == SWIFT_UNIT);
     if has_proxy && check.runs(ServiceTier::Api) && check.runs(ServiceTier::Balancer) {
@@ -22,6 +23,19 @@ pub(super) fn check_services(check: &mut HostCheck<'_>) {
     }
     if check.runs(ServiceTier::Api) {
         crate::notices::horizon_warning(site).into_iter().for_each(|problem| check.report(problem));
+    }
+}
+
+/// Debian 12's tooz passes an argument that its etcd3gw rejects.
+fn check_lock_client(check: &mut HostCheck<'_>) {
+    let is_broken = |path: &String| path.contains("/etcd3gw-2.0.");
+    if check.placement.site.cloud.is_volume_active_active
+        && (check.runs(ServiceTier::Api) || check.runs(ServiceTier::Volume))
+        && check.system.list("/usr/lib/python3/dist-packages").iter().any(is_broken)
+    {
+        check.report(
+            "Cinder cannot connect to etcd with etcd3gw 2.0. Install 2.1 or later".to_owned(),
+        );
     }
 }
 
