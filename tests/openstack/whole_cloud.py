@@ -55,7 +55,7 @@ class WholeCloud(Cloud):
         def configure(host: str) -> None:
             for path, text in files.configuration(host, self.hosts.shared / "images").items():
                 self.hosts.write(host, path, text)
-            self.hosts.run(host, f"{files.ADAPT_PACKAGES}\n{MASAKARI_FIX}")
+            self.hosts.run(host, f"{files.ADAPT_PACKAGES}\n{MASAKARI_FIX}\n{files.ETCD3GW_FIX}")
 
         in_parallel(configure, hosts + COMPUTES)
 

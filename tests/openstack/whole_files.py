@@ -160,6 +160,9 @@ rm -f /etc/apache2/sites-enabled/default-ssl.conf
 systemctl daemon-reload
 SYSTEMCTL_SKIP_SYSV=1 systemctl enable --now openvswitch-switch"""
 
+# tooz 3.1 passes api_path, which etcd3gw accepts only from 2.1 on. This changes only the lab host's copy of the file.
+ETCD3GW_FIX = "echo 'client = Etcd3Client' >>/usr/lib/python3/dist-packages/etcd3gw/client.py"
+
 
 def configuration(host: str, images: Path) -> dict[str, str]:
     """The files of a controller or compute host, by path."""

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from xml.etree import ElementTree
 
+import baseline
 import storage
 from hosts import address, in_parallel, log, wait_until
 from scenarios import BROKER
@@ -14,7 +15,10 @@ from site_files import INTERNAL, PASSWORDS
 from tenant import Tenant
 from whole_cloud import WholeCloud
 from whole_files import COMPUTES, CONTROLLERS, STORAGE
-from workload import Workload
+from workload import Workload, longest_gap
+
+#: How long the comparison observes a power cut. This outlasts two of the default AMQP heartbeat timeouts.
+COMPARISON_SECONDS = 130
 
 
 class Judge:
@@ -221,6 +225,42 @@ class Judge:
             self.cloud.switch_to_active_active()
         self.volume_power_cut()
 
+    def gaps_at_power_cut(self, host: str, manager: str) -> dict[str, float]:
+        """The longest gap between finished requests of each kind. Failed requests are only reported."""
+        log(f"power cut of {host}, with {manager}")
+        workload = Workload(self.tenant, {"token": 0.5, "volume": 1})
+        try:
+            time.sleep(17)
+            workload.await_successes(3)
+            begun = time.monotonic()
+            self.hosts.power_off(host)
+            time.sleep(COMPARISON_SECONDS)
+            workload.failover = begun, time.monotonic()
+            workload.await_successes(3)
+        finally:
+            workload.stop()
+        workload.report()
+        return {kind: longest_gap(workload.outcomes(kind)) for kind in workload.loads}
+
+    def side_by_side(self) -> None:
+        """Cuts the host with both VIPs and the database writer, first with Rota. The lab is unusable afterwards."""
+        if self.cloud.volume_mode != "active-active":
+            self.cloud.switch_to_active_active()
+        host = self.cloud.writer()
+        for vip in "vip-public", "vip-internal":
+            self.cloud.rota(f"resource move-with-constraint {vip} {host} --wait=600")
+            self.cloud.rota(f"resource clear {vip} --wait=600")
+        self.cloud.settle()
+        places = {self.cloud.writer(), self.cloud.location("vip-public"), self.cloud.location("vip-internal")}
+        self.expect(places == {host}, f"{host} has both VIPs and the database writer")
+        self.cloud.leave_out(host)
+        ours = self.gaps_at_power_cut(host, "Rota")
+        self.cloud.power_on(host)
+        baseline.replace_rota(self.cloud, host)
+        theirs = self.gaps_at_power_cut(host, "Keepalived and systemd")
+        for kind, gap in ours.items():
+            log(f"  {kind} gap: {gap:.1f} s with Rota, {theirs[kind]:.1f} s without; ratio {gap / theirs[kind]:.2f}")
+
     def swift_power_cut(self) -> None:
         self.cut_power(self.cloud.location("vip-public"))
 
@@ -278,4 +318,5 @@ SCENARIOS: dict[str, tuple[set[str], Callable[[Judge], None]]] = {
     "standby": (SERVERS, Judge.standby),
     "evacuation": (SERVERS | {"masakari", "monitors"}, Judge.evacuation),
     "active-active": ({"cinder"}, Judge.active_active),
+    "side-by-side": ({"cinder"}, Judge.side_by_side),
 }

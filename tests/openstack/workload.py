@@ -48,6 +48,11 @@ def server_outcome(begun: float, server: Any) -> Outcome:
     return Outcome(begun, monotonic(server["OS-SRV-USG:launched_at"]), "" if is_complete else "no port or volume")
 
 
+def longest_gap(outcomes: list[Outcome]) -> float:
+    done = sorted(one.ended for one in outcomes if one.ended and not one.problem)
+    return max((later - earlier for earlier, later in pairwise(done)), default=float("inf"))
+
+
 #: The port, path and interpretation of the list of each asynchronous kind of request.
 LISTS = {
     "volume": (8776, "/v3/{project}/volumes/detail", volume_outcome),
@@ -56,7 +61,8 @@ LISTS = {
 
 
 class Workload:
-    def __init__(self, tenant: Tenant) -> None:
+    def __init__(self, tenant: Tenant, intervals: dict[str, float] | None = None) -> None:
+        """`intervals` overrides the seconds between the requests of some kinds."""
         self.tenant, self.name, self.begun = tenant, uuid.uuid4().hex[:8], time.monotonic()
         #: From the fault to the end of the cluster's recovery. Only requests in progress then may fail.
         self.failover: tuple[float, float] | None = None
@@ -70,7 +76,11 @@ class Workload:
             ("swift", "object", tenant.fetch_object, 2),
         ]
         running = tenant.cloud.running | {"keystone"}
-        self.loads = {kind: Load(send, interval) for service, kind, send, interval in requests if service in running}
+        self.loads = {
+            kind: Load(send, (intervals or {}).get(kind, interval))
+            for service, kind, send, interval in requests
+            if service in running
+        }
 
     def outcomes(self, kind: str) -> list[Outcome]:
         results = list(self.loads[kind].results)
@@ -127,13 +137,12 @@ class Workload:
         violations = 0
         for kind in self.loads:
             outcomes = self.outcomes(kind)
-            done = sorted(one.ended for one in outcomes if one.ended and not one.problem)
-            gap = max((later - earlier for earlier, later in pairwise(done)), default=float("inf"))
+            done = [one for one in outcomes if not one.problem]
             failed = [one for one in outcomes if one.problem]
             outside = sum(not self.may_fail(one) for one in failed)
             violations += outside + (not done)
             counts = f"{len(done)} done, {len(failed) - outside} failed in the failover, {outside} outside it"
-            log(f"  {kind}: {counts}; longest gap {gap:.1f} s")
+            log(f"  {kind}: {counts}; longest gap {longest_gap(outcomes):.1f} s")
             for problem, count in Counter(one.problem for one in failed).items():
                 times = [one.begun - origin for one in failed if one.problem == problem]
                 log(f"    {count} requested at {min(times):+.0f} to {max(times):+.0f} s: {problem}")

@@ -374,9 +374,8 @@ impl World {
                     .any(|it| it.node.state().incoming_migrations(&host.name).contains(resource))
             };
             let is_known = |one: &&Text| !services.unannounced.contains(*one) || is_told(one);
-            let is_managed = |one: &&Text| {
-                !host.daemon.iter().any(|it| is_unmanaged(&it.node.state().cib, one))
-            };
+            let is_managed =
+                |one: &&Text| !host.daemon.iter().any(|it| is_unmanaged(&it.node.state().cib, one));
             let active = services.active.iter().filter(can_stop).filter(is_known);
             let mut active = active.filter(is_managed);
             let found = match self.setup.no_quorum {
