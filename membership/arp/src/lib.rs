@@ -8,6 +8,6 @@ mod link;
 mod segment;
 
 pub use crate::compat::root_aliases::*;
-pub use address_claims::{announce, find_address_conflict};
+pub use address_claims::{AddressClaimer, announce, find_address_conflict};
 pub use link::Link;
 pub use segment::NetworkSegment;

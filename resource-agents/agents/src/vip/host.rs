@@ -1,9 +1,10 @@
 //! Adds, announces and removes addresses on the local host.
 
+use std::cell::RefCell;
 use std::io;
 use std::net::IpAddr;
 
-use rota_arp::Link;
+use rota_arp::{AddressClaimer, Link};
 
 use super::netlink::{self, AssignedAddress, NewAddress, Route};
 use super::settings::Settings;
@@ -19,6 +20,7 @@ const LABEL_LENGTH_MAX: usize = 15;
 pub struct Host {
     /// The host's network interfaces.
     pub links: Vec<Link>,
+    claimer: RefCell<AddressClaimer>,
 }
 
 impl Host {
@@ -27,7 +29,7 @@ impl Host {
         let links = Link::all();
         let links = links
             .map_err(|e| Failure::generic(format!("could not list the network interfaces: {e}")))?;
-        Ok(Self { links })
+        Ok(Self { links, claimer: RefCell::default() })
     }
 
     /// Which of these addresses are on any interface. A loopback interface counts only if it is `nic`. If `nic`
@@ -168,7 +170,7 @@ impl Host {
             if to_probe.is_empty() {
                 continue;
             }
-            let holder = rota_arp::find_address_conflict(link, &to_probe, &own);
+            let holder = self.claimer.borrow_mut().find_conflict(link, &to_probe, &own);
             let holder = holder.map_err(|e| Failure::generic(format!("{}: {e}", link.name)))?;
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
@@ -188,7 +190,7 @@ impl Host {
             let here = assigned.iter().filter(|assigned| assigned.link_index == link.index);
             let ips: Vec<IpAddr> = here.map(|assigned| assigned.ip).collect();
             if !ips.is_empty() {
-                let done = rota_arp::announce(link, &ips);
+                let done = self.claimer.borrow_mut().announce(link, &ips);
                 done.unwrap_or_else(|error| {
                     eprintln!("could not announce the virtual IP on {}: {error}", link.name)
                 });
