@@ -3,6 +3,7 @@
 #![allow(missing_docs, reason = "criterion's macros")]
 
 mod big;
+mod live;
 
 use std::hint::black_box;
 
@@ -26,6 +27,22 @@ fn bench_scheduling(criterion: &mut Criterion) {
     }
 }
 
+fn bench_live_shapes(criterion: &mut Criterion) {
+    for shape in live::SHAPES {
+        let mut group = criterion.benchmark_group(format!("live {shape:?}"));
+        group.sample_size(10);
+        for (size, is_running) in [(200, false), (1000, false), (200, true), (1000, true)] {
+            let xml = live::cib_xml(shape, size, is_running);
+            #[expect(clippy::expect_used, reason = "the document is part of this program")]
+            let cib = rota_cib::xml::read(xml.as_bytes()).expect("the generated CIB is valid");
+            let options = live::options(&cib);
+            let id = BenchmarkId::new(if is_running { "running" } else { "start" }, size);
+            group.bench_function(id, |b| b.iter(|| plan(black_box(&cib), NOW, &options)));
+        }
+        group.finish();
+    }
+}
+
 fn bench_parsing(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("read Failed");
     group.sample_size(10);
@@ -37,5 +54,5 @@ fn bench_parsing(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, bench_scheduling, bench_parsing);
+criterion_group!(benches, bench_scheduling, bench_live_shapes, bench_parsing);
 criterion_main!(benches);
