@@ -154,9 +154,10 @@ pub fn check(cib: &Cib, graph: &Graph, fencing_enabled: bool) -> Vec<Finding> {
     if !findings.is_empty() {
         return findings;
     }
-    check_target_nodes(cib, graph, &mut findings);
-    check_multiple_active(cib, graph, fencing_enabled, &mut findings);
-    promoted_max::check_promotions(cib, graph, fencing_enabled, &mut findings);
+    let nodes = NodeIndex::new(cib);
+    check_target_nodes(&nodes, graph, &mut findings);
+    check_multiple_active(cib, &nodes, graph, fencing_enabled, &mut findings);
+    promoted_max::check_promotions(cib, &nodes, graph, fencing_enabled, &mut findings);
     constraints::check_orders(cib, graph, &mut findings);
     constraints::check_colocations(cib, graph, &mut findings);
     findings
@@ -195,17 +196,47 @@ fn check_structure(graph: &Graph) -> Vec<Finding> {
         .collect()
 }
 
-/// Whether a full member is online; `None` for other nodes.
-fn is_member_online(cib: &Cib, node: &str) -> Option<bool> {
-    let state = cib.status.nodes.iter().find(|s| s.uname == node)?;
-    let remote = state.other.iter().any(|(name, value)| name == "remote_node" && value == "true");
-    if remote
-        || !cib
-            .config
-            .nodes
-            .iter()
-            .any(|n| n.uname == node && n.kind != Some(rota_cib::node::NodeKind::Remote))
-    {
+/// The node states that the checks look up by name.
+struct NodeIndex<'c> {
+    /// Whether each full member is online.
+    members: BTreeMap<&'c str, bool>,
+    /// The nodes that a permanent or transient attribute puts in standby.
+    standby: BTreeSet<&'c str>,
+}
+
+impl<'c> NodeIndex<'c> {
+    fn new(cib: &'c Cib) -> Self {
+        let mut states = BTreeMap::new();
+        let (mut members, mut standby) = (BTreeMap::new(), BTreeSet::new());
+        for state in &cib.status.nodes {
+            let first = *states.entry(state.uname.as_str()).or_insert(state);
+            if sets_standby(&first.attributes) {
+                standby.insert(state.uname.as_str());
+            }
+        }
+        for node in &cib.config.nodes {
+            let name = node.uname.as_str();
+            if node.kind != Some(rota_cib::node::NodeKind::Remote)
+                && let Some(is_online) = states.get(name).and_then(|state| is_online(state))
+            {
+                members.insert(name, is_online);
+            }
+            if sets_standby(&node.attributes) && states.contains_key(name) {
+                standby.insert(name);
+            }
+        }
+        Self { members, standby }
+    }
+
+    /// Whether a full member is online; `None` for other nodes.
+    fn is_member_online(&self, node: &str) -> Option<bool> {
+        self.members.get(node).copied()
+    }
+}
+
+/// Whether a node is online; `None` for a remote node, or if its membership is not recorded.
+fn is_online(state: &NodeState) -> Option<bool> {
+    if state.other.iter().any(|(name, value)| name == "remote_node" && value == "true") {
         return None;
     }
     let ccm = state.in_ccm.as_deref()?;
@@ -227,19 +258,12 @@ fn is_member_online(cib: &Cib, node: &str) -> Option<bool> {
     Some(member && is_set(state.crmd.as_deref().unwrap_or("offline"), "online"))
 }
 
-/// Whether a permanent or transient attribute puts the node in standby.
-fn is_standby(cib: &Cib, node: &str) -> bool {
-    let is_set = |set: &rota_cib::nvset::NvSet| {
-        set.get("standby")
-            .is_some_and(|v| matches!(v.to_lowercase().as_str(), "true" | "on" | "1" | "yes" | "y"))
-    };
-    let state = cib.status.nodes.iter().find(|s| s.uname == node);
-    state.is_some_and(|s| s.attributes.iter().any(is_set))
-        || (state.is_some()
-            && cib.config.nodes.iter().any(|n| n.uname == node && n.attributes.iter().any(is_set)))
+fn sets_standby(attributes: &[rota_cib::nvset::NvSet]) -> bool {
+    let mut values = attributes.iter().filter_map(|set| set.get("standby"));
+    values.any(|v| matches!(v.to_lowercase().as_str(), "true" | "on" | "1" | "yes" | "y"))
 }
 
-fn check_target_nodes(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
+fn check_target_nodes(nodes: &NodeIndex<'_>, graph: &Graph, findings: &mut Vec<Finding>) {
     let fenced: Vec<&str> = graph
         .actions
         .iter()
@@ -252,10 +276,10 @@ fn check_target_nodes(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
         .collect();
     for action in &graph.actions {
         let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
-        if is_member_online(cib, node.as_str()) == Some(false) {
+        if nodes.is_member_online(node.as_str()) == Some(false) {
             findings.push(Finding::NotOnline { action: action.id, node: node.0.clone() });
         }
-        if op.kind() == OpKind::Start && is_standby(cib, node.as_str()) {
+        if op.kind() == OpKind::Start && nodes.standby.contains(node.as_str()) {
             findings.push(Finding::StartOnStandby { action: action.id, node: node.0.clone() });
         }
         if op.kind() == OpKind::Start && fenced.contains(&node.as_str()) {
@@ -306,6 +330,7 @@ fn uncloned_services(cib: &Cib) -> BTreeSet<&str> {
 
 fn check_multiple_active(
     cib: &Cib,
+    nodes: &NodeIndex<'_>,
     graph: &Graph,
     fencing_enabled: bool,
     findings: &mut Vec<Finding>,
@@ -327,7 +352,7 @@ fn check_multiple_active(
         let Some(active_nodes) = active_on.get(op.resource.as_str()) else { continue };
         let mut before: Option<Vec<bool>> = None;
         for state in active_nodes {
-            if state.uname == node.0 || is_member_online(cib, &state.uname).is_none() {
+            if state.uname == node.0 || nodes.is_member_online(&state.uname).is_none() {
                 continue;
             }
             let before = before.get_or_insert_with(|| ancestors(graph, action.id));
@@ -347,7 +372,7 @@ fn check_multiple_active(
             });
             // An offline node is assumed to run nothing, unless the resource requires fencing.
             let is_disregarded = || {
-                is_member_online(cib, &state.uname) == Some(false)
+                nodes.is_member_online(&state.uname) == Some(false)
                     && (!fencing_enabled || meta::may_skip_fencing(&cib.config, &op.resource))
             };
             if !safe && state.expected.as_deref() != Some("down") && !is_disregarded() {

@@ -7,7 +7,7 @@ use rota_ids::{OpKind, strip_instance_suffix};
 use rota_transition::{FenceAction, Graph, Task};
 
 use super::meta::possible_values;
-use super::{Finding, ancestors, is_member_online, probe_expects_stopped};
+use super::{Finding, NodeIndex, ancestors, probe_expects_stopped};
 
 /// Whether the records of one instance on one node say that it is promoted there.
 fn is_promoted(operations: &[OperationRecord]) -> bool {
@@ -34,6 +34,7 @@ fn promotion_limit(cib: &Cib, id: &str) -> Option<usize> {
 /// Reports promotions that would exceed `promoted-max`, because no demote, stop, probe or fencing precedes them.
 pub(super) fn check_promotions(
     cib: &Cib,
+    nodes: &NodeIndex<'_>,
     graph: &Graph,
     fencing_enabled: bool,
     findings: &mut Vec<Finding>,
@@ -67,7 +68,7 @@ pub(super) fn check_promotions(
                 .history
                 .iter()
                 .filter(|history| strip_instance_suffix(&history.id) == resource);
-            let is_online = is_member_online(cib, &state.uname);
+            let is_online = nodes.is_member_online(&state.uname);
             let has_left = state.expected.as_deref() == Some("down")
                 || is_online.is_none()
                 || (!fencing_enabled && is_online == Some(false));
