@@ -2,7 +2,7 @@
 
 use rota_cib::Text;
 use rota_cib::status::{NodeState, ResourceHistory};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx, WorkingSet};
 use crate::unpack::resources::{self, CloneFlags, NewResource};
@@ -12,8 +12,32 @@ use crate::unpack::resources::{self, CloneFlags, NewResource};
 pub(super) struct InstanceSearchCache {
     /// For each clone, the number of leading instances that have a node. It never decreases.
     first_free_instance: FxHashMap<ResourceIdx, usize>,
-    /// The (clone, node) pairs for which a history has already been matched.
-    visited: FxHashSet<(ResourceIdx, NodeIdx)>,
+    /// For each clone and node, the resources that histories have been matched to.
+    matched: FxHashMap<(ResourceIdx, NodeIdx), Vec<ResourceIdx>>,
+}
+
+impl InstanceSearchCache {
+    /// The instances of a clone that are active or have a pending operation on a node, in order.
+    fn instances_on(
+        &self,
+        world: &WorkingSet<'_>,
+        clone: ResourceIdx,
+        nid: NodeIdx,
+    ) -> Vec<ResourceIdx> {
+        let (children, running) = (&world.rscs[clone].children, &world.nodes[nid].running);
+        let instance_of = |&rid: &ResourceIdx| {
+            std::iter::successors(Some(rid), |&it| world.rscs[it].parent)
+                .find(|&it| world.rscs[it].parent == Some(clone))
+        };
+        // Both lists cover the active instances, and either can be long.
+        let shorter = if children.len() < running.len() { children } else { running };
+        let matched = self.matched.get(&(clone, nid)).into_iter().flatten();
+        let mut found: Vec<_> = matched.chain(shorter).filter_map(instance_of).collect();
+        found.sort_unstable();
+        found.dedup();
+        found.retain(|&instance| occupied_nodes(world, instance).any(|it| it == nid));
+        found
+    }
 }
 
 /// Finds the instance that a history belongs to, or creates an orphan.
@@ -39,7 +63,9 @@ pub(super) fn resource_for_history(
     if let Some(&clone) = world.clone_by_child_id.get(&base) {
         let unique = world.rscs[clone].unique;
         if !unique {
-            return pick_anonymous_instance(world, cache, clone, &base, nid);
+            let rid = pick_anonymous_instance(world, cache, clone, &base, nid);
+            cache.matched.entry((clone, nid)).or_default().push(rid);
+            return rid;
         }
     }
     // Anything else is an orphan, including a unique clone's history with a removed instance number or from when the
@@ -72,16 +98,13 @@ fn pick_anonymous_instance(
         return child;
     }
     let (children, mut is_duplicate) = (&world.rscs[clone].children, false);
-    if !cache.visited.insert((clone, nid)) || world.rscs[clone].running_on.contains(&nid) {
-        let here =
-            children.iter().filter(|&&child| occupied_nodes(world, child).any(|it| it == nid));
-        for member in here.filter_map(|&child| find_member(world, child, base)) {
-            // If the member already runs there under another name, this history is a second instance.
-            if !world.rscs[member].running_on.contains(&nid) {
-                return member;
-            }
-            is_duplicate = true;
+    let here = cache.instances_on(world, clone, nid);
+    for member in here.into_iter().filter_map(|child| find_member(world, child, base)) {
+        // If the member already runs there under another name, this history is a second instance.
+        if !world.rscs[member].running_on.contains(&nid) {
+            return member;
         }
+        is_duplicate = true;
     }
     let is_free = |child: &&ResourceIdx| occupied_nodes(world, **child).next().is_none();
     let placed = cache.first_free_instance.entry(clone).or_default();
@@ -124,35 +147,8 @@ pub(super) fn add_orphan_instance(
     number: usize,
 ) -> ResourceIdx {
     let Some(&model) = world.rscs[clone].children.first() else { return clone };
-    let template = world.rscs[model].clone();
-    let instance = CloneFlags {
-        instance_number: Some(number),
-        unique: template.unique,
-        notify: template.notify,
-        promotable: template.promotable,
-    };
-    let new = NewResource {
-        id: &template.conf_id,
-        kind: template.kind.clone(),
-        primitive_index: template.primitive_index,
-        parent: Some(clone),
-        meta: template.meta.clone(),
-    };
-    let child = resources::add_resource(world, new, instance);
-    for member in template.children {
-        let m = world.rscs[member].clone();
-        let new = NewResource {
-            id: &m.conf_id,
-            kind: m.kind.clone(),
-            primitive_index: m.primitive_index,
-            parent: Some(child),
-            meta: m.meta.clone(),
-        };
-        let added = resources::add_resource(world, new, instance);
-        world.rscs[child].children.push(added);
-    }
+    let child = resources::copy_instance(world, model, clone, number);
     resources::mark_orphan(world, child);
-    world.rscs[clone].children.push(child);
     child
 }
 

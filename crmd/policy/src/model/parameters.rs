@@ -213,6 +213,7 @@ impl<'a> WorkingSet<'a> {
             let timeout = self.timeout_ms(call.rid, call.name, call.interval_ms);
             pairs.push(("CRM_meta_timeout".into(), timeout.to_string().into()));
         }
-        parameters_digest(&pairs)
+        let mut cache = self.digest_cache.borrow_mut();
+        cache.entry(pairs).or_insert_with_key(|pairs| parameters_digest(pairs)).clone()
     }
 }

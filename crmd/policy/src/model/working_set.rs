@@ -10,7 +10,7 @@ use super::{
     PrimitiveConf, Properties, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores, Table,
 };
 use crate::definitions::{ActiveDefinition, Validations};
-use crate::nvset_resolver::NvSetResolver;
+use crate::nvset_resolver::{NvPairs, NvSetResolver};
 
 /// The unpacked CIB. It is read-only once the history has been processed.
 pub(crate) struct WorkingSet<'a> {
@@ -68,6 +68,8 @@ pub(crate) struct WorkingSet<'a> {
     pub cleanups: Vec<HistoryCleanup>,
     /// For each resource, the recorded lists of the parameters that force a restart and of the secret parameters.
     pub digest_param_names: FxHashMap<ResourceIdx, (Option<Text>, Option<Text>)>,
+    /// Cached digests by parameters. Clone instances, and resources without parameters, share them.
+    pub digest_cache: std::cell::RefCell<FxHashMap<NvPairs, Text>>,
     /// Records of expired monitor failures. These monitors are rescheduled.
     pub expired_monitors: rustc_hash::FxHashSet<(ResourceIdx, NodeIdx, Text)>,
     /// Unexpired promotion failures by primitive id and node, since instance numbers can change.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_cib::options::MAINTENANCE;
 use rota_cib::resource::Resource;
 use rota_cib::validate::unsupported::is_remote;
 use rota_cib::zone::Zone;
@@ -47,14 +48,9 @@ pub(crate) fn native_connection<'a>(
         let role = get(&own, "target-role");
         let is_disabled =
             role.is_some_and(|role| role.eq_ignore_ascii_case(Role::Stopped.as_str()));
-        let meta = resources::parse_meta(
-            builder.with_defaults(own, agent),
-            &world.props,
-            false,
-            true,
-            false,
-        );
-        let is_managed = meta.managed && !meta.maintenance;
+        let pairs = builder.with_defaults(own, agent);
+        let is_managed =
+            resources::is_managed(&pairs, &world.props) && !MAINTENANCE.get_or_default(&pairs);
         NativeRemoteConnection { node, gateway: None, is_disabled, is_managed }
     })
 }

@@ -46,6 +46,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
         warnings: Vec::new(),
         cleanups: Vec::new(),
         digest_param_names: FxHashMap::default(),
+        digest_cache: Default::default(),
         expired_monitors: rustc_hash::FxHashSet::default(),
         failed_promotions: rustc_hash::FxHashSet::default(),
         histories: Vec::new(),

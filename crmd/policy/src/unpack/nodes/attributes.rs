@@ -57,6 +57,7 @@ pub(crate) fn unpack_attributes<'a>(
 
 /// Adds the built-in attributes that every node has, such as `#uname` and `#kind`.
 fn add_built_in_attributes(node: &mut Node, cib: &Cib) {
+    node.attributes.reserve(6);
     node.attributes.insert("#uname".into(), node.name.clone());
     node.attributes.insert("#id".into(), node.id.clone());
     node.attributes.insert(

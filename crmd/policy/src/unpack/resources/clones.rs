@@ -7,7 +7,7 @@ use rota_cib::resource::{AgentClass, CloneChild, Primitive};
 use rota_cib::{Score, Text, options};
 
 use super::{CloneFlags, InheritedAttributes, ResourceBuilder};
-use super::{NewResource, add_resource, mark_orphan, parse_meta};
+use super::{NewResource, add_resource, copy_instance, mark_orphan, parse_meta};
 use crate::model::{CloneConf, Node, NodeType, ResourceIdx, ResourceKind};
 use crate::nvset_resolver::NvPairs;
 
@@ -56,19 +56,20 @@ impl<'a> ResourceBuilder<'_, 'a> {
         for name in names {
             self.world.clone_by_child_id.insert(name, rid);
         }
-        // With `clone-max=0`, keep one orphan instance to represent anything still running.
-        for n in 0..max.max(1) {
-            let instance = CloneFlags { instance_number: Some(n), unique, notify, promotable };
-            let child = match &c.child {
-                CloneChild::Primitive(p) => {
-                    self.add_primitive(p, prims[0], Some(rid), &inherited, instance)
-                }
-                CloneChild::Group(g) => self.add_group(g, &prims, Some(rid), &inherited, instance),
-            };
-            if max == 0 {
-                mark_orphan(self.world, child);
+        let flags = CloneFlags { instance_number: Some(0), ..clone_flags };
+        let first = match &c.child {
+            CloneChild::Primitive(p) => {
+                self.add_primitive(p, prims[0], Some(rid), &inherited, flags)
             }
-            self.world.rscs[rid].children.push(child);
+            CloneChild::Group(g) => self.add_group(g, &prims, Some(rid), &inherited, flags),
+        };
+        self.world.rscs[rid].children.push(first);
+        // With `clone-max=0`, keep one orphan instance to represent anything still running.
+        if max == 0 {
+            mark_orphan(self.world, first);
+        }
+        for number in 1..max {
+            copy_instance(self.world, first, rid, number);
         }
         rid
     }

@@ -33,11 +33,7 @@ pub(crate) fn parse_meta(
     MetaAttributes {
         priority: options::PRIORITY.get_or_default(source).value(),
         target_role: options::TARGET_ROLE.get(source).filter(|r| *r != Role::Started),
-        // An invalid value means unmanaged: a typo must not start or stop anything.
-        managed: match options::IS_MANAGED.raw_value(source) {
-            Some(_) => options::IS_MANAGED.get(source) == Some(true),
-            None => opts.managed_default,
-        },
+        managed: is_managed(source, opts),
         maintenance: options::MAINTENANCE.get_or_default(source),
         // Clamp stickiness at zero: a negative value would move the resource in every transition.
         stickiness: options::RESOURCE_STICKINESS
@@ -59,6 +55,14 @@ pub(crate) fn parse_meta(
         allow_unhealthy: options::ALLOW_UNHEALTHY_NODES.get_or_default(source),
         remove_after_stop: opts.remove_after_stop,
         pairs,
+    }
+}
+
+/// Parses `is-managed`. An invalid value means unmanaged: a typo must not start or stop anything.
+pub(crate) fn is_managed(pairs: &NvPairs, opts: &Properties) -> bool {
+    match options::IS_MANAGED.raw_value(pairs) {
+        Some(_) => options::IS_MANAGED.get(pairs) == Some(true),
+        None => opts.managed_default,
     }
 }
 

@@ -8,5 +8,5 @@ mod table;
 
 pub(crate) use self::builder::{InheritedAttributes, ResourceBuilder};
 pub(crate) use self::clones::INSTANCES_MAX;
-pub(crate) use self::meta::{parse_discovery, parse_meta};
-pub(crate) use self::table::{CloneFlags, NewResource, add_resource, mark_orphan};
+pub(crate) use self::meta::{is_managed, parse_discovery, parse_meta};
+pub(crate) use self::table::{CloneFlags, NewResource, add_resource, copy_instance, mark_orphan};

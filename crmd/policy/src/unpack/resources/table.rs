@@ -105,6 +105,31 @@ pub(crate) fn add_resource(
     rid
 }
 
+/// Adds another instance with the configuration of the clone instance `model`, and appends it to `parent`.
+pub(crate) fn copy_instance(
+    world: &mut WorkingSet<'_>,
+    model: ResourceIdx,
+    parent: ResourceIdx,
+    number: usize,
+) -> ResourceIdx {
+    let rsc = &world.rscs[model];
+    let Rsc { unique, notify, promotable, primitive_index, .. } = *rsc;
+    let new = NewResource {
+        id: &rsc.conf_id.clone(),
+        kind: rsc.kind.clone(),
+        primitive_index,
+        parent: Some(parent),
+        meta: Arc::clone(&rsc.meta),
+    };
+    let flags = CloneFlags { instance_number: Some(number), unique, notify, promotable };
+    let copy = add_resource(world, new, flags);
+    world.rscs[parent].children.push(copy);
+    for member in world.rscs[model].children.clone() {
+        copy_instance(world, member, copy, number);
+    }
+    copy
+}
+
 /// The shared initial scores for a new resource. They are rebuilt if nodes were added while reading resources.
 fn initial_scores(world: &mut WorkingSet<'_>) -> Scores {
     if world.initial_scores.ids().next_back() != world.nodes.ids().next_back() {
