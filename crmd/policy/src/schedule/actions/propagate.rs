@@ -116,7 +116,7 @@ impl Actions {
     pub fn update_from_members(&mut self, aid: ActionIdx) {
         let act = &self.acts[aid];
         let optional = act.optional && act.members.iter().all(|&m| self.acts[m].optional);
-        let runnable_members = act.members.iter().filter(|&&m| self.acts[m].runnable).count();
+        let mut runnable_members = act.members.iter().filter(|&&m| self.acts[m].runnable);
         let runnable = act.runnable
             && match act.member_rule {
                 MemberRule::NotCollective => true,
@@ -127,7 +127,7 @@ impl Actions {
                         && !member.never_runnable
                         && member.node.is_some()
                 }),
-                MemberRule::AtLeast(n) => runnable_members >= n.max(1),
+                MemberRule::AtLeast(n) => runnable_members.nth(n.saturating_sub(1)).is_some(),
             };
         if act.member_rule == MemberRule::All {
             for done in act.mirrored_by.clone() {

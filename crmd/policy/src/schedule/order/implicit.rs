@@ -14,6 +14,8 @@ pub(super) fn order_by_utilization(world: &Assignment<'_>, acts: &mut Actions) {
     if world.props.placement == crate::model::PlacementStrategy::Default {
         return;
     }
+    let mut pseudos = world.nodes.map(|_| None);
+    let mut without_pseudo: Vec<NodeIdx> = world.nodes.ids().collect();
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         // A replica's container inherits the utilization of the bundled resource.
@@ -25,16 +27,15 @@ pub(super) fn order_by_utilization(world: &Assignment<'_>, acts: &mut Actions) {
         {
             continue;
         }
-        let mut pseudos = Vec::new();
         // Include nodes where the resource is active but not allowed.
-        for (nid, cand) in world.placement[rid].scores.enumerate() {
-            if !cand.is_candidate && !rsc.running_on.contains(&nid) {
-                continue;
-            }
+        let is_relevant = |nid: NodeIdx| {
+            world.placement[rid].scores[nid].is_candidate || rsc.running_on.contains(&nid)
+        };
+        for nid in without_pseudo.extract_if(.., |nid| is_relevant(*nid)) {
             let key = format_smolstr!("load_stopped_{}", world.nodes[nid].name);
             let pseudo = acts.pseudo_action(key, None);
             acts.acts[pseudo].optional = false;
-            pseudos.push((nid, pseudo));
+            pseudos[nid] = Some(pseudo);
         }
         for (verb, before) in
             [(ActionKind::Stop, true), (ActionKind::Start, false), (ActionKind::MigrateTo, false)]
@@ -46,7 +47,7 @@ pub(super) fn order_by_utilization(world: &Assignment<'_>, acts: &mut Actions) {
                     }
                     _ => acts.acts[aid].node,
                 };
-                for &(_, pseudo) in pseudos.iter().filter(|(n, _)| Some(*n) == node) {
+                if let Some(pseudo) = node.filter(|&n| is_relevant(n)).and_then(|n| pseudos[n]) {
                     if before {
                         acts.order(aid, pseudo, edge::ORDER);
                     } else {

@@ -119,10 +119,20 @@ pub(super) fn order_interleaved(
     then: ActionKind,
     unpaired: &FxHashSet<ResourceIdx>,
 ) {
-    let firsts: Vec<ResourceIdx> =
-        instances(world, order.first).into_iter().filter(|f| !unpaired.contains(f)).collect();
     let kind = order_flags(order);
     let starting = is_start_or_promote(first);
+    // An instance stops even if the stop of its dependent is blocked, as in `crm_simulate`.
+    let is_blocked =
+        |f: ResourceIdx| !starting && world.leaves(f).iter().any(|&l| world.rscs[l].is_blocked());
+    let mut partners = world.nodes.map(|_| None);
+    for instance in instances(world, order.first) {
+        if let Some(node) = action_node(world, instance, first)
+            && !unpaired.contains(&instance)
+            && !is_blocked(instance)
+        {
+            partners[node].get_or_insert(instance);
+        }
+    }
     // Order the two clones' pseudo-actions, without making one require or block the other.
     for a in completion_actions(world, acts, order.first, first) {
         for b in acts.find_all(order.then, then) {
@@ -133,14 +143,8 @@ pub(super) fn order_interleaved(
         let Some(node) = action_node(world, instance, then) else { continue };
         let stays = stays_active(world, kind, instance, node);
         let must_wait = kind.has(edge::BLOCKS_THEN) && starting && !stays;
-        // An instance stops even if the stop of its dependent is blocked, as in `crm_simulate`.
-        let is_blocked = |f: ResourceIdx| {
-            !starting && world.leaves(f).iter().any(|&l| world.rscs[l].is_blocked())
-        };
-        let is_here = |f: ResourceIdx| action_node(world, f, first) == Some(node);
-        let partner = firsts.iter().copied().find(|&f| is_here(f) && !is_blocked(f));
         let then_acts = acts.find_all(instance, then);
-        let Some(partner) = partner else {
+        let Some(partner) = partners[node] else {
             if must_wait {
                 let missing = first.completion().unwrap_or(first);
                 block_dependents(world, acts, order.first, missing, &then_acts);
