@@ -7,7 +7,7 @@ use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
-use crate::assign::Assignment;
+use crate::assign::{Assignment, ScoreScope};
 use crate::definitions::Definitions;
 use crate::graph::{emit, recovery, summary};
 use crate::input::{SchedulerInput, unpack_live_state};
@@ -98,7 +98,16 @@ pub(crate) fn plan_from_state(
     options: &Options,
 ) -> (Plan, ConfiguredLimits) {
     let facts = SchedulerInput::with_constraints(state, options);
-    let (world, scores) = assign::assign_all(&facts);
+    plan_from_input(&facts, previous_config, options, ScoreScope::Shortlist)
+}
+
+fn plan_from_input<'a>(
+    facts: &'a SchedulerInput<'a>,
+    previous_config: Option<&rota_cib::Config>,
+    options: &Options,
+    scope: ScoreScope,
+) -> (Plan, ConfiguredLimits) {
+    let (world, scores) = assign::assign_all(facts, scope);
     let limits = ConfiguredLimits::from_assignment(&world);
     let (world, acts) = schedule::schedule_actions(world);
     let mut plan = Plan {
@@ -115,6 +124,9 @@ pub(crate) fn plan_from_state(
         let causes = crate::explain::CauseTracer { world: &world, acts: &acts, previous_config };
         plan.explained = causes.explain_graph(&plan.graph);
         plan.stuck = causes.stuck_resources();
+        if world.lacks_scores.get() {
+            return plan_from_input(facts, previous_config, options, ScoreScope::AllNodes);
+        }
         for (note, explained) in plan.explained.iter().enumerate() {
             if let Some(action) = plan.graph.actions.get_mut(explained.action as usize) {
                 action.note = u32::try_from(note).ok();

@@ -29,35 +29,68 @@ fn node_state_xml(seed: u32, n: u32) -> String {
     format!(
         "<node_state id='{n}' uname='n{n}' in_ccm='true' crmd='online' join='member' expected='member'>\
          <transient_attributes id='{n}'><instance_attributes id='s{n}'><nvpair id='m{n}' name='{mode}' value='true'/>\
-         </instance_attributes></transient_attributes><lrm id='{n}'><lrm_resources>{}{}</lrm_resources></lrm></node_state>",
-        history("a"),
-        history("b")
+         </instance_attributes></transient_attributes><lrm id='{n}'><lrm_resources>{}</lrm_resources></lrm></node_state>",
+        ["a", "b", "a-next", "b-next"].map(history).concat()
     )
+}
+
+fn utilization_xml(id: &str, cpu: &str) -> String {
+    format!("<utilization id='u{id}'><nvpair id='cpu{id}' name='cpu' value='{cpu}'/></utilization>")
 }
 
 fn clone_xml(seed: u32, id: &str) -> String {
     let max = pick(seed, (id, 101), &["17", "18", "24", "30"]);
     let stickiness = pick(seed, (id, 102), &["0", "1", "100", "-5", "INFINITY"]);
     let on_fail = pick(seed, (id, 103), &["restart", "block"]);
+    let interleave = pick(seed, (id, 104), &["true", "false"]);
+    let primitive = |id: &str| {
+        format!(
+            "<primitive id='{id}' class='lsb' type='x'>{}<operations>\
+             <op id='{id}3' name='start' interval='0' on-fail='{on_fail}'/></operations></primitive>",
+            utilization_xml(id, "1")
+        )
+    };
+    let child = match pick(seed, (id, 105), &["primitive", "primitive", "group"]) {
+        "group" => format!(
+            "<group id='{id}g'>{}{}</group>",
+            primitive(id),
+            primitive(&format!("{id}-next"))
+        ),
+        _ => primitive(id),
+    };
     format!(
         "<clone id='{id}s'><meta_attributes id='{id}m'><nvpair id='{id}1' name='clone-max' value='{max}'/>\
-         <nvpair id='{id}2' name='resource-stickiness' value='{stickiness}'/></meta_attributes>\
-         <primitive id='{id}' class='lsb' type='x'><operations>\
-         <op id='{id}3' name='start' interval='0' on-fail='{on_fail}'/></operations></primitive></clone>"
+         <nvpair id='{id}2' name='resource-stickiness' value='{stickiness}'/>\
+         <nvpair id='{id}4' name='interleave' value='{interleave}'/></meta_attributes>{child}</clone>"
     )
 }
 
 fn cluster(seed: u32) -> Cib {
     let each = |part: &dyn Fn(u32) -> String| (1..=NODES).map(part).collect::<String>();
-    let nodes = each(&|n| format!("<node id='{n}' uname='n{n}'/>"));
+    let nodes = each(&|n| {
+        let capacity = utilization_xml(&n.to_string(), pick(seed, ("cpu", n), &["0", "1", "4"]));
+        format!("<node id='{n}' uname='n{n}'>{capacity}</node>")
+    });
+    let strategy =
+        pick(seed, ("strategy", 0), &["default", "default", "default", "utilization", "minimal"]);
+    let colocation = match pick(
+        seed,
+        ("colocation", 0),
+        &["", "", "rsc='as' with-rsc='bs'", "rsc='bs' with-rsc='as'"],
+    ) {
+        "" => String::new(),
+        pair => format!("<rsc_colocation id='with' {pair} score='INFINITY'/>"),
+    };
     let locations = each(&|n| {
         let score = pick(seed, ("score", n), &["0", "0", "10", "10", "500", "-1", "-INFINITY"]);
         format!("<rsc_location id='l{n}' rsc='as' node='n{n}' score='{score}'/>")
     });
     let xml = format!(
         "<cib validate-with='pacemaker-3.7' have-quorum='1' dc-uuid='1'><configuration><crm_config>\
-         <cluster_property_set id='o'><nvpair id='o1' name='stonith-enabled' value='false'/></cluster_property_set>\
-         </crm_config><nodes>{nodes}</nodes><resources>{}{}</resources><constraints>{locations}</constraints>\
+         <cluster_property_set id='o'><nvpair id='o1' name='stonith-enabled' value='false'/>\
+         <nvpair id='o2' name='placement-strategy' value='{strategy}'/></cluster_property_set>\
+         </crm_config><nodes>{nodes}</nodes><resources>{}{}</resources>\
+         <constraints>{locations}{colocation}</constraints>\
          </configuration><status>{}</status></cib>",
         clone_xml(seed, "a"),
         clone_xml(seed, "b"),
@@ -68,7 +101,7 @@ fn cluster(seed: u32) -> Cib {
 
 #[test]
 fn node_ranking_for_large_clones_gives_the_same_transition_as_comparing_every_node() {
-    for seed in 0..150 {
+    for seed in 0..300 {
         let cib = cluster(seed);
         let [ranked, compared] = [false, true].map(|scores| {
             plan(

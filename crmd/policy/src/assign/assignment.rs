@@ -1,5 +1,6 @@
 //! The placement result: a node and a role for each resource, with the scores that led to them.
 
+use std::cell::Cell;
 use std::ops::Deref;
 
 use rota_cib::constraint::Role;
@@ -29,6 +30,9 @@ pub(crate) enum AssignPhase {
 pub(crate) struct ResourcePlacement {
     /// The resource's score on each node.
     pub scores: Scores,
+    /// Whether colocations and utilization were applied only on a shortlist, which includes the current and the
+    /// assigned node.
+    pub has_partial_scores: bool,
     /// The node that was chosen.
     pub assigned: Option<NodeIdx>,
     /// The next role; `None` while undecided.
@@ -75,6 +79,8 @@ pub(crate) struct Assignment<'a> {
     pub promotion_banned: FxHashSet<ResourceIdx>,
     /// The contributions to each score, if an explanation was requested.
     pub score_log: Option<ScoreLog>,
+    /// Set if an explanation needed all scores of a resource that has only partial ones.
+    pub lacks_scores: Cell<bool>,
 }
 
 impl<'a> Deref for Assignment<'a> {
@@ -92,6 +98,7 @@ impl<'a> Assignment<'a> {
             input,
             placement: input.rscs.map(|rsc| ResourcePlacement {
                 scores: rsc.candidates.clone(),
+                has_partial_scores: false,
                 assigned: None,
                 next_role: rsc.max_role(),
                 phase: AssignPhase::NotStarted,
@@ -105,6 +112,7 @@ impl<'a> Assignment<'a> {
             assign_order: input.top_level.clone(),
             promotion_order: FxHashMap::default(),
             promotion_banned: FxHashSet::default(),
+            lacks_scores: Cell::new(false),
             score_log: input.options.explain.then(|| ScoreLog::new(input)),
         }
     }

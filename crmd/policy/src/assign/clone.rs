@@ -228,10 +228,20 @@ fn assign_instance(
     let is_closed =
         |&nid: &NodeIdx| world.placement[instance].scores[nid].is_candidate && !is_open(nid);
     let closed: Vec<NodeIdx> = primitive::candidate_nodes(world, state).filter(is_closed).collect();
-    ban_from_nodes(world, instance, &closed);
+    let is_partial =
+        state.shortlist.is_some() && distribution.ranking.as_ref().is_some_and(|it| !it.is_plain);
+    let parts = world.subtree(instance);
+    for &rid in &parts {
+        world.placement[rid].scores.ban(&closed);
+        world.placement[rid].has_partial_scores |= is_partial;
+    }
     world.record_tree_scores(instance, ScoreSource::CloneNodeMax);
     let chosen = super::assign_resource(world, state, instance, prefer);
     state.shortlist = None;
+    // An unmanaged group member on another node changes that node's load, and so its rank.
+    if parts.iter().any(|&rid| world.placement[rid].assigned.is_some_and(|n| Some(n) != chosen)) {
+        distribution.ranking = None;
+    }
     if let Some(nid) = chosen {
         *state.instance_counts.entry((owner, nid)).or_default() += 1;
     }
@@ -257,17 +267,6 @@ fn blocked_instances(world: &Assignment<'_>, owner: ResourceIdx) -> Vec<(Resourc
         all.extend(active_nodes.into_iter().map(|nid| (other, nid)));
     }
     all
-}
-
-fn ban_from_nodes(world: &mut Assignment<'_>, instance: ResourceIdx, nodes: &[NodeIdx]) {
-    for rid in world.subtree(instance) {
-        let allowed = &mut world.placement[rid].scores;
-        for &nid in nodes {
-            if allowed[nid].is_candidate {
-                allowed[nid].score = -INF;
-            }
-        }
-    }
 }
 
 /// The sort keys that determine the assignment order of instances.
@@ -327,10 +326,10 @@ fn sort_instances(
 ) {
     use std::cmp::Ordering;
     let coloc_scores = colocation_scores(world, state, owner);
-    let keys: rustc_hash::FxHashMap<ResourceIdx, InstanceSortKey> =
+    let keys: Vec<(ResourceIdx, InstanceSortKey)> =
         list.iter().map(|&r| (r, sort_key(world, owner, r, &coloc_scores))).collect();
-    let compare = |a: &ResourceIdx, b: &ResourceIdx| -> Ordering {
-        let (x, y) = (&keys[a], &keys[b]);
+    let compare = |&i: &usize, &j: &usize| -> Ordering {
+        let ((a, x), (b, y)) = (&keys[i], &keys[j]);
         let number = || crate::unpack::nodes::compare_names(&world.rscs[*a].id, &world.rscs[*b].id);
         let both = x.current_node.is_some() && y.current_node.is_some();
         let several =
@@ -356,8 +355,10 @@ fn sort_instances(
         };
         first.then_with(|| if x.may_stay { better() } else { Ordering::Equal }).then_with(number)
     };
+    let mut order = (0..keys.len()).collect();
     // `compare` is not a total order, because inactive instances skip some of the comparisons.
-    merge_sort(list, &compare);
+    merge_sort(&mut order, &compare);
+    *list = order.into_iter().map(|i| keys[i].0).collect();
 }
 
 /// The score of each node from the clone's colocations alone.

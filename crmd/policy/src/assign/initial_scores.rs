@@ -3,6 +3,7 @@
 use crate::assign::{Assignment, ScoreSource};
 use crate::model::{
     BulkScoreUpdate, Discovery, HealthStrategy, NodeIdx, NodeScore, ResourceIdx, ResourceKind,
+    Table,
 };
 use crate::score::{INF, sum};
 
@@ -55,18 +56,32 @@ pub(crate) fn init_scores(world: &mut Assignment<'_>) {
 
 /// With `resource-discovery=exclusive`, a resource runs only on the named nodes.
 fn apply_exclusive_discovery(world: &mut Assignment<'_>) {
-    let mut ban_others = BulkScoreUpdate::new(|table| {
+    let is_exclusive = |&rid: &ResourceIdx| {
+        // On a single group member, `resource-discovery=exclusive` limits only probes, not placement.
+        let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
+        let probes_only = group.is_some_and(|group| !world.placement[group].exclusive_discover);
+        world.placement[rid].exclusive_discover && !probes_only
+    };
+    let resources = world.rscs.ids().filter(is_exclusive).collect();
+    update_all(world, resources, |table| {
         let others =
             table.iter_mut().filter(|it| it.is_candidate && it.discovery != Discovery::Exclusive);
         others.for_each(|cand| cand.score = -INF);
     });
-    for rid in world.rscs.ids() {
-        // On a single group member, `resource-discovery=exclusive` limits only probes, not placement.
-        let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
-        let probes_only = group.is_some_and(|group| !world.placement[group].exclusive_discover);
-        if world.placement[rid].exclusive_discover && !probes_only {
-            ban_others.apply(&mut world.placement[rid].scores);
-        }
+}
+
+/// Applies one score change to many resources, so that the instances of a clone keep sharing their tables.
+fn update_all(
+    world: &mut Assignment<'_>,
+    resources: Vec<ResourceIdx>,
+    change: impl Fn(&mut Table<NodeIdx, NodeScore>),
+) {
+    let mut updates = [&change; 2].map(BulkScoreUpdate::new);
+    for rid in resources {
+        // A group's later members have another table than its first; see `apply_scores`.
+        let parent = world.rscs[rid].parent.map(|parent| &world.rscs[parent]);
+        let is_later = parent.is_some_and(|it| it.is_group() && it.children.first() != Some(&rid));
+        updates[usize::from(is_later)].apply(&mut world.placement[rid].scores);
     }
 }
 
@@ -243,14 +258,13 @@ fn ban_tree(world: &mut Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) {
 }
 
 fn ban(world: &mut Assignment<'_>, resources: Vec<ResourceIdx>, nodes: &[NodeIdx]) {
-    let mut change = BulkScoreUpdate::new(|table| {
+    update_all(world, resources, |table| {
         for &nid in nodes {
             if table[nid].is_candidate {
                 table[nid].score = -INF;
             }
         }
     });
-    resources.into_iter().for_each(|rid| change.apply(&mut world.placement[rid].scores));
 }
 
 /// Applies stickiness. Resources that ticket loss has frozen stay regardless.

@@ -28,7 +28,7 @@ use crate::score::INF;
 pub(crate) use assignment::{Assignment, finalize_assignment, is_allowed_on, is_node_usable};
 pub(crate) use initial_scores::{fail_count, is_failure_ignored};
 pub(crate) use score_log::{ScoreChange, ScoreSource};
-pub(crate) use state::AssignState;
+pub(crate) use state::{AssignState, ScoreScope};
 
 /// The scores from location constraints, before anything is assigned.
 pub(crate) fn initial_assignment<'a>(facts: &'a SchedulerInput<'a>) -> Assignment<'a> {
@@ -38,7 +38,10 @@ pub(crate) fn initial_assignment<'a>(facts: &'a SchedulerInput<'a>) -> Assignmen
 }
 
 /// Assigns all resources. Also returns the score table, if it was requested.
-pub(crate) fn assign_all<'a>(facts: &'a SchedulerInput<'a>) -> (Assignment<'a>, Vec<String>) {
+pub(crate) fn assign_all<'a>(
+    facts: &'a SchedulerInput<'a>,
+    scope: ScoreScope,
+) -> (Assignment<'a>, Vec<String>) {
     let mut banned: Vec<(UnappliedColocation, NodeIdx)> = Vec::new();
     // Each pass bans another node. The transition checker reports any colocation violation that remains.
     let mut rounds_left = facts.nodes.iter().len();
@@ -50,7 +53,7 @@ pub(crate) fn assign_all<'a>(facts: &'a SchedulerInput<'a>) -> (Assignment<'a>, 
             assignment.add_score(dependent, nid, -INF);
             assignment.record_scores(dependent, ScoreSource::Colocation(coloc));
         }
-        let state = assign_by_priority(&mut assignment);
+        let state = assign_by_priority(&mut assignment, scope);
         let banned_before = banned.len();
         let violation = |&unapplied: &UnappliedColocation| {
             Some((unapplied, colocation_cycles::violating_node(&assignment, unapplied)?))
@@ -99,9 +102,10 @@ fn is_outranked(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
 }
 
 /// Assigns the resources in priority order.
-fn assign_by_priority(world: &mut Assignment<'_>) -> AssignState {
+fn assign_by_priority(world: &mut Assignment<'_>, scope: ScoreScope) -> AssignState {
     let mut state = AssignState {
         score_lines: world.options.scores.then(Vec::new),
+        scope,
         on_merge_path: world.rscs.map(|_| false),
         exceeds_merge_budget: world.rscs.map(|_| false),
         free_capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use rota_cib::constraint::Role;
 
 use super::assignment::AssignPhase;
-use super::sort::merge_sort;
+use super::sort::first_sorted;
 use super::{AssignState, colocate, finalize_assignment, is_node_usable, utilization};
 use crate::assign::{Assignment, ScoreSource};
 use crate::model::{NoQuorumPolicy, NodeIdx, NodeType, PlacementStrategy, ResourceIdx};
@@ -131,10 +131,9 @@ fn best_node(
     let present = |nid: &NodeIdx| world.placement[rid].scores[*nid].is_candidate;
     let best: Option<NodeIdx> = match world.props.placement {
         PlacementStrategy::Balanced => {
-            let mut nodes: Vec<NodeIdx> =
+            let nodes: Vec<NodeIdx> =
                 state.node_order.iter().rev().copied().filter(present).collect();
-            merge_sort(&mut nodes, &compare);
-            nodes.first().copied().filter(|&nid| fits(nid))
+            first_sorted(&nodes, &compare).filter(|&nid| fits(nid))
         }
         PlacementStrategy::Default
         | PlacementStrategy::Utilization
@@ -166,7 +165,7 @@ pub(super) fn candidate_nodes<'s>(
     state: &'s AssignState,
 ) -> impl Iterator<Item = NodeIdx> + use<'s> {
     let all = state.shortlist.is_none().then(|| world.nodes.ids());
-    all.into_iter().flatten().chain(state.shortlist.iter().flatten().copied())
+    all.into_iter().flatten().chain(state.shortlist.iter().flat_map(|it| &it.nodes).copied())
 }
 
 /// Compares two nodes for a resource. The better one sorts first.

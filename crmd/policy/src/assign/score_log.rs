@@ -73,8 +73,9 @@ pub(crate) struct ScoreLog {
     previous_scores: Table<ResourceIdx, Scores>,
     /// The score changes of each resource, by step.
     entries: Table<ResourceIdx, Vec<ChangeBatch>>,
-    /// The last diff of two whole score tables, cached because all instances of a clone need the same diff.
-    cached_diff: Option<(Scores, Scores, ScoreSource, ChangeBatch)>,
+    /// The last two diffs of whole score tables. All instances of a clone need the same diff, and cloned groups
+    /// alternate between one for the first member and one for the others.
+    cached_diffs: [Option<(Scores, Scores, ScoreSource, ChangeBatch)>; 2],
     /// The location constraints of each resource, by index.
     locations: FxHashMap<ResourceIdx, Vec<usize>>,
     /// The final promotion score of each instance.
@@ -91,7 +92,7 @@ impl ScoreLog {
         Self {
             previous_scores: world.rscs.iter().map(|r| r.candidates.clone()).collect(),
             entries: world.rscs.map(|_| Vec::new()),
-            cached_diff: None,
+            cached_diffs: [None, None],
             locations,
             promotion_scores: FxHashMap::default(),
         }
@@ -147,15 +148,14 @@ impl ScoreLog {
             entries.dedup_by_key(|entry| entry.nid);
             return Rc::new(entries);
         }
-        if let Some((before, after, cause, batch)) = &self.cached_diff
-            && before.is_copy_of(&previous)
-            && after.is_copy_of(current)
-            && *cause == source
-        {
-            return Rc::clone(batch);
+        for (before, after, cause, batch) in self.cached_diffs.iter().flatten() {
+            if before.is_copy_of(&previous) && after.is_copy_of(current) && *cause == source {
+                return Rc::clone(batch);
+            }
         }
         let batch: ChangeBatch = Rc::new(current.ids().filter_map(change).collect());
-        self.cached_diff = Some((previous, current.clone(), source, Rc::clone(&batch)));
+        self.cached_diffs.swap(0, 1);
+        self.cached_diffs[0] = Some((previous, current.clone(), source, Rc::clone(&batch)));
         batch
     }
 

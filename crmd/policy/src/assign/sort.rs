@@ -23,6 +23,19 @@ pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Orde
     list.extend(right);
 }
 
+/// The item that [`merge_sort`] would put first, found in linear time.
+pub(super) fn first_sorted<T: Copy>(
+    list: &[T],
+    compare: &impl Fn(&T, &T) -> Ordering,
+) -> Option<T> {
+    if list.len() < 2 {
+        return list.first().copied();
+    }
+    let (left, right) = list.split_at(list.len() / 2);
+    let (left, right) = (first_sorted(left, compare)?, first_sorted(right, compare)?);
+    Some(if compare(&left, &right).is_gt() { right } else { left })
+}
+
 /// The order in which nodes are compared, which picks the winner if comparisons form a cycle. Any order is valid. This
 /// one reproduces Pacemaker's recorded results: it is the order of the ids in a GLib hash table (`1 3 5 7 2 4 6`).
 pub(super) fn nodes_in_hash_order(world: &WorkingSet<'_>) -> Vec<NodeIdx> {

@@ -1,5 +1,6 @@
 //! Temporary state used during placement.
 
+use super::ranking::Shortlist;
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, ResourceIdx, Table};
 
@@ -23,15 +24,28 @@ pub(crate) struct MergeBudget {
     pub depth_max: u32,
 }
 
+/// The nodes on which colocations and utilization are applied to the instances of a large clone. The placement is the
+/// same either way.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ScoreScope {
+    /// Every node, which takes quadratic time.
+    #[default]
+    AllNodes,
+    /// Only the nodes that decide the placement.
+    Shortlist,
+}
+
 /// Working state of the placement.
 #[derive(Default)]
 pub(crate) struct AssignState {
     /// Lines of the score table, if wanted.
     pub score_lines: Option<Vec<String>>,
+    /// Which scores of clone instances are needed.
+    pub scope: ScoreScope,
     /// The number of assigned instances of each clone on each node.
     pub instance_counts: rustc_hash::FxHashMap<(ResourceIdx, NodeIdx), usize>,
     /// The only nodes that the instance being placed can choose; none means all.
-    pub shortlist: Option<Vec<NodeIdx>>,
+    pub shortlist: Option<Shortlist>,
     /// Resources on the current merge path, to detect colocation cycles.
     pub on_merge_path: Table<ResourceIdx, bool>,
     /// Mandatory colocations that were skipped because of a cycle.

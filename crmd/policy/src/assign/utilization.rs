@@ -64,7 +64,7 @@ fn nodes_by_capacity(world: &Assignment<'_>, state: &AssignState) -> Vec<NodeIdx
 }
 
 /// The capacity that a primitive requires. A bundled resource's utilization is charged to its container.
-fn required_capacity(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<(Text, i64)> {
+pub(super) fn required_capacity(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<(Text, i64)> {
     let rsc = &world.rscs[rid];
     if rsc.container.is_some_and(|c| world.in_bundle(c)) {
         return Vec::new();
@@ -129,24 +129,25 @@ pub(super) fn ban_insufficient_capacity(
     }
     let own = required_capacity(world, rid);
     let all = sum_utilization(together.into_iter().map(|(_, n)| n));
-    let fits = |nid: NodeIdx, need: &[(Text, i64)]| {
-        need.iter().all(|(name, n)| {
-            state.free_capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
-        })
-    };
+    let nodes = state.shortlist.as_ref().map_or(&state.node_order, |it| &it.nodes);
     let open: Vec<NodeIdx> =
-        state.node_order.iter().copied().filter(|&n| super::is_allowed_on(world, rid, n)).collect();
-    let fitting: Vec<NodeIdx> = open.iter().copied().filter(|&n| fits(n, &all)).collect();
-    for &nid in &open {
-        let enough = if !fitting.is_empty() { fitting.contains(&nid) } else { fits(nid, &own) };
-        if !enough {
-            world.placement[rid].scores[nid].score = -INF;
-        }
-    }
+        nodes.iter().copied().filter(|&n| super::is_allowed_on(world, rid, n)).collect();
+    let all_fit = open.iter().any(|&n| has_capacity(state, n, &all));
+    let need = if all_fit { &all } else { &own };
+    let full: Vec<NodeIdx> =
+        open.iter().copied().filter(|&n| !has_capacity(state, n, need)).collect();
+    world.placement[rid].scores.ban(&full);
     let more = |a: NodeIdx, b: NodeIdx| {
         compare_capacity(&state.free_capacity[a], &state.free_capacity[b]).is_gt()
     };
-    open.into_iter().filter(|_| fitting.is_empty()).reduce(|a, b| if more(b, a) { b } else { a })
+    open.into_iter().filter(|_| !all_fit).reduce(|a, b| if more(b, a) { b } else { a })
+}
+
+/// Whether a node's free capacity covers `need`.
+pub(super) fn has_capacity(state: &AssignState, nid: NodeIdx, need: &[(Text, i64)]) -> bool {
+    need.iter().all(|(name, n)| {
+        state.free_capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
+    })
 }
 
 fn sum_utilization(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {

@@ -9,7 +9,7 @@ use super::cause::CauseTracer;
 use super::reason::{PlacementFactor, Reason};
 use super::render::RenderContext;
 use super::{connection, promotion, resource_wide, score_factors, target};
-use crate::assign::{Assignment, is_node_usable};
+use crate::assign::{Assignment, ScoreScope, is_node_usable};
 use crate::graph::emit;
 use crate::input::{SchedulerInput, unpack_state};
 use crate::model::{NodeIdx, NodeType, ResourceIdx};
@@ -117,7 +117,8 @@ pub fn explain_placement(
 ) -> Result<PlacementExplanation, Error> {
     let options = Options { explain: true, ..blocked_moves::effective_options(cib, now, options) };
     let facts = SchedulerInput::with_constraints(unpack_state(cib, now, &options), &options);
-    let (world, acts) = schedule::schedule_actions(assign::assign_all(&facts).0);
+    let (world, acts) =
+        schedule::schedule_actions(assign::assign_all(&facts, ScoreScope::AllNodes).0);
     let connection = connection::explain(&world, id);
     let targets = target::find(&world, id)
         .or(connection.as_ref().map(|_| Vec::new()))
@@ -142,7 +143,8 @@ pub fn explain_placement(
 pub fn explain_all(cib: &Cib, now: WallTime) -> Vec<PlacementExplanation> {
     let options = Options { explain: true, ..Options::default() };
     let facts = SchedulerInput::with_constraints(unpack_state(cib, now, &options), &options);
-    let (world, acts) = schedule::schedule_actions(assign::assign_all(&facts).0);
+    let (world, acts) =
+        schedule::schedule_actions(assign::assign_all(&facts, ScoreScope::AllNodes).0);
     let causes = CauseTracer { world: &world, acts: &acts, previous_config: None };
     let explained = causes.explain_graph(&emit::build_graph(&world, &acts));
     let of = |id: &Text| {

@@ -9,6 +9,9 @@ use crate::model::{NodeIdx, NodeType, ResourceIdx};
 
 /// The decisive reason on each node for a resource that cannot run anywhere.
 pub(super) fn why_unassigned(world: &Assignment<'_>, rid: ResourceIdx) -> Reason {
+    if world.placement[rid].has_partial_scores {
+        world.lacks_scores.set(true);
+    }
     let reason_on = |nid: NodeIdx| {
         let (node, cand) = (&world.nodes[nid], world.placement[rid].scores[nid]);
         let open = cand.effective() >= 0 && crate::assign::is_node_usable(world, nid);

@@ -154,7 +154,7 @@ pub(crate) enum Discovery {
 }
 
 /// A resource's score and probe setting on one node.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NodeScore {
     /// The score; -INFINITY is a ban.
     pub score: i32,

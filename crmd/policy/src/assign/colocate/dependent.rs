@@ -3,9 +3,10 @@
 use rota_cib::constraint::Role;
 
 use super::{ColocationEffect, colocation_effect, nodes_match, nodes_match_strictly};
+use crate::assign::ranking::Shortlist;
 use crate::assign::state::UnappliedColocation;
-use crate::assign::{AssignState, Assignment, finalize_assignment, is_node_usable};
-use crate::model::{Coloc, NodeIdx, ResourceIdx, ResourceKind, Scores};
+use crate::assign::{AssignState, Assignment, finalize_assignment, is_allowed_on, is_node_usable};
+use crate::model::{Coloc, NodeIdx, ResourceIdx, ResourceKind, Scores, Table};
 use crate::score::{INF, sum};
 
 /// Assigns the primary and applies the colocation to the dependent.
@@ -18,6 +19,9 @@ pub(crate) fn colocate_with_primary(
     index: usize,
 ) {
     let coloc = world.constraints.colocations[index].clone();
+    if let Some(shortlist) = &state.shortlist {
+        return apply_to_shortlist(world, shortlist, dependent, coloc.primary);
+    }
     let revocable = coloc.dependent_role.is_some_and(|r| r >= Role::Promoted)
         || (coloc.score < 0 && coloc.score > -INF);
     let before = revocable.then(|| world.placement[dependent].scores.clone());
@@ -31,6 +35,37 @@ pub(crate) fn colocate_with_primary(
     {
         world.placement[dependent].scores = before;
     }
+}
+
+/// [`apply`] on the shortlisted nodes, for a mandatory colocation with a clone or with the previous group member.
+fn apply_to_shortlist(
+    world: &mut Assignment<'_>,
+    shortlist: &Shortlist,
+    dependent: ResourceIdx,
+    primary: ResourceIdx,
+) {
+    if !world.placement[dependent].is_provisional() {
+        return;
+    }
+    let mut banned = shortlist.nodes.clone();
+    match shortlist.partners.get(&primary) {
+        None => banned.retain(|&nid| world.placement[primary].assigned != Some(nid)),
+        Some(partners) if is_interleaved(world, dependent, primary) => {
+            // A partner on a banned node is explained differently from no partner at all.
+            let is_candidate = |&nid: &NodeIdx| world.placement[dependent].scores[nid].is_candidate;
+            let any = || partners.ids().filter(is_candidate).find_map(|nid| partners[nid]);
+            let best = best_partner(world, dependent, partners, banned.iter().copied());
+            let Some(partner) = best.or_else(any) else { return assign_nowhere(world, dependent) };
+            banned.retain(|&nid| last_member_node(world, partner) != Some(nid));
+        }
+        Some(partners) => banned.retain(|&nid| partners[nid].is_none()),
+    }
+    world.placement[dependent].scores.ban(&banned);
+}
+
+/// The assigned node of a primitive, or of a group's last member.
+pub(crate) fn last_member_node(world: &Assignment<'_>, rid: ResourceIdx) -> Option<NodeIdx> {
+    world.placement[*world.rscs[rid].children.last().unwrap_or(&rid)].assigned
 }
 
 fn has_usable_node(world: &Assignment<'_>, scores: &Scores) -> bool {
@@ -107,6 +142,9 @@ fn apply_to_scores(
     if node.is_none() && coloc.score < 0 {
         return;
     }
+    if let Some(nid) = node.filter(|_| coloc.score < INF && coloc.node_attribute.is_none()) {
+        return add_score_on_node(world, dependent, nid, coloc.score);
+    }
     let mut work = world.placement[dependent].scores.clone();
     for (nid, cand) in work.all_mut().enumerate_mut() {
         if !cand.is_candidate {
@@ -125,6 +163,21 @@ fn apply_to_scores(
     }
     if coloc.score.abs() >= INF || has_usable_node(world, &work) {
         world.placement[dependent].scores = work;
+    }
+}
+
+/// Adds a colocation score on one node, unless it is optional and leaves no usable node.
+fn add_score_on_node(world: &mut Assignment<'_>, rid: ResourceIdx, nid: NodeIdx, score: i32) {
+    let before = world.placement[rid].scores[nid].effective();
+    if before <= -INF {
+        return;
+    }
+    world.placement[rid].scores[nid].score = sum(before, score);
+    if score > -INF
+        && !is_allowed_on(world, rid, nid)
+        && !has_usable_node(world, &world.placement[rid].scores)
+    {
+        world.placement[rid].scores[nid].score = before;
     }
 }
 
@@ -228,7 +281,9 @@ fn is_interleaved(world: &Assignment<'_>, dependent: ResourceIdx, primary: Resou
 }
 
 fn is_any_leaf_blocked(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
-    world.leaves(rid).iter().any(|&l| world.rscs[l].is_blocked())
+    let rsc = &world.rscs[rid];
+    rsc.is_primitive() && rsc.is_blocked()
+        || rsc.children.iter().any(|&child| is_any_leaf_blocked(world, child))
 }
 
 /// Assigns a resource and its descendants to no node.
@@ -326,9 +381,12 @@ fn restrict_to_nodes(
     if coloc.dependent_role.is_some_and(|role| world.placement[dependent].next_role != Some(role)) {
         return;
     }
-    for nid in world.nodes.ids() {
+    let mut is_listed = world.nodes.map(|_| false);
+    nodes.iter().for_each(|&nid| is_listed[nid] = true);
+    for nid in world.nodes.ids().filter(|&nid| !is_listed[nid]) {
         if world.placement[dependent].scores[nid].is_candidate
-            && !nodes.iter().any(|&p| nodes_match_strictly(world, coloc, p, nid))
+            && (coloc.node_attribute.is_none()
+                || !nodes.iter().any(|&p| nodes_match_strictly(world, coloc, p, nid)))
         {
             world.placement[dependent].scores[nid].score = -INF;
         }
@@ -410,24 +468,46 @@ fn compatible_instance(
     instances: &[ResourceIdx],
     role: Option<Role>,
 ) -> Option<ResourceIdx> {
-    let fits = |instance: ResourceIdx, nid: NodeIdx| {
-        world.placement[instance].assigned.map(|n| world.host_of(n)) == Some(nid)
+    let partners = partners_by_host(world, instances, role);
+    match world.placement[rid].assigned {
+        Some(nid) => partners[world.host_of(nid)],
+        None => best_partner(world, rid, &partners, world.nodes.ids()),
+    }
+}
+
+/// The instance of a primary that a dependent can be paired with on each node.
+pub(crate) type Partners = Table<NodeIdx, Option<ResourceIdx>>;
+
+/// The first instance on each host that has `role` and is not blocked.
+pub(crate) fn partners_by_host(
+    world: &Assignment<'_>,
+    instances: &[ResourceIdx],
+    role: Option<Role>,
+) -> Partners {
+    let mut partners = world.nodes.map(|_| None);
+    for &instance in instances {
+        if let Some(nid) = world.placement[instance].assigned
             && role.is_none_or(|r| world.placement[instance].next_role == Some(r))
             && !is_any_leaf_blocked(world, instance)
-    };
-    if let Some(nid) = world.placement[rid].assigned {
-        let nid = world.host_of(nid);
-        return instances.iter().copied().find(|&i| fits(i, nid));
+        {
+            partners[world.host_of(nid)].get_or_insert(instance);
+        }
     }
-    let mut order: Vec<NodeIdx> =
-        world.nodes.ids().filter(|&n| world.placement[rid].scores[n].is_candidate).collect();
-    order.sort_by(|&a, &b| {
-        let score = |n: NodeIdx| {
-            if is_node_usable(world, n) { world.placement[rid].scores[n].score } else { -INF }
-        };
-        (score(b), world.resource_counts[a])
-            .cmp(&(score(a), world.resource_counts[b]))
-            .then_with(|| world.nodes[a].name.cmp(&world.nodes[b].name))
-    });
-    order.iter().find_map(|&n| instances.iter().copied().find(|&i| fits(i, n)))
+    partners
+}
+
+/// The partner on the resource's best candidate among `nodes`.
+fn best_partner(
+    world: &Assignment<'_>,
+    rid: ResourceIdx,
+    partners: &Partners,
+    nodes: impl Iterator<Item = NodeIdx>,
+) -> Option<ResourceIdx> {
+    let scores = &world.placement[rid].scores;
+    let best =
+        nodes.filter(|&n| scores[n].is_candidate && partners[n].is_some()).min_by_key(|&n| {
+            let score = if is_node_usable(world, n) { scores[n].score } else { -INF };
+            (-score, world.resource_counts[n], &world.nodes[n].name)
+        });
+    partners[best?]
 }

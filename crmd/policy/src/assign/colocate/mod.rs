@@ -13,7 +13,9 @@ use rota_cib::constraint::Role;
 use crate::assign::Assignment;
 use crate::model::{Coloc, NodeIdx, ResourceIdx};
 
-pub(crate) use dependent::{apply, colocate_with_primary};
+pub(crate) use dependent::{
+    Partners, apply, colocate_with_primary, last_member_node, partners_by_host,
+};
 pub(crate) use preferences::{
     MergeParams, add_dependent_scores, has_influence, merge_scores, score_factor,
     scores_with_primaries,

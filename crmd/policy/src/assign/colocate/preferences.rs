@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{colocs_as_dependent, colocs_as_primary, nodes_match};
+use crate::assign::primitive::candidate_nodes;
 use crate::assign::state::{ColocationDirection, MergeBudget};
 use crate::assign::{AssignState, Assignment, is_node_usable};
 use crate::model::{Coloc, NodeIdx, NodeScore, ResourceIdx, ResourceKind, Scores, Table};
@@ -68,7 +69,7 @@ pub(crate) fn scores_with_primaries(
     };
     let source = group_representative(world, rid, params);
     let mut scores = world.placement[source].scores.clone();
-    if has_usable_node(world, &scores) {
+    if has_usable_node(world, state, &scores) {
         run_bounded_merge(state, source, &mut scores, |state, scores| {
             merge_colocated(world, state, source, scores, params)
         });
@@ -78,8 +79,8 @@ pub(crate) fn scores_with_primaries(
     scores.iter().map(|cand| cand.effective()).collect()
 }
 
-fn has_usable_node(world: &Assignment<'_>, scores: &Scores) -> bool {
-    scores.enumerate().any(|(n, c)| c.is_candidate && c.score >= 0 && is_node_usable(world, n))
+fn has_usable_node(world: &Assignment<'_>, state: &AssignState, scores: &Scores) -> bool {
+    candidate_nodes(world, state).any(|n| scores[n].effective() >= 0 && is_node_usable(world, n))
 }
 
 /// Marks a positive score that turned negative during a merge. The node counts as unusable until the merge ends, then
@@ -99,6 +100,9 @@ pub(crate) fn merge_scores(
     run_bounded_merge(state, source, scores, |state, scores| {
         merge_resource(world, state, source, scores, params)
     });
+    if !params.keep_positive {
+        return;
+    }
     for cand in scores.all_mut().iter_mut() {
         if cand.score == OUTWEIGHED_SCORE {
             cand.score = 1;
@@ -205,8 +209,8 @@ fn merge_own_scores(
     }
     state.merge_budget.steps_left -= 1;
     let mut next = scores.clone();
-    add_matching_scores(world, source, &mut next, params);
-    if !has_usable_node(world, &next) {
+    add_matching_scores(world, state, source, &mut next, params);
+    if !has_usable_node(world, state, &next) {
         return;
     }
     merge_colocated(world, state, source, &mut next, params);
@@ -269,22 +273,24 @@ fn cached_colocations(
 /// Adds to each candidate node the best score of `source` on a matching node, scaled by the score factor.
 fn add_matching_scores(
     world: &Assignment<'_>,
+    state: &AssignState,
     source: ResourceIdx,
     scores: &mut Scores,
     params: MergeParams<'_>,
 ) {
     // A clone needs several nodes, so it is never treated as having only one node left.
-    let has_one_node =
-        !world.rscs[source].is_clone() && has_single_candidate(&world.placement[source].scores);
-    for (nid, cand) in scores.all_mut().enumerate_mut() {
+    let has_one_node = params.score_factor < 0.0
+        && !world.rscs[source].is_clone()
+        && has_single_candidate(&world.placement[source].scores);
+    let add = |nid: NodeIdx, cand: &mut NodeScore| {
         if !cand.is_candidate || cand.score == OUTWEIGHED_SCORE {
-            continue;
+            return;
         }
         let score = best_matching_score(world, source, params.coloc, nid);
         if params.score_factor < 0.0 && score < 0 && !has_one_node {
             // Anti-colocation ignores the other resource's negative scores, unless that resource has only one node
             // left.
-            continue;
+            return;
         }
         let new = sum(scale_score(params.score_factor, score), cand.score);
         if params.keep_positive && new < 0 && cand.score > 0 {
@@ -294,6 +300,10 @@ fn add_matching_scores(
         } else {
             cand.score = new;
         }
+    };
+    match &state.shortlist {
+        Some(shortlist) => scores.update(&shortlist.nodes, add),
+        None => scores.all_mut().enumerate_mut().for_each(|(nid, cand)| add(nid, cand)),
     }
 }
 
