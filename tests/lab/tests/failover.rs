@@ -6,6 +6,7 @@ use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP, wait_until};
 
 use crate::common::{should_skip, start_vip_cluster};
 
+const AGENTS: &str = "/usr/lib/ocf/resource.d";
 const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 /// Generous: these tests prove that it happens, the lab's measurements say how fast.
 const OUTAGE_MAX: Duration = Duration::from_secs(10);
@@ -20,6 +21,37 @@ fn the_virtual_ip_fails_over_after_a_power_cut() {
     let new = assert_failover(&probe, &holder, || lab.host(&holder).unwrap().power_off().unwrap());
     wait_for_rejoin(&lab, &cluster, &holder);
     probe.ensure_sole_responder(&new, Instant::now() - Duration::from_millis(300)).unwrap();
+}
+
+/// The hung host's kernel still answers for the address, which must not count as a duplicate.
+#[test]
+fn requires_quorum_takes_the_address_from_a_hung_host() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start(3).unwrap();
+    let cluster = Cluster::bootstrap(&lab).unwrap();
+    cluster.configure().unwrap();
+    let [via, hung, _] = ["node1", "node2", "node3"].map(|name| {
+        let (host, agent) = (lab.host(name).unwrap(), cluster.program_path("rota-agent"));
+        host.sh(&format!(
+            "mkdir -p /run/agents/rota && ln -s {agent} /run/agents/rota/vip && \
+             mount -t overlay -o lowerdir=/run/agents:{AGENTS} agents {AGENTS}"
+        ))
+        .unwrap();
+        host
+    });
+    let run = |line: &str| cluster.run(via, line).unwrap();
+    run("resource create public ocf:rota:vip ip=10.10.0.150 meta requires=quorum --disabled");
+    run("constraint location public prefers node2=200 node1=100");
+    assert!(run("resource enable public --wait").contains("runs on node2"));
+    lab.bmc_off(hung);
+    hung.sh("kill -STOP $(cat /run/rotad-supervised.pid)").unwrap();
+    wait_until("node1 has the address", WAIT_TIMEOUT, || {
+        Ok(via.sh("ip -brief address")?.contains("10.10.0.150/"))
+    })
+    .unwrap();
+    assert!(hung.sh("ip -brief address").unwrap().contains("10.10.0.150/"));
 }
 
 #[test]

@@ -77,7 +77,10 @@ impl Host {
                 None => new.push(self.plan_address(call, settings, *ip, *prefix)?),
             }
         }
-        self.detect_duplicates(call, &new)?;
+        // With `requires=quorum`, a hung node answers until it is fenced. That must not fail the start on every node.
+        if call.meta_attribute("before_fencing") != Some("true") {
+            self.detect_duplicates(call, &new)?;
+        }
         new.iter().try_for_each(|new| {
             let added = netlink::add_address(new);
             added.map_err(|error| {
