@@ -173,6 +173,27 @@ fn editing_one_resource_keeps_the_others_and_resolves_their_names() {
     }
 }
 
+/// The tools fetch a CIB without resources, in which the tag's reference dangles.
+#[test]
+fn attribute_tools_keep_resources_and_avoid_their_ids() {
+    let Some(cluster) = Cluster::start() else { return };
+    for id in ["a", "nodes-1"] {
+        cluster.run_ok(&format!("resource create {id} ocf:pacemaker:Dummy --force --disabled"));
+    }
+    cluster.run_ok("constraint order a then nodes-1");
+    cluster.run_ok("tag create first a");
+    for scope in ["crm_config", "rsc_defaults", "reboot", "forever"] {
+        let tool = format!("compat crm_attribute --type {scope} --name colour");
+        cluster.run_ok(&format!("{tool} --update red"));
+        assert_eq!(cluster.run_ok(&format!("{tool} --query --quiet")).trim(), "red");
+        let cib = cluster.run_ok("cluster cib --config");
+        for text in [" id=\"nodes-1\"", "<rsc_order ", "<obj_ref "] {
+            assert_eq!(cib.matches(text).count(), 1, "{text} after {tool}: {cib}");
+        }
+        cluster.run_ok(&format!("{tool} --delete"));
+    }
+}
+
 /// Where systemd runs the daemon, its log is the journal; a file may be left from before.
 #[test]
 fn a_report_has_the_end_of_the_journal_beside_an_old_log() {

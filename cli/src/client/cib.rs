@@ -6,6 +6,7 @@ use rota_cib::{Cib, xml};
 use rota_status::history::TransitionId;
 use rota_status::{Conditions, SchedulerContext, StatusReport};
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
+use tonic::metadata::MetadataValue;
 
 use super::{Client, OpHistory, keep_metadata, parse_status};
 use crate::error::Error;
@@ -74,6 +75,21 @@ impl Client {
         self.fetch_cib(CibRequest { about: resource_ids, ..cib_request(OpHistory::Omit) })
     }
 
+    /// Like [`Client::cib_and_local_node`] without operation history. Resources and constraints may be missing too.
+    pub(crate) fn brief_cib(&mut self) -> Result<(Cib, String), Error> {
+        let request = || brief(cib_request(OpHistory::Omit));
+        let reply = self.call_read(async |mut admin| admin.cib(request()).await)?;
+        Ok((parse_cib_reply(&reply)?, reply.via))
+    }
+
+    /// The cluster status, which may lack the reasons why resources are stopped. Those cost a scheduler run.
+    pub(crate) fn brief_status(&mut self) -> Result<StatusReport, Error> {
+        let reply = self.call_read(async |mut admin| {
+            admin.status(brief(StatusRequest::default())).await.map(keep_metadata)
+        })?;
+        Ok(parse_status(&reply)?.0)
+    }
+
     /// The scheduler input of a transition that this node computed.
     ///
     /// # Errors
@@ -96,6 +112,12 @@ impl Client {
         let reply = self.call_read(async |mut admin| admin.cib(request.clone()).await)?;
         Ok((parse_cib_reply(&reply)?, reply.via))
     }
+}
+
+fn brief<T>(message: T) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(message);
+    request.metadata_mut().insert(rota_settings::BRIEF_REPLY_KEY, MetadataValue::from_static("1"));
+    request
 }
 
 fn cib_request(op_history: OpHistory) -> CibRequest {

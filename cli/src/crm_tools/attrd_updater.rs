@@ -62,6 +62,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     })?;
     // Always use the daemon, even if `CIB_file` is set.
     let mut source = CibSource::connect()?;
+    source.prefetch_attributes()?;
     let cib = source.cib_without_history()?;
     // An empty name means the local node.
     let given = args.value("node").filter(|name| !name.is_empty());

@@ -148,6 +148,15 @@ impl CibSource {
         }
     }
 
+    /// Fetches a CIB that may lack resources and constraints, which [`Self::cib_without_history`] then returns. Agents
+    /// read and write attributes in every monitor, so that must not get slower with the number of resources.
+    pub(crate) fn prefetch_attributes(&mut self) -> Result<(), Failure> {
+        if let Self::Cluster { client, cached_cib, .. } = self {
+            *cached_cib = Some(Box::new(client.brief_cib()?));
+        }
+        Ok(())
+    }
+
     /// The cached CIB without history and the local node's name; `None` for a file.
     fn cached_cib(&mut self) -> Result<Option<&(Cib, String)>, Failure> {
         let Self::Cluster { client, cached_cib, .. } = self else { return Ok(None) };

@@ -96,6 +96,9 @@ pub fn run(argv: &[String]) -> ToolResult {
         args.value("name").map(Into::into)
     };
     let scope = parse_scope(&args, is_promotion, &mut source)?;
+    if !scope.is_node() {
+        source.prefetch_attributes()?;
+    }
     let filter = AttributeFilter {
         name,
         set_id: args.value("set").map(Into::into),
@@ -115,10 +118,9 @@ pub fn run_crm_master(argv: &[String]) -> ToolResult {
         .filter(|name| !name.is_empty())
         .ok_or_else(|| Failure::new(EXIT_ERROR, "error: No resource specified"))?;
     let mut source = CibSource::open()?;
-    let node = source.node_or_local(args.value("node"))?;
     // Without `--lifetime` the score is permanent.
     let lifetime = parse_lifetime(args.value("lifetime").unwrap_or("forever"))?;
-    let scope = AttributeScope::Node { node, lifetime, kind: AttributeKind::Plain };
+    let scope = node_scope(&args, lifetime, AttributeKind::Plain, &mut source)?;
     let filter = AttributeFilter {
         pair_id: args.value("id").map(Into::into),
         ..AttributeFilter::named(promotion_attribute(&resource))
@@ -175,6 +177,20 @@ fn parse_scope(
     };
     let kind =
         if args.has("utilization") { AttributeKind::Utilization } else { AttributeKind::Plain };
+    node_scope(args, lifetime, kind, source)
+}
+
+/// The attributes of the node that the arguments select.
+fn node_scope(
+    args: &Args,
+    lifetime: Lifetime,
+    kind: AttributeKind,
+    source: &mut CibSource,
+) -> Result<AttributeScope, Failure> {
+    // A new permanent attribute needs IDs that no resource or constraint has.
+    if lifetime == Lifetime::UntilReboot || !args.has("update") {
+        source.prefetch_attributes()?;
+    }
     Ok(AttributeScope::Node { node: source.node_or_local(args.value("node"))?, lifetime, kind })
 }
 

@@ -53,13 +53,12 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     let mut client = Client::connect()?;
     // Most commands read no operation history, but `--wait` needs it to tell old failures from new ones.
     let has_wait = request.arguments.view().has_option("--wait");
-    let full_cib = if has_wait { Some(client.cib()?) } else { None };
+    let reads_history = request.required_cib_scope() == CibScope::Histories;
+    let full_cib = if has_wait && !reads_history { Some(client.cib()?) } else { None };
     // Ignore an invalid `--wait` duration here; it is reported when the command is evaluated.
     client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
     let (outcome, before) = commit(&mut client, request)?;
-
-    let before =
-        full_cib.filter(|_| request.required_cib_scope() != CibScope::Histories).unwrap_or(before);
+    let before = full_cib.unwrap_or(before);
     report_and_wait(&mut client, &outcome, request, &before)?;
     Ok(outcome)
 }
@@ -192,7 +191,7 @@ fn report_and_wait(
     }
     let before = verify::StateBeforeCommand {
         cib: before,
-        fenced: client.status().ok().map(|report| report.fencing_history),
+        fenced: client.brief_status().ok().map(|report| report.fencing_history),
     };
     let check =
         |client: &mut Client| verify::verify_and_print(client, &request.command_line(), &before);

@@ -77,8 +77,7 @@ pub fn verify_result(
     }
     let command_line: Vec<&str> = rest.into_iter().map(String::as_str).collect();
     let cib = client.cib()?;
-    let report = client.status()?;
-    let reasons = stop_reasons(&cib, &report);
+    let report = client.brief_status()?;
     let is_new =
         |one: &&FencingReport| before.fenced.as_ref().is_some_and(|known| !known.contains(one));
     let fenced: Vec<Text> =
@@ -106,7 +105,13 @@ pub fn verify_result(
     let with_failures = |unmet: UnmetGoal| {
         Error::Unsettled([vec![unmet.to_string()], failures.clone()].concat().join("\n"))
     };
-    let mut found = command.verify_resources(&view, &reasons).map_err(with_failures)?;
+    // The reasons cost a scheduler run, and only an error message shows them.
+    let with_reasons = |_| {
+        let reasons = view.report.as_ref().map(|report| stop_reasons(&view.cib, report));
+        command.verify_resources(&view, &reasons.unwrap_or_default())
+    };
+    let mut found =
+        command.verify_resources(&view, &[]).or_else(with_reasons).map_err(with_failures)?;
     found.extend(failures);
     found.extend(command.fenced_host_lines(&view, &fenced));
     found.extend(command.newly_blocked_lines(&view));

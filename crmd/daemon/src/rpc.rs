@@ -6,6 +6,20 @@ use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard, SetOnce};
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
 
+/// How much of a reply the client needs; see [`rota_settings::BRIEF_REPLY_KEY`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Detail {
+    Full,
+    Brief,
+}
+
+impl Detail {
+    pub(crate) fn for_request<T>(request: &tonic::Request<T>) -> Self {
+        let is_brief = request.metadata().contains_key(rota_settings::BRIEF_REPLY_KEY);
+        if is_brief { Self::Brief } else { Self::Full }
+    }
+}
+
 /// The error for a request that arrives after the event loop has exited.
 pub fn shutting_down_error() -> Status {
     Status::unavailable("rotad is shutting down")

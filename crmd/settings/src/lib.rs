@@ -42,5 +42,9 @@ pub use time_zone::system_zone;
 /// lost node.
 pub const AWAIT_FENCING_KEY: &str = "rota-await-fencing";
 
+/// Request metadata that lets the daemon omit what is costly in a large cluster: a CIB's resources and constraints, or
+/// the reasons why resources are stopped in a status report. Older daemons and remote nodes ignore it.
+pub const BRIEF_REPLY_KEY: &str = "rota-brief";
+
 /// Request metadata that marks the calls of a recurring monitor, for which a remote node hardly waits for a gateway.
 pub const MONITOR_KEY: &str = "rota-monitor";

@@ -9,6 +9,7 @@ use tonic::Status;
 
 use super::node_ids::ShownIds;
 use crate::access::UserAccess;
+use crate::rpc::Detail;
 
 /// The CIB as this node knows it, with the operation history if that is requested.
 pub fn current_cib(snapshot: &StatusSnapshot, request: &CibRequest) -> Cib {
@@ -27,11 +28,15 @@ pub fn current_cib(snapshot: &StatusSnapshot, request: &CibRequest) -> Cib {
 pub fn encode_reply(
     cib: Cib,
     request: &CibRequest,
+    detail: Detail,
     access: &UserAccess,
     local_node: String,
 ) -> Result<CibReply, Status> {
     let names = ShownIds::new(&cib.config.nodes);
     let mut visible = Arc::unwrap_or_clone(access.readable_cib(Arc::new(cib))?);
+    if detail == Detail::Brief {
+        (visible.config.resources, visible.config.constraints) = Default::default();
+    }
     names.apply(&mut visible);
     let element_ids: Vec<_> = request.about.iter().map(Into::into).collect();
     if !element_ids.is_empty()

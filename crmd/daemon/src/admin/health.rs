@@ -11,7 +11,7 @@ use tonic::Status;
 use super::status::StatusReporter;
 use crate::access::UserAccess;
 use crate::fencing::readiness::fencing_abilities;
-use crate::rpc::{run_blocking, shutting_down_error};
+use crate::rpc::{Detail, run_blocking, shutting_down_error};
 
 /// How long one request may begin new simulations. It is well below the timeout of a Prometheus scrape.
 const SIMULATION_BUDGET: Duration = Duration::from_secs(2);
@@ -34,7 +34,7 @@ impl StatusReporter {
         let reporter = Arc::clone(self);
         run_blocking(move || {
             let (status, conditions) =
-                reporter.filtered_report(snapshot.clone(), &UserAccess::ROOT)?;
+                reporter.filtered_report(snapshot.clone(), &UserAccess::ROOT, Detail::Full)?;
             let (cib, now) = (snapshot.cib(), now().wall);
             let mut check = Assessment::new(&status, &cib, now, &snapshot.zone);
             check.fencing = fencing_abilities(&snapshot, &status, reporter.checker.results(), now);

@@ -26,7 +26,7 @@ use super::server::decode_error;
 use super::{attributes, cib, history, node_ids, status};
 use crate::access::UserAccess;
 use crate::inputs::InputSender;
-use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
+use crate::rpc::{Detail, RequestGate, run_blocking, shutting_down_error};
 
 /// The longest attribute dampening that a remote node may set, since it also delays other nodes' values.
 const DELAY_MAX: Duration = Duration::from_secs(300);
@@ -123,7 +123,8 @@ impl Admin for RestrictedAdmin {
             let cib =
                 readable_cib(&caller, &snapshot.state, &cib::current_cib(&snapshot, &request));
             let name = caller.node.name.to_string();
-            cib::encode_reply(cib, &request, &UserAccess::ANONYMOUS, name).map(Response::new)
+            cib::encode_reply(cib, &request, Detail::Full, &UserAccess::ANONYMOUS, name)
+                .map(Response::new)
         })
         .await
     }

@@ -51,7 +51,7 @@ use crate::admin::{attributes, cib, cluster, history, node_ids};
 use crate::fencing::reachability::DeviceChecker;
 use crate::inputs::{InputSender, NodeReply};
 use crate::peer::keys::KeyManager;
-use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
+use crate::rpc::{Detail, RequestGate, run_blocking, shutting_down_error};
 use crate::scheduler_inputs::SchedulerInputStore;
 use crate::storage::saved_configs::SavedConfigurations;
 use rota_host::clock::now;
@@ -207,17 +207,19 @@ impl Admin for AdminService {
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusReply>, Status> {
         let (_, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
-        let all_links = request.into_inner().all_links;
-        self.handlers.reporter.render(access, all_links, status::encode_reply).await
+        let (all_links, detail) = (request.get_ref().all_links, Detail::for_request(&request));
+        self.handlers.reporter.render(access, all_links, detail, status::encode_reply).await
     }
 
     async fn cib(&self, request: Request<CibRequest>) -> Result<Response<CibReply>, Status> {
         let (_, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
+        let detail = Detail::for_request(&request);
         let (request, local_node) = (request.into_inner(), self.settings.node.clone());
         let snapshot =
             self.inputs().query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         run_blocking(move || {
-            cib::encode_reply(cib::current_cib(&snapshot, &request), &request, &access, local_node)
+            let cib = cib::current_cib(&snapshot, &request);
+            cib::encode_reply(cib, &request, detail, &access, local_node)
         })
         .await
         .map(Response::new)

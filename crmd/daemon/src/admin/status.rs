@@ -28,7 +28,7 @@ use crate::peer::connections::PeerConnections;
 use crate::peer::exclusion::ExclusionTracker;
 use crate::peer::server::PeerListener;
 use crate::peer::{heartbeat, link_status, links};
-use crate::rpc::{run_blocking, shutting_down_error};
+use crate::rpc::{Detail, run_blocking, shutting_down_error};
 use crate::storage::disk_space::DiskSpace;
 use crate::warning::HostWarning;
 use rota_host::clock::now;
@@ -73,6 +73,7 @@ impl StatusReporter {
         self: &Arc<Self>,
         access: UserAccess,
         all_links: bool,
+        detail: Detail,
         encode: fn(&StatusReport, &Conditions) -> serde_json::Result<T>,
     ) -> Result<T, Status> {
         let snapshot =
@@ -83,7 +84,7 @@ impl StatusReporter {
         let links = link_status::query_peer_links(&self.peers, others.into_iter()).await;
         let reporter = Arc::clone(self);
         run_blocking(move || {
-            let (mut report, conditions) = reporter.filtered_report(snapshot, &access)?;
+            let (mut report, conditions) = reporter.filtered_report(snapshot, &access, detail)?;
             report.links.extend(links);
             encode(&report, &conditions).map_err(|error| Status::internal(error.to_string()))
         })
@@ -94,11 +95,12 @@ impl StatusReporter {
         &self,
         mut snapshot: StatusSnapshot,
         access: &UserAccess,
+        detail: Detail,
     ) -> Result<(StatusReport, Conditions), Status> {
         let full_cib = Arc::clone(&snapshot.state.cib);
         snapshot.state.cib = access.readable_cib(Arc::clone(&full_cib))?;
         let (mut report, conditions) = self.build_report(&snapshot);
-        if lacks_stop_reasons(&report) {
+        if detail == Detail::Full && lacks_stop_reasons(&report) {
             // Compute the stop reasons from the unfiltered CIB, as the DC does.
             snapshot.state.cib = full_cib;
             let StatusSnapshot { state, leader, zone, .. } = &snapshot;

@@ -31,7 +31,7 @@ use crate::access::user::{ADMIN_GROUP, User};
 use crate::access::{RequiredPermission, UserAccess};
 use crate::admin::status::StatusReporter;
 use crate::config;
-use crate::rpc::{run_blocking, shutting_down_error};
+use crate::rpc::{Detail, run_blocking, shutting_down_error};
 
 const BIND_RETRY: Duration = Duration::from_secs(3);
 
@@ -319,7 +319,7 @@ impl DocumentRenderer {
         let (reporter, history, counters) =
             (Arc::clone(&self.reporter), Arc::clone(&self.history), Arc::clone(&self.counters));
         if document == Document::Status {
-            return reporter.render(access, false, web::render_status).await;
+            return reporter.render(access, false, Detail::Full, web::render_status).await;
         }
         access.require(&reporter.inputs, RequiredPermission::ReadAll).await?;
         if document == Document::Events {

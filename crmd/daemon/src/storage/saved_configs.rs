@@ -82,20 +82,24 @@ impl SavedConfigurations {
         self.cached_newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Saves the configuration, unless the newest intact copy has it already.
+    /// Saves the configuration, unless the newest copy has it already and is intact.
     pub fn save(&self, state: ClusterState, position: Position) -> Result<()> {
         let configured = state.without_status();
         // Release the state early: while it is shared, the event loop must copy the CIB for each change.
         drop(state);
         let encoded = configured.encode()?;
-        if self.newest().is_some_and(|newest| newest.encoded_state == encoded) {
+        let last = self.files().map(|(number, _)| number).max().unwrap_or(0);
+        // Compare first, because verifying the checksums costs as much as saving.
+        if fs::read(self.path(last, "state")).is_ok_and(|content| content.ends_with(&encoded))
+            && self.newest().is_some_and(|newest| newest.encoded_state == encoded)
+        {
             return Ok(());
         }
         if !self.dir.exists() {
             DirBuilder::new().mode(0o700).create(&self.dir)?;
             File::open(self.dir.join(".."))?.sync_all()?;
         }
-        let number = self.files().map(|(number, _)| number).max().unwrap_or(0) + 1;
+        let number = last + 1;
         let head = format!("{FORMAT} {} {} {}\n", self.cluster, position.term.0, position.index.0);
         let (xml, state) =
             (rota_cib::xml::write(&configured.cib), [head.as_bytes(), &encoded].concat());

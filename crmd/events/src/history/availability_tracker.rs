@@ -138,5 +138,7 @@ impl AvailabilityTracker {
 }
 
 fn is_promotable(config: &Config, resource: &str) -> bool {
-    matches!(config.top_level_resource(resource), Some(Resource::Clone(clone)) if config.is_promotable(clone))
+    config.resources.iter().any(|top| {
+        matches!(top, Resource::Clone(clone) if top.ids().contains(&resource) && config.is_promotable(clone))
+    })
 }

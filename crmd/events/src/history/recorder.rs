@@ -289,7 +289,7 @@ impl HistoryRecorder {
         cib: &Cib,
     ) -> Vec<HistoryEvent> {
         let is_device = cib.config.all_primitives().any(|primitive| {
-            primitive.id == operation.resource() && primitive.class == Some(AgentClass::Stonith)
+            primitive.class == Some(AgentClass::Stonith) && primitive.id == operation.resource()
         });
         let transition = transition_id(entry);
         let availability_event =
