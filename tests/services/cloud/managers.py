@@ -5,6 +5,7 @@ import os
 from cloud.clients import VIP, Address, Database
 from kinds import galera
 from kinds.cinder import CinderVolume
+from kinds.guide import run_step
 from kinds.plain import Memcached
 from kinds.rabbitmq import RabbitMq, RabbitMqOwn
 from lab import NODES, wait_until
@@ -61,6 +62,7 @@ class ByKeepalived:
     def set_up(self):
         services = install(self, RabbitMq.configuration)
         for number, node in enumerate(NODES):
+            run_step(self.lab, node, RabbitMq.page, "peers")
             self.lab.write(node, "/etc/keepalived/keepalived.conf", KEEPALIVED.format(vip=VIP, priority=200 - number))
             self.lab.write(node, "/etc/rota-lab/boot", BOOT)
             founds = "" if number else "--wsrep-new-cluster"

@@ -2,8 +2,9 @@
 
 from kinds import sql
 from kinds.galera import GaleraOwn
+from kinds.guide import run_step
 from kinds.plain import NAMES, ask
-from lab import ADDRESSES, NODES
+from lab import NODES
 
 PORT = 3307
 
@@ -21,10 +22,9 @@ class Balancer(GaleraOwn):
     def prepare(self):
         for name in ("galera-health", "haproxy", "vip"):
             self.own_agent(name)
-        servers = "".join(f" server {node} {ADDRESSES[node]}:3306 {CHECK}\n" for node in NODES)
-        peers = "".join(f" peer {node} {ADDRESSES[node]}:1024\n" for node in NODES)
         for node in NODES:
-            self.lab.write(node, "/etc/haproxy/haproxy.cfg", CONFIGURATION.format(peers=peers, servers=servers))
+            run_step(self.lab, node, "haproxy.md", "disable")
+            run_step(self.lab, node, "haproxy.md", "galera")
         super().prepare()
 
     def client(self, address=None):
@@ -54,23 +54,3 @@ class Balancer(GaleraOwn):
 
     def is_whole(self):
         return super().is_whole() and self.client().ask("SELECT 1")
-
-
-# As `rota topology generate` writes it.
-CHECK = "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions"
-CONFIGURATION = f"""global
- user haproxy
- group haproxy
-defaults
- mode tcp
- timeout connect 1s
- timeout client 1h
- timeout server 1h
-peers balancers
-{{peers}}listen galera
- bind :{PORT}
- option httpchk
- timeout check 3s
- stick-table type integer size 1 peers balancers
- stick on int(1)
-{{servers}}"""

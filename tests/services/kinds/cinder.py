@@ -4,6 +4,7 @@ import os
 import sqlite3
 import time
 
+from kinds.guide import append, run_step
 from kinds.service import Service
 from lab import ADDRESSES, NODES
 
@@ -27,8 +28,8 @@ class CinderVolume(Service):
         self._database = f"{directory}/cinder.sqlite"
         for node in NODES:
             text = CONFIGURATION.format(database=self._database)
-            self.lab.write(node, "/etc/cinder/cinder.conf", text)
-            self.lab.run(node, "install -d -o cinder -g cinder /var/log/cinder /var/lib/cinder /var/lock/cinder")
+            append(self.lab, node, "/etc/cinder/cinder.conf", text)
+            run_step(self.lab, node, self.page, "configure")
         self.lab.run(NODES[0], "runuser -u cinder -- cinder-manage db sync")
 
     def rows(self):
@@ -65,7 +66,6 @@ class Reports:
 
 
 CONFIGURATION = """[DEFAULT]
-host = cloud
 transport_url = fake://
 enabled_backends = fake
 state_path = /var/lib/cinder
@@ -73,8 +73,6 @@ report_interval = 2
 service_down_time = 20
 [database]
 connection = sqlite:///{database}
-[oslo_concurrency]
-lock_path = /var/lock/cinder
 [fake]
 volume_driver = cinder.tests.fake_driver.FakeLoggingVolumeDriver
 volume_backend_name = fake

@@ -3,6 +3,7 @@
 import itertools
 
 from kinds import sql
+from kinds.guide import run_step
 from kinds.service import Service
 from lab import ADDRESSES, NODES
 
@@ -24,9 +25,7 @@ class Galera(Service):
 
     def fill(self):
         for node in NODES:
-            text = CONFIGURATION.format(node=node, address=ADDRESSES[node])
-            self.lab.write(node, "/etc/mysql/mariadb.conf.d/99-galera.cnf", text)
-            self.lab.run(node, FILL)
+            configure(self.lab, node)
 
     def begin(self):
         self.lab.run("node1", "mariadb", f"{sql.USER}{sql.TABLE}".encode())
@@ -68,24 +67,12 @@ class GaleraOwn(Galera):
         self.fill()
 
 
-CONFIGURATION = """[mysqld]
-bind-address = {address}
-binlog_format = ROW
-default_storage_engine = InnoDB
-innodb_autoinc_lock_mode = 2
-innodb_flush_log_at_trx_commit = 1
-innodb_buffer_pool_size = 64M
-innodb_log_file_size = 16M
-performance_schema = OFF
-wsrep_on = ON
-wsrep_provider = /usr/lib/galera/libgalera_smm.so
-wsrep_cluster_name = lab
-wsrep_cluster_address = gcomm://node1,node2,node3
-wsrep_node_name = {node}
-wsrep_node_address = {address}
-wsrep_sst_method = rsync
-wsrep_provider_options = "gcache.size=32M; gmcast.listen_addr=tcp://{address}:4567"
-"""
+def configure(lab, node, *provider_options):
+    """Prepares a node as the guide says, with small buffers."""
+    run_step(lab, node, Galera.page, "configure", address=ADDRESSES[node])
+    options = "; ".join(["gcache.size=32M", *provider_options])
+    lab.write(node, sql.LAB_FILE, f'{sql.SMALL_BUFFERS}wsrep_provider_options = "{options}"\n')
+
 
 FILL = """set -e
 install -d -o mysql -g adm /var/log/mysql

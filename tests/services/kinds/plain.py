@@ -2,6 +2,7 @@
 
 import socket
 
+from kinds.guide import append, run_step
 from kinds.service import Service
 from lab import ADDRESSES, NODES
 
@@ -43,7 +44,8 @@ class HaProxy(Vip):
     def prepare(self):
         servers = "".join(f" server {node} {ADDRESSES[node]}:{NAMES} check inter 1s\n" for node in NODES)
         for node in NODES:
-            self.lab.write(node, "/etc/haproxy/haproxy.cfg", CONFIGURATION + servers)
+            run_step(self.lab, node, self.page, "disable")
+            append(self.lab, node, "/etc/haproxy/haproxy.cfg", CONFIGURATION + servers)
 
 
 class Memcached(Service):
@@ -56,7 +58,7 @@ class Memcached(Service):
 
     def prepare(self):
         for node in NODES:
-            self.lab.write(node, "/etc/memcached.conf", "-u memcache\n-l 0.0.0.0\n-P /run/memcached/memcached.pid\n")
+            run_step(self.lab, node, self.page, "configure", address=ADDRESSES[node])
 
     def connect(self, address):
         return Question(address, 11211, "set key 0 0 1\r\n1\r\nquit\r\n")
@@ -89,15 +91,9 @@ def ask(address, port, said=""):
     return answer
 
 
-CONFIGURATION = """global
- user haproxy
- group haproxy
- pidfile /run/haproxy.pid
-defaults
+CONFIGURATION = """listen names
  mode tcp
+ option tcplog
  timeout connect 1s
- timeout client 1m
- timeout server 1m
-listen names
  bind 10.10.0.105:80
 """

@@ -4,13 +4,15 @@ import time
 
 import psycopg2
 
+from kinds.guide import append, run_step
 from kinds.plain import NAMES, ask
 from kinds.service import Service
-from lab import ADDRESSES, NODES, wait_until
+from lab import NODES, wait_until
 
-PROGRAMS = "/usr/lib/postgresql/15/bin"
+CONFIG = "/etc/postgresql/15/main"
 DATA = "/var/lib/postgresql/15/main"
-LOG = "/var/log/postgresql/hand.log"
+# No standby runs yet that could confirm the write.
+TABLE = "SET synchronous_commit = local; CREATE TABLE w (id bigint PRIMARY KEY)"
 
 
 class PostgreSql(Service):
@@ -27,30 +29,17 @@ class PostgreSql(Service):
 
     def prepare(self):
         for node in NODES:
-            self.lab.run(node, f"rm -rf {DATA}; install -d -o postgres -g postgres -m 700 {DATA}")
-        self._as_postgres("node1", f"{PROGRAMS}/initdb -A trust {DATA}")
-        self._make_own("node1")
-        # Nobody is there yet to confirm a write.
-        self._as_postgres("node1", f"{PROGRAMS}/pg_ctl -D {DATA} -o \"-c synchronous_standby_names=''\" -l {LOG} -w start")
-        self._as_postgres("node1", "psql -c 'CREATE TABLE w (id bigint PRIMARY KEY)'")
+            run_step(self.lab, node, self.page, "configure")
+            self.lab.write(node, f"{CONFIG}/conf.d/lab.conf", "shared_buffers = 32MB\n")
+            append(self.lab, node, f"{CONFIG}/pg_hba.conf", "host postgres postgres 10.10.0.0/24 trust\n")
+        run_step(self.lab, "node1", self.page, "primary")
+        self.lab.run("node1", f"runuser -u postgres -- psql -c '{TABLE}'")
         for node in NODES[1:]:
-            self._follow(node, ADDRESSES["node1"])
-        self._as_postgres("node1", f"{PROGRAMS}/pg_ctl -D {DATA} -m fast -w stop")
-
-    def _as_postgres(self, host, line):
-        self.lab.run(host, "install -d -o postgres -g postgres /run/postgresql")
-        self.lab.run(host, "cd /; runuser -u postgres -- sh", f"set -e\n{line}\n".encode())
-
-    def _make_own(self, host):
-        """The part of the configuration that differs from host to host."""
-        self.lab.write(host, f"{DATA}/postgresql.auto.conf", CONFIGURATION.format(node=host, address=self.addresses[0]))
-        access = ACCESS.format(own=ADDRESSES[host], address=self.addresses[0])
-        self.lab.write(host, f"{DATA}/pg_hba.conf", access)
+            self._follow(node, "node1")
+        run_step(self.lab, "node1", self.page, "stop")
 
     def _follow(self, host, primary):
-        self.lab.run(host, f"rm -rf {DATA}")
-        self._as_postgres(host, f"{PROGRAMS}/pg_basebackup -h {primary} -D {DATA} -X stream\ntouch {DATA}/standby.signal")
-        self._make_own(host)
+        run_step(self.lab, host, self.page, "copy", primary=primary)
 
     def connect(self, address):
         return Connection(address)
@@ -104,20 +93,3 @@ class Connection:
     def ask(self, question):
         self._cursor.execute(question)
         return self._cursor.fetchall()
-
-
-CONFIGURATION = """listen_addresses = '*'
-shared_buffers = 32MB
-wal_keep_size = 256
-synchronous_standby_names = 'ANY 1 (node1, node2, node3)'
-primary_conninfo = 'host={address} user=postgres application_name={node} connect_timeout=5'
-wal_receiver_timeout = 10s
-"""
-
-ACCESS = """local replication all reject
-host replication all {own}/32 reject
-host replication all {address}/32 reject
-local all all trust
-host all all 10.10.0.0/24 trust
-host replication all 10.10.0.0/24 trust
-"""

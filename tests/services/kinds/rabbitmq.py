@@ -5,6 +5,7 @@ import time
 
 import pika
 
+from kinds.guide import run_step
 from kinds.service import Service
 from lab import ADDRESSES, NODES, wait_until
 
@@ -22,13 +23,8 @@ class RabbitMq(Service):
     patience_s = 400
     # Each question starts an Erlang machine, which is what slows the agent down, too.
     look_s = 5
-    configuration = """loopback_users = none
-cluster_partition_handling = pause_minority
-cluster_formation.peer_discovery_backend = classic_config
-cluster_formation.classic_config.nodes.1 = rabbit@node1
-cluster_formation.classic_config.nodes.2 = rabbit@node2
-cluster_formation.classic_config.nodes.3 = rabbit@node3
-"""
+    configuration = "loopback_users = none\n"
+    uses_peer_discovery = True
 
     def __init__(self, lab, stack):
         super().__init__(lab, stack)
@@ -37,6 +33,11 @@ cluster_formation.classic_config.nodes.3 = rabbit@node3
     def prepare(self):
         for node in NODES:
             self.lab.write(node, "/etc/rabbitmq/rabbitmq.conf", self.configuration)
+            run_step(self.lab, node, self.page, "configure")
+            if node != NODES[0]:
+                run_step(self.lab, node, self.page, "move-data")
+            if self.uses_peer_discovery:
+                run_step(self.lab, node, self.page, "peers")
 
     def begin(self):
         self.lab.run(NODES[0], f"rabbitmqctl -q list_users | grep -q {USER} || rabbitmqctl add_user {USER} secret")
@@ -92,7 +93,7 @@ class RabbitMqAgent(RabbitMq):
     steps = ["kill -9", "power-cut", "left off", "isolated", "data lost", "all cut"]
     data = "/var/lib/rabbitmq/mnesia"
     process = "pgrep beam.smp"
-    configuration = "loopback_users = none\n"
+    uses_peer_discovery = False
 
 
 class RabbitMqOwn(RabbitMq):
@@ -102,7 +103,7 @@ class RabbitMqOwn(RabbitMq):
     steps = ["kill -9", "hung", "power-cut", "left off", "isolated", "data lost", "all cut"]
     data = "/var/lib/rabbitmq/mnesia"
     process = "pgrep beam.smp"
-    configuration = "loopback_users = none\n"
+    uses_peer_discovery = False
 
     def prepare(self):
         self.own_agent("rabbitmq")

@@ -2,6 +2,7 @@
 
 import redis
 
+from kinds.guide import run_step
 from kinds.service import Service
 from lab import ADDRESSES, NODES
 
@@ -18,8 +19,7 @@ class Redis(Service):
 
     def prepare(self):
         for node in NODES:
-            self.lab.write(node, "/etc/redis/redis.conf", CONFIGURATION)
-            self.lab.run(node, "mkdir -p /var/lib/redis; chown redis: /var/lib/redis")
+            run_step(self.lab, node, self.page, "configure")
 
     def connect(self, address):
         return Connection(address)
@@ -50,13 +50,4 @@ def connected(address):
     return redis.Redis(address, password=PASSWORD, single_connection_client=True, **limits)
 
 
-PASSWORD = "5f1d0c7a9be24c36"
-CONFIGURATION = f"""bind 0.0.0.0
-port 6379
-requirepass {PASSWORD}
-masterauth {PASSWORD}
-dir /var/lib/redis
-appendonly yes
-appendfsync always
-replicaof no-such-master 6379
-"""
+PASSWORD = "CHANGE-ME"

@@ -4,6 +4,8 @@ import pymysql
 
 TABLE = "CREATE DATABASE app; CREATE TABLE app.w (id BIGINT PRIMARY KEY) ENGINE=InnoDB;"
 USER = "CREATE USER app@'%' IDENTIFIED BY 'app'; GRANT ALL ON app.* TO app@'%'; GRANT REPLICATION CLIENT ON *.* TO app@'%';"
+LAB_FILE = "/etc/mysql/mariadb.conf.d/99-lab.cnf"
+SMALL_BUFFERS = "[mysqld]\ninnodb_buffer_pool_size = 64M\ninnodb_log_file_size = 16M\n"
 
 
 class Connection:
