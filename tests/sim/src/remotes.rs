@@ -297,7 +297,13 @@ impl World {
         let states =
             || self.hosts.iter().filter_map(|host| Some(host.daemon.as_ref()?.node.state()));
         let found = self.remotes.hosts.iter_mut().find_map(|host| {
-            let id = states().find_map(|state| state.remote_named(&host.name))?.node.id;
+            let (state, id) = states()
+                .find_map(|state| Some((state, state.remote_named(&host.name)?.node.id)))?;
+            // An unknown host, which is lost without a daemon's start number, may run anything until it is probed. It can
+            // still receive a request that was sent before the cluster's recovery.
+            if state.lost_remotes().any(|(it, lost)| it.node.id == id && lost.start.0 == 0) {
+                host.services.activated.clear();
+            }
             find_untracked_role(table, (id, &host.name), &mut host.services)
         });
         if let Some(description) = found {

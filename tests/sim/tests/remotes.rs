@@ -255,7 +255,7 @@ fn a_fleet_is_silent_when_idle_and_a_mass_loss_pauses_fencing() {
 
 #[test]
 fn random_faults_never_make_a_resource_active_on_two_nodes() {
-    for seed in 1..=8 {
+    for seed in (1..=8).chain([8_800_008]) {
         let outcome = remotes::run(&RunOptions::new(seed, 3));
         assert_eq!(outcome.violation, None, "seed {seed}\n{}", outcome.log_tail(100));
     }
