@@ -15,8 +15,9 @@ MEMORY, DESCRIPTORS, DISK = "memory (MiB)", "descriptors", "disk (MiB)"
 GROWTH_MAX = 0.1
 TOLERANCES = {MEMORY: 2, DESCRIPTORS: 6, DISK: 2}
 #: These directories grow by design until they reach the limits in docs/limits.md, here in MiB. The history's limit
-#: includes the copy that exists while it is trimmed.
-CAPPED = {"history": 64 + 32, "plans": 32}
+#: includes the copy that exists while it is trimmed. The scheduler inputs' limit is on their length, and each of the
+#: 500 files ends in a partly used block.
+CAPPED = {"history": 64 + 32, "plans": 32 + 2}
 
 
 def disk_mib(directory: Path) -> float:
