@@ -160,6 +160,9 @@ fn settings_that_cannot_work_are_refused() {
             "[volumes]\nmode = 'active-active'\n[cinder]\nbackends = 'a'\n[queue]",
             "one name",
         ),
+        ("[queue]", "[units]\ncinder-volume = 'cinder-api'\n[queue]", "cannot share"),
+        ("[queue]", "[units]\nkeystone = 'haproxy.service'\n[queue]", "cannot share"),
+        ("[queue]", "[units]\nmemcached = 'mariadb'\n[queue]", "cannot share"),
         ("horizon = ", "heat = ", "32 characters"),
         ("horizon = \"", "horizon = \"\\n", "printable ASCII"),
     ] {

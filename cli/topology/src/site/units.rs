@@ -132,6 +132,7 @@ pub(super) fn resolve_units(spec: &SpecDocument) -> Result<SelectedUnits, Spanne
         .chain(&compute_units)
         .try_for_each(|unit| check_timeouts(unit, span(unit)))?;
     check_ports(spec, &units, span)?;
+    check_shared_units(spec, &units)?;
     Ok(SelectedUnits {
         units,
         memcached: cache,
@@ -318,6 +319,32 @@ fn check_timeouts(unit: &ServiceUnit, span: Range<usize>) -> Result<(), SpannedE
     if unit.port.is_some() && unit.drain_timeout().0 * 2 > unit.stop_timeout().0 {
         let problem = format!("'{}' would drain for more than half of its stop timeout", unit.name);
         return Err(SpannedError::new(span, problem, "raise the timeout 'stop', or lower 'drain'"));
+    }
+    Ok(())
+}
+
+/// Refuses a systemd unit that two resources would control. Only cloned OpenStack services merge into one resource.
+fn check_shared_units(spec: &SpecDocument, units: &[ServiceUnit]) -> Result<(), SpannedError> {
+    let infrastructure =
+        INFRASTRUCTURE_UNITS.map(|name| default_unit(spec, name, ServiceTier::Api));
+    let has_own_resource = |unit: &ServiceUnit| {
+        unit.job == ServiceTier::Volume || INFRASTRUCTURE_UNITS.contains(&unit.name.as_str())
+    };
+    let all = || units.iter().chain(&infrastructure);
+    for unit in all() {
+        let Some(written) = spec.units.get(&unit.name) else { continue };
+        let conflict = all().find(|other| {
+            other.name != unit.name
+                && other.systemd_stem() == unit.systemd_stem()
+                && (has_own_resource(unit) || has_own_resource(other))
+        });
+        if let Some(other) = conflict {
+            let problem = format!(
+                "'{}' and '{}' are separate resources, and cannot share the unit {}",
+                unit.name, other.name, unit.systemd
+            );
+            return Err(SpannedError::new(written.span(), problem, "give each its own unit"));
+        }
     }
     Ok(())
 }
