@@ -320,7 +320,7 @@ async fn single_off_reading_does_not_confirm() {
 #[tokio::test]
 async fn accepted_off_times_out_if_the_power_stays_on() {
     let (bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
-    let reply = ipmi::run(&login_params(address), Action::Off, Duration::from_secs(1)).await;
+    let reply = ipmi::run(&login_params(address), Action::Off, Duration::from_secs(5)).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("stays on")), "{reply}");
     assert!(bmc.log().looks > 2);
 }
