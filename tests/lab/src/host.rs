@@ -107,8 +107,13 @@ impl Host {
     /// It does not boot; see `console.log`.
     pub fn power_on(&self) -> Result<()> {
         let mut machine = self.lock_processes();
-        if machine.is_some() {
-            return Ok(());
+        if let Some(processes) = machine.as_mut() {
+            if processes.parent.0.try_wait()?.is_none() {
+                return Ok(());
+            }
+            // The host has shut itself down.
+            *machine = None;
+            self.release_cgroup_and_ports();
         }
         let console = std::fs::File::options()
             .create(true)
