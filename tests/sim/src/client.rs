@@ -234,6 +234,7 @@ impl World {
                 self.send_request(any_host, action, ClientRequest::WaitIdle);
             }
             ClientAction::Leave(node) => {
+                self.log(format!("* administrator: stop {}", self.name(node)));
                 self.send_request(node, action, ClientRequest::Leave);
             }
             ClientAction::Fence(node) => {

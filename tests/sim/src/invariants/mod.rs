@@ -160,7 +160,10 @@ impl World {
 
     fn record_quorum(&mut self, host_index: usize) {
         let host = &self.hosts[host_index];
-        let quorate = host.daemon.as_ref().is_some_and(|daemon| daemon.node.is_quorate());
+        // A node that is shut down while no entry can be committed stops its resources as if it had no quorum.
+        let quorate = host.daemon.as_ref().map(|daemon| &daemon.node).is_some_and(|node| {
+            node.is_quorate() && !(node.is_leaving() && node.commit_stall().is_some())
+        });
         if !quorate {
             self.expect.last_inquorate_at.insert(host_index, self.now);
         }
