@@ -250,13 +250,7 @@ pub fn apply_with(
         Change::ForgetOperations { resource, node, filter } => {
             status(record::delete_operations(cib, resource, node.as_deref(), filter, rules))
         }
-        Change::SetAttribute(request) => {
-            match (attribute::apply_change(cib, request, rules)?, request.lifetime) {
-                (false, _) => VersionBump::Nothing,
-                (true, Lifetime::Forever) => VersionBump::NodeAttribute,
-                (true, Lifetime::UntilReboot) => VersionBump::Status,
-            }
-        }
+        Change::SetAttribute(request) => set_attribute(cib, request, rules)?,
         Change::Ticket { id, action } => {
             status(record::apply_ticket_action(cib, id, action, now, rules))
         }
@@ -276,6 +270,34 @@ pub fn apply_with(
 /// [`ChangeError`], which leaves the CIB unchanged.
 pub fn apply_live(cib: &mut Cib, change: &Change, now: WallTime) -> Result<Version, ChangeError> {
     apply_with(cib, change, now, Rules::Live)
+}
+
+/// [`apply`] for a [`Change::SetAttribute`]. A program that uses only this does not link the validator, which is large.
+///
+/// # Errors
+/// [`ChangeError`], which leaves the CIB unchanged.
+pub fn apply_attribute(
+    cib: &mut Cib,
+    request: &AttributeChange,
+    now: WallTime,
+) -> Result<Version, ChangeError> {
+    if let Some(found) = text_validation::find_unwritable_in_attribute(request) {
+        return Err(ChangeError::Unwritable(found));
+    }
+    let effect = set_attribute(cib, request, Rules::File)?;
+    Ok(raise_version(cib, effect, now))
+}
+
+fn set_attribute(
+    cib: &mut Cib,
+    request: &AttributeChange,
+    rules: Rules,
+) -> Result<VersionBump, ChangeError> {
+    Ok(match (attribute::apply_change(cib, request, rules)?, request.lifetime) {
+        (false, _) => VersionBump::Nothing,
+        (true, Lifetime::Forever) => VersionBump::NodeAttribute,
+        (true, Lifetime::UntilReboot) => VersionBump::Status,
+    })
 }
 
 fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), ChangeError> {

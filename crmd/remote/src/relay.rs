@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_cib::change::{Change, NewValue};
+use rota_cib::change::{AttributeChange, NewValue};
 use rota_protocol::refusal::NO_QUORUM_MESSAGE;
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::{Admin, AdminServer};
@@ -137,7 +137,7 @@ impl Admin for Relay {
     }
 
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
-        let Ok(Change::SetAttribute(write)) = Change::decode(&request.get_ref().change) else {
+        let Some(write) = AttributeChange::decode_from_change(&request.get_ref().change) else {
             return self
                 .upstream
                 .forward(request, |mut admin, it| async move { admin.change(it).await })

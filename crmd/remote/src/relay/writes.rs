@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rota_cib::Cib;
-use rota_cib::change::{AttributeChange, Change, NewValue, apply};
+use rota_cib::change::{AttributeChange, NewValue, apply_attribute};
 use rota_host::clock::now;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::MONITOR_KEY;
@@ -65,7 +65,7 @@ impl AttributeWrites {
         let _flushing = self.flushing.lock().await;
         while upstream.has_gateway() {
             let Some(write) = self.lists().deferred.first().cloned() else { return };
-            let change = Change::SetAttribute(write.clone()).encode().unwrap_or_default();
+            let change = write.encode_as_change().unwrap_or_default();
             let mut request = Request::new(ChangeRequest { change });
             // A monitor may be waiting for this write.
             request.metadata_mut().insert(MONITOR_KEY, MetadataValue::from_static("1"));
@@ -116,7 +116,7 @@ impl AttributeWrites {
         let lists = self.lists();
         for write in lists.committed.iter().chain(&lists.deferred) {
             // The cluster would refuse an invalid write too.
-            let _ = apply(cib, &Change::SetAttribute(write.clone()), now().wall);
+            let _ = apply_attribute(cib, write, now().wall);
         }
     }
 }
