@@ -16,9 +16,8 @@ use crate::storage::saved_configs::SavedConfigurations;
 /// The interval for retrying a failed save, and for saving changes that leave the [`ConfigVersion`] unchanged.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The pause between saves, as a multiple of the last save's duration. It is capped at [`PAUSE_MAX`].
-const PAUSE_FACTOR: u32 = 4;
-const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// The pause between saves. Each syncs three files, which delays the commits of the next changes on the same disk.
+const PAUSE: Duration = Duration::from_secs(1);
 
 /// The CIB's `admin_epoch` and `epoch`, and the number and step of the key rotation.
 type ConfigVersion = (u64, u64, Option<(u64, RotationStep)>);
@@ -65,7 +64,7 @@ impl ConfigSaver {
         let (now, age) = (Instant::now(), self.started_at.elapsed());
         match self.pending_result.as_ref().map(Receiver::try_recv) {
             Some(Err(TryRecvError::Empty)) => return,
-            Some(Ok(true)) => self.next_save_at = now + (age * PAUSE_FACTOR).min(PAUSE_MAX),
+            Some(Ok(true)) => self.next_save_at = now + PAUSE,
             Some(_) => (self.last_submitted, self.next_save_at) = (None, now + CHECK_INTERVAL),
             None => {}
         }
