@@ -16,6 +16,10 @@ const REFUSED_PAUSE: Duration = Duration::from_secs(1);
 /// gateways, because thousands of nodes may be connecting at once.
 const TIMEOUT_FACTOR_MAX: u32 = 4;
 
+/// How often a node leaves a working gateway for a preferred one that closes the connection. A member does that when
+/// hundreds of nodes return to it at once.
+const SWITCHES_MAX: u32 = 5;
+
 pub(super) enum DialDecision {
     Now(Gateway),
     Later,
@@ -35,9 +39,10 @@ pub(super) struct Dialer {
     /// The number of failed connection attempts since the last session.
     failures: u32,
     was_refused: bool,
-    /// The gateway ranking that last made the node leave a working gateway. The node switches only once per ranking,
-    /// because the preferred gateway may be unreachable.
+    /// The gateway ranking that last made the node leave a working gateway.
     last_switch_ranking: Vec<NodeId>,
+    /// How often that ranking may do so again.
+    switches_left: u32,
 }
 
 impl Dialer {
@@ -50,6 +55,7 @@ impl Dialer {
             failures: 0,
             was_refused: false,
             last_switch_ranking: Vec::new(),
+            switches_left: 0,
         }
     }
 
@@ -99,13 +105,17 @@ impl Dialer {
     }
 
     pub fn on_failed(&mut self, now: Moment) {
+        if self.has_timed_out(now) {
+            // Each attempt on an unreachable member leaves the node without a gateway for the whole timeout.
+            self.switches_left = 0;
+        }
         self.failures = self.failures.saturating_add(1);
         let is_pass_over = self.failures.is_multiple_of(self.gateway_count());
         self.select_next_gateway(if is_pass_over { now + RETRY_PAUSE } else { now });
     }
 
     pub fn on_refused(&mut self, now: Moment) {
-        self.was_refused = true;
+        (self.was_refused, self.switches_left) = (true, 0);
         self.select_next_gateway(now + REFUSED_PAUSE);
     }
 
@@ -113,8 +123,12 @@ impl Dialer {
     pub fn update_gateways(&mut self, directory: &GatewayDirectory, now: Moment) -> bool {
         self.gateways.clone_from(&directory.gateways);
         let ranking: Vec<NodeId> = self.gateways.iter().map(|gateway| gateway.node).collect();
-        let should_switch = directory.should_move && ranking != self.last_switch_ranking;
+        if ranking != self.last_switch_ranking {
+            self.switches_left = SWITCHES_MAX;
+        }
+        let should_switch = directory.should_move && self.switches_left > 0;
         if should_switch {
+            self.switches_left -= 1;
             (self.next_index, self.state) = (0, DialerState::Idle { until: now });
         }
         self.last_switch_ranking = if directory.should_move { ranking } else { Vec::new() };
@@ -133,5 +147,34 @@ impl Dialer {
 
     fn gateway_count(&self) -> u32 {
         u32::try_from(self.gateways.len()).unwrap_or(u32::MAX).max(1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// How often a node on gateway 2 tries to move to gateway 1, where each attempt fails after `delay`.
+    fn switches_if_attempts_fail_after(delay: Duration) -> u32 {
+        let gateway = |id| Gateway { node: NodeId(id), addresses: Vec::new() };
+        let gateways = vec![gateway(1), gateway(2)];
+        let directory = GatewayDirectory { gateways, should_move: true, check_port: 0 };
+        let (mut dialer, mut now, mut switches) = (Dialer::new(Vec::new()), Moment::default(), 0);
+        while dialer.update_gateways(&directory, now) && switches < 100 {
+            switches += 1;
+            dialer.poll_dial(now);
+            assert_eq!(dialer.gateway(), Some(NodeId(1)));
+            now = now + delay;
+            dialer.on_failed(now);
+            dialer.poll_dial(now);
+            assert_eq!(dialer.on_accepted(), Some(NodeId(2)));
+        }
+        switches
+    }
+
+    #[test]
+    fn a_busy_preferred_gateway_is_tried_again_but_an_unreachable_one_is_not() {
+        assert_eq!(switches_if_attempts_fail_after(Duration::from_millis(100)), SWITCHES_MAX);
+        assert_eq!(switches_if_attempts_fail_after(IDLE_TIMEOUT), 1);
     }
 }
