@@ -82,7 +82,7 @@ impl Client {
         Ok((parse_cib_reply(&reply)?, reply.via))
     }
 
-    /// The cluster status, which may lack the reasons why resources are stopped. Those cost a scheduler run.
+    /// The status of the members and of fencing. Resources, remote nodes and warnings may be missing.
     pub(crate) fn brief_status(&mut self) -> Result<StatusReport, Error> {
         let reply = self.call_read(async |mut admin| {
             admin.status(brief(StatusRequest::default())).await.map(keep_metadata)

@@ -21,7 +21,7 @@ pub use crate::compat::awaits_powered_peer;
 pub use crate::compat::report_aliases::*;
 pub use crate::fencing::progress as fencing;
 pub use agent_activity::{AgentActivity, agent_activity};
-pub use build::{StatusDraft, status};
+pub use build::{StatusDraft, brief_status, status};
 pub use degraded::alert_attribute;
 pub use denials::{DENIALS_ATTRIBUTE, with_denial};
 pub use rota_status::{

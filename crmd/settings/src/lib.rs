@@ -43,7 +43,7 @@ pub use time_zone::system_zone;
 pub const AWAIT_FENCING_KEY: &str = "rota-await-fencing";
 
 /// Request metadata that lets the daemon omit what is costly in a large cluster: a CIB's resources and constraints, or
-/// the reasons why resources are stopped in a status report. Older daemons and remote nodes ignore it.
+/// a status report's resources, remote nodes and warnings. Older daemons and remote nodes ignore it.
 pub const BRIEF_REPLY_KEY: &str = "rota-brief";
 
 /// Request metadata that marks the calls of a recurring monitor, for which a remote node hardly waits for a gateway.

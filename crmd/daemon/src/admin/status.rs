@@ -11,7 +11,7 @@ use rota_membership_net::Handle;
 use rota_monitoring::HistoryStore;
 use rota_node::SchedulerJob;
 use rota_node::planner::{SchedulerHistory, SchedulerRunId};
-use rota_node::report::StatusDraft;
+use rota_node::report::{StatusDraft, brief_status};
 use rota_node::state::ClusterState;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
@@ -99,8 +99,12 @@ impl StatusReporter {
     ) -> Result<(StatusReport, Conditions), Status> {
         let full_cib = Arc::clone(&snapshot.state.cib);
         snapshot.state.cib = access.readable_cib(Arc::clone(&full_cib))?;
+        if detail == Detail::Brief {
+            let report = brief_status(&snapshot, &self.settings.node.as_str().into(), now().wall);
+            return Ok((report, Conditions::default()));
+        }
         let (mut report, conditions) = self.build_report(&snapshot);
-        if detail == Detail::Full && lacks_stop_reasons(&report) {
+        if lacks_stop_reasons(&report) {
             // Compute the stop reasons from the unfiltered CIB, as the DC does.
             snapshot.state.cib = full_cib;
             let StatusSnapshot { state, leader, zone, .. } = &snapshot;

@@ -23,6 +23,65 @@ pub fn status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -
     StatusDraft::new(snapshot, local_node, now).render().0
 }
 
+/// The part of [`status`] that does not evaluate the resources: no remote nodes, resources, failures or warnings. A
+/// node that a failure has put in standby is shown as online.
+pub fn brief_status(
+    snapshot: &StatusSnapshot,
+    local_node: &NodeName,
+    now: WallTime,
+) -> StatusReport {
+    let context = SchedulerContext::from_snapshot(snapshot);
+    brief_report(snapshot, local_node, now, context, &BTreeSet::new())
+}
+
+fn brief_report(
+    snapshot: &StatusSnapshot,
+    local_node: &NodeName,
+    now: WallTime,
+    context: SchedulerContext,
+    standby_after_failure: &BTreeSet<NodeName>,
+) -> StatusReport {
+    let state = &snapshot.state;
+    StatusReport {
+        cluster: state.name.clone(),
+        via: local_node.clone(),
+        dc: snapshot.leader.and_then(|id| state.name_of(id)).cloned(),
+        quorum: snapshot.quorum,
+        fencing: rota_policy::is_fencing_enabled(&state.cib, now, &snapshot.zone),
+        term: snapshot.term.0,
+        view: state.view.id.0,
+        nodes: node_reports(snapshot, standby_after_failure),
+        remotes: Vec::new(),
+        resources: Vec::new(),
+        failures: Vec::new(),
+        fencing_history: fencing_history(state),
+        fencing_now: snapshot.doings.fencing.clone(),
+        pending: snapshot.doings.descriptions(),
+        warnings: Vec::new(),
+        troubles: Vec::new(),
+        links: Vec::new(),
+        datagrams: DatagramReport::default(),
+        keys: keys::keys_report(state),
+        restraint: context,
+    }
+}
+
+/// The nodes that `on-fail=standby` has put in standby. That takes a second pass over all resources, which is skipped
+/// unless an operation has failed.
+fn standby_after_failure(
+    cib: &Cib,
+    now: WallTime,
+    snapshot: &StatusSnapshot,
+) -> BTreeSet<NodeName> {
+    let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
+    let mut records = histories.flat_map(|history| &history.operations);
+    if records.any(|record| record.id.ends_with("_last_failure_0")) {
+        rota_policy::in_standby_by_failure(cib, now, &snapshot.zone)
+    } else {
+        BTreeSet::new()
+    }
+}
+
 /// A status report whose warnings are not rendered yet.
 pub struct StatusDraft {
     /// The status report, with its `warnings` and `troubles` fields still empty.
@@ -39,32 +98,16 @@ impl StatusDraft {
         let context = SchedulerContext::from_snapshot(snapshot);
         let options = context.clone().into_options(snapshot.zone.clone());
         let running = rota_policy::instance_statuses_with(cib, now, &options);
-        let failed = rota_policy::in_standby_by_failure(cib, now, &snapshot.zone);
-        let fencing = rota_policy::is_fencing_enabled(cib, now, &snapshot.zone);
+        let failed = standby_after_failure(cib, now, snapshot);
+        let brief = brief_report(snapshot, local_node, now, context.clone(), &failed);
         let report = StatusReport {
-            cluster: state.name.clone(),
-            via: local_node.clone(),
-            dc: snapshot.leader.and_then(|id| state.name_of(id)).cloned(),
-            quorum: snapshot.quorum,
-            fencing,
-            term: snapshot.term.0,
-            view: state.view.id.0,
-            nodes: node_reports(snapshot, &failed),
-            remotes: remotes::remote_reports(state, fencing, &failed),
+            remotes: remotes::remote_reports(state, brief.fencing, &failed),
             resources: running
                 .into_iter()
                 .map(|instance| resource_report(snapshot, &context, instance))
                 .collect(),
             failures: failure_reports(cib),
-            fencing_history: fencing_history(state),
-            fencing_now: snapshot.doings.fencing.clone(),
-            pending: snapshot.doings.descriptions(),
-            warnings: Vec::new(),
-            troubles: Vec::new(),
-            links: Vec::new(),
-            datagrams: DatagramReport::default(),
-            keys: keys::keys_report(state),
-            restraint: context,
+            ..brief
         };
         let mut conditions = Conditions::default();
         conditions.fencing_causes = state.fencing.causes().map(|it| it.cloned()).collect();
