@@ -255,6 +255,15 @@ pub enum CodecError {
     Encode(#[from] rmp_serde::encode::Error),
 }
 
+/// Like [`Change::decode`], but shares its code with the decoder of log entries, which saves `rotad` a second copy.
+///
+/// # Errors
+/// If the bytes are damaged, or hold a variant that this release does not know.
+#[inline(never)]
+pub fn decode_change(bytes: &[u8]) -> Result<Change, rota_cib::codec::DecodeError> {
+    rmp_serde::from_slice(bytes)
+}
+
 impl Entry {
     /// The operation result that this entry carries, if any.
     pub fn result(&self) -> Option<&OperationResult> {

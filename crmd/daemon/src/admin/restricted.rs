@@ -13,6 +13,7 @@ use rota_node::entry::DampenedWrite;
 use rota_node::report::{self, StatusReport};
 use rota_node::state::{ClusterState, RemoteNode};
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_protocol::entry::decode_change;
 use rota_status::Conditions;
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::Admin;
@@ -132,7 +133,7 @@ impl Admin for RestrictedAdmin {
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
         let format = ReplyFormat::for_request(&request);
         let (caller, snapshot, request) = self.authorize(request).await?;
-        let mut change = Change::decode(&request.change).map_err(decode_error)?;
+        let mut change = decode_change(&request.change).map_err(decode_error)?;
         let state = &snapshot.state;
         node_ids::to_stored(&mut change, state);
         if let Err(denial) = Permissions::new(&caller, state).check_change(&mut change) {

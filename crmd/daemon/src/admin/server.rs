@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use rota_cib::change::{Change, NewValue};
+use rota_cib::change::NewValue;
 use rota_cib::codec::DecodeError;
 use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, WallTime};
@@ -19,6 +19,7 @@ use rota_node::entry::DampenedWrite;
 use rota_node::remotes::RemoteEvent;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, ExtendedRequest};
+use rota_protocol::entry::decode_change;
 use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::api_tokens_server::ApiTokensServer;
@@ -232,7 +233,7 @@ impl Admin for AdminService {
         let format = ReplyFormat::for_request(&request);
         let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
         let wait = CommitWait::from_request(&request);
-        let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
+        let mut change = decode_change(&request.into_inner().change).map_err(decode_error)?;
         user.set_change_author(&mut change, &self.settings.node);
         let translated = self.inputs().query(move |node| {
             node_ids::to_stored(&mut change, node.state());
