@@ -40,7 +40,8 @@ def cut_power(cluster: Cluster, node: str, not_before: float = 0) -> dict[str, f
     with Client(VIRTUAL_IP) as client:
         wait_until(f"the virtual IP answers from {node}", 30, lambda: client.steady_host() == node)
         time.sleep(max(0, not_before - time.monotonic()))
-        _wait_for_random_phase()
+        # Otherwise each cut would come at the same point between two heartbeats.
+        time.sleep(random.uniform(0, PERIOD_S))
         cut = time.time()
         cluster.lab.power_off(node)
         wait_until("the virtual IP fails over", TIMEOUT_S, lambda: client.steady_host(cut) not in (None, node))
@@ -52,11 +53,6 @@ def cut_power(cluster: Cluster, node: str, not_before: float = 0) -> dict[str, f
     return figures
 
 
-def _wait_for_random_phase() -> None:
-    """Otherwise each fault would come at the same point between two heartbeats or monitors."""
-    time.sleep(random.uniform(0, PERIOD_S))
-
-
 def killed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:
     """A process behind the virtual IP is killed. A monitor detects that, and the process restarts on the same node."""
     node, pid_file = cluster.prepare_failover(), "/run/service.pid"
@@ -66,15 +62,16 @@ def killed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:
         f"cmdline_options='names {SERVICE_PORT}' op monitor interval={PERIOD_S}s timeout=20s"
     )
     cluster.command("rota constraint colocation add service with vip")
-    for _ in range(sizes.failovers):
+    for run in range(sizes.failovers):
         cluster.settle(TIMEOUT_S)
-        yield {"outage": _kill_service(cluster, node, pid_file)}
+        # Each restart resets the monitor's timer, so these delays cover its interval evenly.
+        yield {"outage": _kill_service(cluster, node, pid_file, PERIOD_S * run / sizes.failovers)}
 
 
-def _kill_service(cluster: ResourceManager, node: str, pid_file: str) -> float:
+def _kill_service(cluster: ResourceManager, node: str, pid_file: str, delay_s: float) -> float:
     with Client(VIRTUAL_IP, SERVICE_PORT) as client:
         wait_until(f"the service answers from {node}", 30, lambda: client.steady_host() == node)
-        _wait_for_random_phase()
+        time.sleep(delay_s)
         before = time.time()
         cluster.lab.run(node, f"kill -KILL $(cat {pid_file})")
         killed = time.time()

@@ -8,6 +8,7 @@ from .rota import Rota
 FIRST_PORT = 20000
 #: Nodes are added in batches, so that no join token expires before it is used.
 BATCH = 50
+STEADY_SAMPLES = 4
 
 
 def add(cluster: Rota, count: int) -> None:
@@ -45,15 +46,20 @@ def _join_script(cluster: Rota, name: str, port: int) -> str:
     """
 
 
-def wait_balanced(cluster: Rota, count: int) -> None:
-    """Waits until each remote node is online through its preferred gateway."""
+def wait_balanced(cluster: Rota, count: int) -> int:
+    """Waits until all remote nodes are online and keep their gateways. Returns how many use their preferred one.
 
-    def is_balanced() -> bool:
-        online = [node for node in cluster.status(cluster.member_hosts[0])["remotes"] if node["state"] == "online"]
-        return sum(node["name"].startswith(f"{node['gateway']}-") for node in online) == count
+    In release 0.2.0 that is not all, because a node tries a busy gateway only once."""
+    samples: list[dict[str, str]] = []
 
-    wait_until(f"{count} remote nodes use their preferred gateways", TIMEOUT_S, is_balanced, 1)
+    def is_steady() -> bool:
+        remotes = cluster.status(cluster.member_hosts[0])["remotes"]
+        samples.append({node["name"]: node["gateway"] for node in remotes if node["state"] == "online"})
+        return len(samples[-1]) == count and samples[-STEADY_SAMPLES:] == [samples[-1]] * STEADY_SAMPLES
+
+    wait_until(f"{count} remote nodes are online and keep their gateways", TIMEOUT_S, is_steady, 1)
     cluster.settle(TIMEOUT_S)
+    return sum(name.startswith(f"{gateway}-") for name, gateway in samples[-1].items())
 
 
 def start_times(cluster: Rota) -> list[bytes]:

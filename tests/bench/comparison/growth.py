@@ -54,7 +54,7 @@ def remote_nodes(cluster: Rota, sizes: Sizes) -> Runs:
     started = fleet.start_times(cluster)
     for _ in range(sizes.failovers):
         figures = cut_power(cluster, cluster.prepare_failover())
-        fleet.wait_balanced(cluster, sizes.remote_nodes)
+        figures["on-preferred-gateway"] = fleet.wait_balanced(cluster, sizes.remote_nodes)
         if fleet.start_times(cluster) != started:
             raise RuntimeError("the loss of a member restarted resources on remote nodes")
         yield figures
