@@ -103,6 +103,24 @@ fn requires_decides_whether_recovery_waits_for_fencing() {
 }
 
 #[test]
+fn an_instance_that_replaced_one_on_an_unfenced_node_stays_where_it_is() {
+    for multiple_active in ["stop_start", "stop_only"] {
+        let mut world = cluster_with("db", ResourceKind::Single);
+        set_meta(&mut world, "db", "requires", "quorum");
+        set_meta(&mut world, "db", "resource-stickiness", "1000");
+        set_meta(&mut world, "db", "multiple-active", multiple_active);
+        let lost = sole_host(&world, "db");
+        lose_host_and_bmc(&mut world, lost);
+        world.run_for(20 * SECOND);
+        let host = sole_host(&world, "db");
+        add_location(&mut world, "db", host, "-1");
+        let has_moved = world.run_until_true(20 * SECOND, |it| it.active_hosts("db") != [host]);
+        assert!(!has_moved, "{multiple_active}\n{}", log_tail(&world));
+        assert_no_refusal(&world);
+    }
+}
+
+#[test]
 fn requires_does_not_allow_a_promotion_before_fencing() {
     let mut world = promotable_cluster();
     set_meta(&mut world, "pg-clone", "requires", "nothing");

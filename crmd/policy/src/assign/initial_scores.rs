@@ -284,8 +284,7 @@ fn add_stickiness(world: &mut Assignment<'_>, rid: ResourceIdx) {
             let returns = world.options.returning.iter().find(|(id, _)| *id == rsc.id);
             returns.and_then(|(_, node)| world.node_by_name.get(node.as_str()).copied())
         }
-        [nid] => Some(nid),
-        _ => None,
+        _ => world.sole_active_node(rid),
     };
     let is_pinned = world.options.held.contains(&rsc.id);
     let stickiness = if is_pinned { INF } else { rsc.meta.stickiness };

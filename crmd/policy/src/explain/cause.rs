@@ -186,9 +186,10 @@ impl CauseTracer<'_, '_> {
         let next = world.placement[rid].next_role.unwrap_or(Role::Stopped);
         let assigned = world.placement[rid].assigned.filter(|_| next > Role::Stopped);
         let ending = matches!(verb, ActionKind::Stop | ActionKind::Demote);
+        let sole = world.sole_active_node(rid);
         let current = match node.filter(|n| ending && rsc.running_on.contains(n)) {
             Some(nid) => Some(nid),
-            None => rsc.running_on.first().copied(),
+            None => sole.or(rsc.running_on.first().copied()),
         };
         if let Some(current) = current.filter(|&n| world.presence[n].unclean) {
             return Some(RootCause::direct(
@@ -198,7 +199,7 @@ impl CauseTracer<'_, '_> {
         let Some(current) = current else {
             return self.start_cause(rid, verb);
         };
-        if rsc.running_on.len() > 1 && rsc.migration_target.is_none() {
+        if sole.is_none() && rsc.migration_target.is_none() {
             let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
             return Some(RootCause::direct(Reason::MultiplyActive { nodes }));
         }

@@ -11,7 +11,7 @@ use smol_str::{ToSmolStr, format_smolstr};
 use crate::assign::Assignment;
 use crate::graph::action_order::ordered_actions;
 use crate::graph::cycles::EdgeWeight;
-use crate::model::{NodeIdx, Requires, ResourceIdx};
+use crate::model::{NodeIdx, ResourceIdx};
 use crate::nvset_resolver::to_millis;
 use crate::options::Semantics;
 use crate::schedule::actions::{
@@ -342,17 +342,6 @@ fn build_resource_op(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> 
     }
 }
 
-/// Whether a service may start while it is still active on a lost node.
-fn overlaps_unfenced_instance(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
-    let rsc = &world.rscs[rid];
-    let mut hosts = rsc.running_on.iter().map(|&nid| &world.nodes[nid].status);
-    world.options.semantics == Semantics::Live
-        && world.props.fencing_enabled
-        && matches!(rsc.meta.requires, Requires::Nothing | Requires::Quorum)
-        && !world.is_fence_device(rid)
-        && hosts.any(|status| status.unclean && !status.online)
-}
-
 /// The `CRM_meta_*` variables passed to an agent.
 fn meta_variables(
     world: &Assignment<'_>,
@@ -375,7 +364,8 @@ fn meta_variables(
     if act.kind == ActionKind::Stop {
         meta.extend(crate::history::multiple_active::stop_only_variable(world, rid));
     }
-    if act.kind == ActionKind::Start && overlaps_unfenced_instance(world, rid) {
+    let overlaps = |&nid: &NodeIdx| world.may_overlap_with(rid, nid);
+    if act.kind == ActionKind::Start && world.rscs[rid].running_on.iter().any(overlaps) {
         meta.push(("CRM_meta_before_fencing".into(), "true".into()));
     }
     add_clone_meta(world, rid, &mut meta);

@@ -35,6 +35,7 @@ pub(super) fn check_multiple_active(world: &mut WorkingSet<'_>) {
     for rid in world.rscs.ids() {
         if world.rscs[rid].running_on.len() > 1
             && world.rscs[rid].is_primitive()
+            && world.sole_active_node(rid).is_none()
             && world.rscs[rid].migration_target.is_none()
         {
             apply_multiple_active(world, rid);

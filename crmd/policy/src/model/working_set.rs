@@ -7,10 +7,12 @@ use rustc_hash::FxHashMap;
 
 use super::{
     Constraints, GuestSession, NoQuorumPolicy, Node, NodeAvailability, NodeIdx, NodeType,
-    PrimitiveConf, Properties, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores, Table,
+    PrimitiveConf, Properties, Requires, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores,
+    Table,
 };
 use crate::definitions::{ActiveDefinition, Validations};
 use crate::nvset_resolver::{NvPairs, NvSetResolver};
+use crate::options::Semantics;
 
 /// The unpacked CIB. It is read-only once the history has been processed.
 pub(crate) struct WorkingSet<'a> {
@@ -171,6 +173,25 @@ impl<'a> WorkingSet<'a> {
     /// Whether the resource is a fence device.
     pub fn is_fence_device(&self, rid: ResourceIdx) -> bool {
         self.conf(rid).is_some_and(PrimitiveConf::is_fence_device)
+    }
+
+    /// Whether the node is lost, and the service may run elsewhere before that node is fenced.
+    pub fn may_overlap_with(&self, rid: ResourceIdx, nid: NodeIdx) -> bool {
+        let status = &self.nodes[nid].status;
+        status.unclean
+            && !status.online
+            && self.options.semantics == Semantics::Live
+            && self.props.fencing_enabled
+            && matches!(self.rscs[rid].meta.requires, Requires::Nothing | Requires::Quorum)
+            && !self.is_fence_device(rid)
+    }
+
+    /// The node of a resource's only instance, not counting those on lost nodes that it has replaced.
+    pub fn sole_active_node(&self, rid: ResourceIdx) -> Option<NodeIdx> {
+        let all = &self.rscs[rid].running_on;
+        let mut counted =
+            all.iter().filter(|&&nid| all.len() == 1 || !self.may_overlap_with(rid, nid));
+        counted.next().copied().filter(|_| counted.next().is_none())
     }
 
     /// Whether `shutdown-lock` applies to a resource.
