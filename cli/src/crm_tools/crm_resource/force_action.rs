@@ -114,7 +114,8 @@ fn check_not_active_elsewhere(source: &mut CibSource, view: &StatusView, id: &st
         Some(node) if source.client().is_some() => {
             let message = format!(
                 "{TOOL_NAME}: {id} is active on {node}; a second instance could destroy its data. Disable the resource \
-                 first, or use --force if you know that it is not running there"
+                 first, and stop your instance before you enable it again. Use --force if you know that it is not \
+                 running there"
             );
             Err(Failure::new(EXIT_UNSAFE, message))
         }
