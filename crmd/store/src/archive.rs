@@ -13,6 +13,12 @@ use sled::{Config, Db, IVec, Mode};
 
 use crate::{Error, Key, limits};
 
+/// sled ignores its cache size until a shard of the cache has recorded this many page accesses.
+const SLED_ACCESS_BATCH: usize = 64;
+
+/// About how many events a page holds when they are added in order.
+const EVENTS_PER_PAGE: u64 = 8;
+
 /// Events in key order.
 ///
 /// Clones read the same archive, but only one of them may write.
@@ -22,6 +28,8 @@ pub struct Archive {
     /// The total size of all keys and events.
     total_bytes: u64,
     key: Option<Key>,
+    /// How many events this handle has added.
+    added: u64,
 }
 
 /// A key and its event.
@@ -57,11 +65,12 @@ impl Archive {
             .open()
             .map_err(map_sled_error)?;
         let mut total_bytes = 0;
-        for item in db.iter() {
+        for (item, count) in db.iter().zip(1..) {
             let (key, event) = item.map_err(map_sled_error)?;
+            trim_cache(&db, &key, count);
             total_bytes += event_size(&key, &event);
         }
-        Ok(Archive { db, total_bytes, key: None })
+        Ok(Archive { db, total_bytes, key: None, added: 0 })
     }
 
     /// Enables encryption, because changes of fence devices contain passwords. An event that this key cannot decrypt
@@ -91,6 +100,8 @@ impl Archive {
         let event = encrypted.as_deref().unwrap_or(event);
         catch_panic(|| {
             let old = self.db.insert(key, event).map_err(map_sled_error)?;
+            self.added += 1;
+            trim_cache(&self.db, key, self.added);
             self.total_bytes += event_size(key, event);
             self.total_bytes -= old.map_or(0, |old| event_size(key, &old));
             while self.total_bytes > bytes_max {
@@ -139,8 +150,13 @@ impl Archive {
         &self,
         keys: impl RangeBounds<Vec<u8>>,
     ) -> impl DoubleEndedIterator<Item = Result<Event, Error>> {
-        let items = self.db.range(keys);
-        items.map(|item| item.map(|found| self.decrypt_event(found)).map_err(map_sled_error))
+        let mut count = 0;
+        self.db.range(keys).map(move |item| {
+            let found = item.map_err(map_sled_error)?;
+            count += 1;
+            trim_cache(&self.db, &found.0, count);
+            Ok(self.decrypt_event(found))
+        })
     }
 }
 
@@ -154,6 +170,15 @@ pub(crate) fn remove_incomplete_snapshots(dir: &Path) -> Result<(), Error> {
         }
     }
     Ok(())
+}
+
+/// Makes sled evict old pages, about once for each page that a sequence of `count` events has passed. Otherwise a scan,
+/// which accesses each page once, would keep the whole archive in memory.
+fn trim_cache(db: &Db, key: &[u8], count: u64) {
+    if count.is_multiple_of(EVENTS_PER_PAGE) {
+        // The caller has just accessed this page, and reported any error.
+        (0..SLED_ACCESS_BATCH).for_each(|_| drop(db.contains_key(key)));
+    }
 }
 
 fn event_size(key: &[u8], event: &[u8]) -> u64 {

@@ -111,3 +111,25 @@ fn an_incomplete_snapshot_loses_no_event() {
     fs::write(dir.join("snap.00000000FFFFFFFF.generating"), "").unwrap();
     assert_eq!(stored_keys(&open(&dir)), [0, 1, 2, 3]);
 }
+
+/// The daemon locks its memory, so every cached event would stay in RAM.
+#[test]
+fn slow_writing_and_reading_keep_little_of_the_archive_in_memory() {
+    const EVENTS: u32 = 32_000;
+    const EVENT_BYTES: usize = 1_000;
+    let resident_bytes = || {
+        let status = std::fs::read_to_string("/proc/self/status").unwrap();
+        let kib = status.lines().find_map(|line| line.strip_prefix("RssAnon:")).unwrap();
+        kib.trim_end_matches("kB").trim().parse::<usize>().unwrap() << 10
+    };
+    let (dir, before) = (tempfile::tempdir().unwrap(), resident_bytes());
+    let mut archive = Archive::open(dir.path()).unwrap();
+    for number in 0..EVENTS {
+        archive.add(&number.to_be_bytes(), &[7; EVENT_BYTES], u64::MAX).unwrap();
+    }
+    archive.flush().unwrap();
+    assert_eq!(archive.range(..).rev().map(Result::unwrap).count(), EVENTS as usize);
+    let growth = resident_bytes().saturating_sub(before);
+    println!("memory grew by {growth} bytes");
+    assert!(growth < EVENTS as usize * EVENT_BYTES / 2);
+}
