@@ -12,6 +12,9 @@ BMC = "username=admin password=password cipher=3"
 
 
 class Stack:
+    #: The shell command that stands for a host's boot.
+    boot_delay = f"sleep {BOOT_S}"
+
     def __init__(self, lab, programs):
         self.lab = lab
         #: The directory of Rota's programs.
@@ -41,7 +44,7 @@ class Stack:
         """What both need before a service: fencing, and hosts that take their time to boot."""
         wait_until("all nodes are online", 120, lambda: len(self.members()) == len(NODES))
         for node in NODES:
-            self.lab.run(node, f"sed -i '2i sleep {BOOT_S}' /etc/rota-lab/boot")
+            self.lab.run(node, f"sed -i '2i {self.boot_delay}' /etc/rota-lab/boot")
         self._fence()
 
     def _fence(self):

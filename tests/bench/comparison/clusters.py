@@ -10,6 +10,7 @@ from lab import NODES, Lab, built, wait_until
 VIRTUAL_IP = "10.10.0.100"
 SPARE = "node4"
 TIMEOUT_S = 240
+BOOT_PIPE = "/run/boot"
 
 
 def host_number(host: str) -> int:
@@ -30,6 +31,8 @@ class Cluster:
     spare_hosts: list[str] = [SPARE]
     #: How the file names of its daemons begin.
     daemon_prefixes: tuple[str, ...]
+    #: A boot lasts until `finish_boot`, so that a returning host never disturbs the failover that is being measured.
+    boot_delay = f"mkfifo {BOOT_PIPE}; read -r _ <{BOOT_PIPE}"
 
     def required_programs(self, with_remote: bool) -> list[str]:
         raise NotImplementedError
@@ -75,8 +78,10 @@ class Cluster:
                 shutil.copytree(self.log_directory(host), kept / host, symlinks=True)
         return kept
 
-    def wait_booted(self, host: str) -> None:
-        wait_until(f"{host} is powered on", TIMEOUT_S, lambda: self.lab.init_pid(host))
+    def finish_boot(self, host: str) -> None:
+        """Waits until a host is powered on, and lets it start its daemon."""
+        wait_until(f"{host} is powered on", TIMEOUT_S, lambda: self.lab.run(host, f"ls {BOOT_PIPE}"))
+        self.lab.run(host, f"echo >{BOOT_PIPE}")
         self._init_pids[host] = self.lab.init_pid(host)
 
     def check_no_reboots(self) -> None:
@@ -85,9 +90,9 @@ class Cluster:
                 raise RuntimeError(f"{host} was fenced unexpectedly")
 
     def enable_daemon(self, host: str, command: str, setup: str = "") -> None:
-        """Starts a daemon now, and at each boot after the simulated boot time. /var/log/boots has a line per boot."""
+        """Starts a daemon now, and at each boot after `boot_delay`. /var/log/boots has a line per boot."""
         script = f"""#!/bin/sh -e
-            [ "$1" = now ] || {{ date >>/var/log/boots; sleep {stacks.BOOT_S}; }}
+            [ "$1" = now ] || {{ date >>/var/log/boots; {self.boot_delay}; }}
             mkdir -p -m 1755 /run/resource-agents
             {setup}
             exec {command} >>/var/log/daemon.log 2>&1
@@ -166,7 +171,7 @@ class ResourceManager(Cluster, stacks.Stack):
 
     def recover(self, host: str) -> None:
         # Only fencing powers the host on, so its boot proves that it was fenced.
-        self.wait_booted(host)
+        self.finish_boot(host)
         self.wait_online(host)
         self.settle(TIMEOUT_S)
 

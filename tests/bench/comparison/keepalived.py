@@ -62,5 +62,5 @@ class Keepalived(Cluster):
 
     def recover(self, host: str) -> None:
         self.lab.power_on(host)
-        self.wait_booted(host)
+        self.finish_boot(host)
         self._wait_running(host)

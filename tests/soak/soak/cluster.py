@@ -10,6 +10,7 @@ from comparison.clusters import TIMEOUT_S, VIRTUAL_IP
 from comparison.processes import daemon_processes
 from comparison.rota import Rota
 from lab import wait_until
+from stacks import Stack
 
 MEMBERS = [f"node{number}" for number in range(1, 6)]
 REMOTES = ["node6", "node7"]
@@ -26,6 +27,7 @@ def service_of(host: str) -> str:
 class SoakCluster(Rota):
     member_hosts, spare_hosts = MEMBERS, REMOTES
     daemon_arguments = "supervise"
+    boot_delay = Stack.boot_delay
 
     @property
     def locks(self) -> Path:
