@@ -94,6 +94,13 @@ class RabbitMqAgent(RabbitMq):
     data = "/var/lib/rabbitmq/mnesia"
     process = "pgrep beam.smp"
     uses_peer_discovery = False
+    # The agent deletes a broker's data at every start, under Pacemaker too.
+    lossy_steps = ["all cut"]
+
+    def come_back(self, host):
+        super().come_back(host)
+        run_step(self.lab, host, self.page, "restore-replicas")
+        return True
 
 
 class RabbitMqOwn(RabbitMq):
