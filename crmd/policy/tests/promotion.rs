@@ -199,6 +199,33 @@ fn no_promotion_after_failed_demote_of_a_blocked_instance() {
     }
 }
 
+/// The demote of a dead primary fails, and its record replaces that of the failed monitor.
+#[test]
+fn a_failed_demote_keeps_the_response_of_the_promoted_monitor() {
+    let dead: &[OpResult] = &[("demote", 7, 0), ("stop", 0, 0)];
+    for (monitor, demote, restarts, promotes) in [
+        (r#"role="Promoted" on-fail="standby""#, "", false, 1),
+        (r#"role="Promoted" on-fail="stop""#, "", false, 0),
+        (r#"role="Promoted" on-fail="stop""#, r#"on-fail="restart""#, true, 1),
+        (r#"role="Promoted" on-fail="stop" enabled="false""#, "", true, 1),
+        (r#"role="Unpromoted" on-fail="stop""#, "", true, 1),
+        (r#"role="Promoted" on-fail="fence""#, "", true, 1),
+    ] {
+        let configured = format!(
+            r#"type="Stateful"><operations><op id="o" name="monitor" interval="15s" {monitor}/>
+            <op id="d" name="demote" interval="0s" {demote}/></operations></primitive></clone>"#
+        );
+        let text = cib_xml([("", 1, dead), ("", 900, REPLICA), ("", 800, REPLICA)])
+            .replace(r#"type="Stateful"/></clone>"#, &configured);
+        let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+        let graph = plan(&cib, NOW, &Options::default()).graph;
+        let starts = operations(&graph, "start");
+        let restarted = starts.iter().any(|(node, op)| *node == "n1" && op.resource != "f");
+        assert_eq!(restarted, restarts, "{monitor}, {demote}");
+        assert_eq!(operations(&graph, "promote").len(), promotes, "{monitor}, {demote}");
+    }
+}
+
 /// Regression: a primary whose probe failed after a refresh in maintenance was treated as a replica.
 #[test]
 fn no_promotion_while_an_unmanaged_instance_has_an_unknown_role() {

@@ -57,7 +57,17 @@ UPGRADE_BY_HAND: tuple[Step, ...] = (
     Run("crm_resource --cleanup"),
 )
 
+
+def dead_primary(on_fail: str) -> Scenario:
+    """The demotion of the dead instance fails too, after the monitor."""
+    monitors = (f"{ROLE_MONITORS[0]} on-fail={on_fail}", ROLE_MONITORS[1])
+    clone = Clone(replace(APP, operations=monitors), meta="promotable=true")
+    steps = (Configure((clone, OTHER)), Kill(), Observe(), Run("crm_resource --cleanup"))
+    return named(f"dead-primary/on-fail={on_fail}", *steps, max_active=3)
+
+
 NAMED = (
+    *map(dead_primary, ("standby", "stop")),
     named(
         "typo-in-virtual-ip",
         Configure((VIP,)),

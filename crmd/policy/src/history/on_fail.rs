@@ -67,7 +67,8 @@ fn was_not_executed(op: &OperationRecord) -> bool {
 /// The configured `on-fail` of an operation, or its default.
 fn configured_on_fail(world: &WorkingSet<'_>, rid: ResourceIdx, op: &OperationRecord) -> OnFail {
     let fencing = world.props.fencing_enabled;
-    match world.failure_policy(rid, &op.operation, op.interval_ms) {
+    let policy = world.failure_policy(rid, &op.operation, op.interval_ms);
+    match policy.or_else(|| inherited_policy(world, rid, op)) {
         // Another stop cannot recover from a failed stop.
         Some(FailurePolicy::Fence | FailurePolicy::Stop) if op.kind() == OpKind::Stop => {
             if fencing { OnFail::Fence } else { OnFail::Block }
@@ -83,6 +84,20 @@ fn configured_on_fail(world: &WorkingSet<'_>, rid: ResourceIdx, op: &OperationRe
         Some(FailurePolicy::Demote) => OnFail::Demote,
         Some(_) | None => default_on_fail(world, rid, op),
     }
+}
+
+/// The `on-fail` that a demote takes from the promoted role's monitor. The demote of a dead instance fails too, and
+/// replaces the monitor's failure record, so a response that lasts until a cleanup would otherwise be lost.
+fn inherited_policy(
+    world: &WorkingSet<'_>,
+    rid: ResourceIdx,
+    op: &OperationRecord,
+) -> Option<FailurePolicy> {
+    let ops = &world.conf(rid).filter(|_| op.kind() == OpKind::Demote)?.ops;
+    ops.iter()
+        .filter(|it| it.enabled && it.interval_ms > 0 && it.role == Some(Role::Promoted))
+        .filter_map(|it| world.failure_policy(rid, &it.name, it.interval_ms))
+        .find(|it| matches!(it, FailurePolicy::Stop | FailurePolicy::Standby | FailurePolicy::Ban))
 }
 
 /// The response to a failure if `on-fail` is not set.
