@@ -9,6 +9,7 @@ mod agents;
 mod alert;
 mod bundle;
 pub mod cleanup_guard;
+pub(crate) mod cleanup_order;
 mod command;
 mod complete;
 mod constraint;

@@ -134,6 +134,23 @@ fn cleanup_of_a_group_member_covers_the_whole_group() {
     assert_eq!(cleaned_resources("resource cleanup c:0"), cleaned_resources("resource cleanup c"));
 }
 
+/// Otherwise `ip` would start while failures of `www` still exclude the group's best node.
+#[test]
+fn cleanup_releases_the_first_stopped_group_member_last() {
+    let mut cib = sample_cib();
+    for history in &mut cib.status.nodes[0].history {
+        if history.id != "web" {
+            history.operations[0].operation = "stop".into();
+        }
+    }
+    let changes = try_command(&cib, "resource cleanup").expect("a cleanup").changes;
+    let order = changes.iter().filter_map(|change| match change {
+        Change::ForgetOperations { resource, .. } if resource != "c:0" => Some(resource.as_str()),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(order), ["web", "www", "ip", "db"]);
+}
+
 #[test]
 fn failures_of_instances_and_of_one_interval_are_counted() {
     let output = |line: &str| run_ok(line).text;

@@ -1,6 +1,6 @@
 //! `--cleanup` and `--refresh`: clear a resource's failures or its whole history.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::failures::{instances_with_failures, parse_name};
@@ -15,6 +15,7 @@ use super::super::crm_failcount::parse_operation;
 use super::super::failure::{EXIT_UNSAFE, Failure, ToolResult};
 use super::{TOOL_NAME, find_top_level, unknown_node_failure};
 use crate::edit::cleanup_guard::UnfencedNodes;
+use crate::edit::cleanup_order::sort_for_cleanup;
 use crate::edit::failure_filter::FailureFilter;
 use crate::host::clock::now;
 use crate::status_view::node_id;
@@ -44,20 +45,14 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
     let lost = UnfencedNodes::from_cib(&cib, now());
     let limited = fencing_limited(source);
     let mut count = 0;
+    let mut failed_on = BTreeMap::<Text, Vec<&NodeState>>::new();
     for state in cib.status.nodes.iter().filter(|s| node.as_ref().is_none_or(|id| s.id == *id)) {
         let is_protected =
             |id: &Text| lost.protected_nodes(id, &filter).iter().any(|one| one.id == state.id);
         let (protected, targets): (Vec<Text>, Vec<Text>) =
             targets.iter().cloned().partition(is_protected);
         if !protected.is_empty() {
-            let reason = format!("{TOOL_NAME}: {}", UnfencedNodes::skip_reason(&state.uname));
-            if node.is_some() {
-                return Err(Failure::new(
-                    EXIT_UNSAFE,
-                    format!("{reason}; {}", UnfencedNodes::fencing_advice(&state.uname)),
-                ));
-            }
-            eprintln!("{reason}");
+            skip_lost_node(&state.uname, node.is_some())?;
         }
         // Without a resource name, a cleanup covers only failed resources.
         let counts = |id: &&Text| {
@@ -70,7 +65,10 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
         };
         for resource in targets.iter().filter(counts) {
             count += 1;
-            clear_history(source, state, resource, &filter)?;
+            match is_refresh {
+                true => clear_history(source, &[state], resource, &filter)?,
+                false => failed_on.entry(resource.clone()).or_default().push(state),
+            }
         }
         // Also refresh resources without history: a probe may be in flight, and its result would be stale.
         if is_refresh && source.client().is_some() {
@@ -80,12 +78,24 @@ pub fn run(source: &mut CibSource, args: &Args, is_refresh: bool) -> ToolResult 
             }
         }
     }
+    clear_failures(source, &cib, &lost, &failed_on, &filter)?;
     if named.is_none() {
         let nodes = args.value("node").unwrap_or("all nodes");
         eprintln!("Cleaned up all resources on {nodes}");
     } else if count == 0 {
         eprintln!("{TOOL_NAME}: there is nothing to clean up");
     }
+    Ok(())
+}
+
+/// Warns that a lost node keeps its history, or fails if the command names that node.
+fn skip_lost_node(name: &str, is_named: bool) -> ToolResult {
+    let reason = format!("{TOOL_NAME}: {}", UnfencedNodes::skip_reason(name));
+    if is_named {
+        let advice = UnfencedNodes::fencing_advice(name);
+        return Err(Failure::new(EXIT_UNSAFE, format!("{reason}; {advice}")));
+    }
+    eprintln!("{reason}");
     Ok(())
 }
 
@@ -104,22 +114,52 @@ fn has_history(state: &NodeState, resource: &str, only_failed: bool) -> bool {
         || counted.any(|name| strip_instance_suffix(name.resource) == resource)
 }
 
+/// Clears each resource on all its nodes at once, or it would start on the first one and then move to a better one.
+fn clear_failures(
+    source: &mut CibSource,
+    cib: &Cib,
+    lost: &UnfencedNodes<'_>,
+    failed_on: &BTreeMap<Text, Vec<&NodeState>>,
+    filter: &OperationFilter,
+) -> ToolResult {
+    let mut resources: Vec<Text> = failed_on.keys().cloned().collect();
+    sort_for_cleanup(&mut resources, cib, now());
+    for resource in &resources {
+        let states = &failed_on[resource];
+        // A change names one node or all, and a lost node must keep its history.
+        let at_once =
+            if lost.protected_nodes(resource, filter).is_empty() { states.len() } else { 1 };
+        for states in states.chunks(at_once) {
+            clear_history(source, states, resource, filter)?;
+        }
+    }
+    Ok(())
+}
+
+/// Clears a resource on one node, or on all nodes if `states` has several.
 fn clear_history(
     source: &mut CibSource,
-    state: &NodeState,
+    states: &[&NodeState],
     resource: &Text,
     filter: &OperationFilter,
 ) -> ToolResult {
-    let name = &state.uname;
+    let names = states.iter().map(|state| &state.uname);
     if source.client().is_none() {
-        eprintln!("Dry run: skipping clean-up of {resource} on {name} due to CIB_file");
+        for name in names {
+            eprintln!("Dry run: skipping clean-up of {resource} on {name} due to CIB_file");
+        }
         return Ok(());
     }
-    eprintln!("Cleaned up {resource} on {name}");
+    names.for_each(|name| eprintln!("Cleaned up {resource} on {name}"));
+    let node = match states {
+        [only] => Some(only.id.clone()),
+        _ => None,
+    };
     // Unique clone instances have their own fail counts.
-    let instances = instances_with_failures(state, resource).into_iter();
-    for resource in instances.chain([resource.clone()]) {
-        let (node, filter) = (Some(state.id.clone()), filter.clone());
+    let instances: BTreeSet<Text> =
+        states.iter().flat_map(|state| instances_with_failures(state, resource)).collect();
+    for resource in instances.into_iter().chain([resource.clone()]) {
+        let (node, filter) = (node.clone(), filter.clone());
         source.commit_change(&Change::ForgetOperations { resource, node, filter })?;
     }
     Ok(())

@@ -12,6 +12,7 @@ use rota_cib::value::parse_score;
 use rota_ids::strip_instance_suffix;
 
 use super::super::cleanup_guard::UnfencedNodes;
+use super::super::cleanup_order::sort_for_cleanup;
 use super::super::failure_filter::FailureFilter;
 use super::super::find;
 use super::super::node::check_node;
@@ -151,6 +152,10 @@ fn clear_history(
     let cib = session.context.cib;
     let lost = UnfencedNodes::from_cib(cib, session.context.now);
     let mut skipped = BTreeSet::new();
+    let mut resources = Vec::from_iter(resources);
+    if *filter != OperationFilter::All {
+        sort_for_cleanup(&mut resources, cib, session.context.now);
+    }
     for resource in resources {
         let protected = lost.protected_nodes(&resource, filter);
         if let Some(named) = protected.iter().find(|one| node == Some(&one.id)) {
