@@ -102,6 +102,11 @@ class Judge(unittest.TestCase):
         running, empty = (outcome(replace(HEALTHY, stopped=True)), outcome(Checkpoint(stopped=True)))
         self.assertEqual(harms(running, empty), [Harm.LEFT_RUNNING])
 
+    def test_a_scenario_can_forbid_a_recovery_that_only_rota_makes(self) -> None:
+        self.assertEqual(harms(outcome(), outcome(Checkpoint())), [])
+        strict = replace(EXAMPLE, forbids_recovery=True)
+        self.assertEqual(harms(outcome(), outcome(Checkpoint()), strict), [Harm.LEFT_RUNNING])
+
     def test_a_scenario_can_forbid_fencing_that_pacemaker_does_too(self) -> None:
         fenced = outcome(replace(HEALTHY, fenced="node2"))
         self.assertEqual(harms(fenced, fenced, replace(EXAMPLE, forbids_fencing=True)), [Harm.FENCED])

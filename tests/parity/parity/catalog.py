@@ -58,16 +58,19 @@ UPGRADE_BY_HAND: tuple[Step, ...] = (
 )
 
 
-def dead_primary(on_fail: str) -> Scenario:
-    """The demotion of the dead instance fails too, after the monitor."""
+def failed_demote(cause: str, on_fail: str, *injection: Step) -> Scenario:
+    """Only the promoted role's monitor has `on-fail`. The demote inherits it."""
     monitors = (f"{ROLE_MONITORS[0]} on-fail={on_fail}", ROLE_MONITORS[1])
     clone = Clone(replace(APP, operations=monitors), meta="promotable=true")
-    steps = (Configure((clone, OTHER)), Kill(), Observe(), Run("crm_resource --cleanup"))
-    return named(f"dead-primary/on-fail={on_fail}", *steps, max_active=3)
+    steps = (Configure((clone, OTHER)), *injection, Run("crm_resource --cleanup"))
+    return replace(named(f"{cause}/on-fail={on_fail}", *steps, max_active=3), forbids_recovery=True)
 
+
+FAILED_SWITCHOVER: tuple[Step, ...] = (Fault("demote", "1"), Run(f"pcs resource ban app-clone {HOME} --promoted"))
 
 NAMED = (
-    *map(dead_primary, ("standby", "stop")),
+    *(failed_demote("dead-primary", on_fail, Kill(), Observe()) for on_fail in ("standby", "stop")),
+    *(failed_demote("failed-switchover", on_fail, *FAILED_SWITCHOVER) for on_fail in ("standby", "stop")),
     named(
         "typo-in-virtual-ip",
         Configure((VIP,)),

@@ -47,7 +47,7 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
         yield Finding(Harm.FENCED, "a healthy node")
     shared = list(zip(rota.checkpoints, pacemaker.checkpoints, strict=False))
     for number, (ours, theirs) in enumerate(shared, 1):
-        for harm, detail in compare_checkpoints(ours, theirs):
+        for harm, detail in compare_checkpoints(scenario, ours, theirs):
             yield Finding(harm, f"{detail} at checkpoint {number}")
     if len(rota.checkpoints) < len(pacemaker.checkpoints):
         yield Finding(Harm.LEFT_DOWN, f"the cluster after checkpoint {len(shared)}")
@@ -64,11 +64,12 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
         yield Finding(Harm.COMMAND_FAILED, str(scenario.steps[position]))
 
 
-def compare_checkpoints(rota: Checkpoint, pacemaker: Checkpoint) -> Iterator[Finding]:
+def compare_checkpoints(scenario: Scenario, rota: Checkpoint, pacemaker: Checkpoint) -> Iterator[Finding]:
+    must_stop = rota.stopped or scenario.forbids_recovery
     differences = {
         Harm.FENCED: set(rota.fenced.split()) - set(pacemaker.fenced.split()),
         Harm.LEFT_DOWN: set(count_roles(pacemaker) - count_roles(rota)),
-        Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker)) if rota.stopped else set(),
+        Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker)) if must_stop else set(),
         # Where both are wrong, the scenario hides the truth, for example with a false exit code.
         Harm.MISREPORTED: set(rota.misreported.split()) - set(pacemaker.misreported.split()),
     }

@@ -192,6 +192,8 @@ class Scenario:
     kind: Kind = Kind.MEMBER
     #: Whether fencing, or a restart of the guest, is harm even if Pacemaker does the same.
     forbids_fencing: bool = field(default=False, compare=False)
+    #: Whether an instance that only Rota runs is harm, because the configuration asks for it to stay stopped.
+    forbids_recovery: bool = field(default=False, compare=False)
 
     def digest(self) -> str:
         """The key of the stored outcome. Adding a field with a default does not change it."""
