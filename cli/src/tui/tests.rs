@@ -85,7 +85,7 @@ Next step: verify that n2 is powered off, then confirm its fencing
     rota stonith confirm n2
 Cluster shop seen from n1: has quorum, DC is n1
 1 of 3 nodes online, 1 in standby, 2 of 3 resources active
-! n2 is lost: its resources are not recovered until it is fenced
+! n2 is lost: resources that require fencing wait until it is fenced
     rota stonith confirm n2   (after verifying that it is off)
 Nodes (3)
   n2               UNCLEAN

@@ -83,7 +83,7 @@ fn lost_node_problems(
         let fencing = report.fencing_now.iter().find(|now| now.target == *name);
         let phase = fencing.map(|now| format!(" ({})", now.phase)).unwrap_or_default();
         let lost = StatusProblem::new(format!(
-            "{name} is lost: its resources are not recovered until it is fenced{phase}"
+            "{name} is lost: resources that require fencing wait until it is fenced{phase}"
         ));
         match fencing {
             Some(now) if !now.stuck => lost,

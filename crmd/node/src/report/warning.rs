@@ -51,8 +51,8 @@ pub(super) enum Warning {
     )]
     LostWithoutFencing { node: NodeName },
     #[error(
-        "{node} was lost and is not fenced yet, so its resources are not recovered; {fencing}. If you are \
-         certain that it is off, run 'rota stonith confirm {node}'"
+        "{node} was lost and is not fenced yet, so resources that require fencing are not recovered; {fencing}. \
+         If you are certain that it is off, run 'rota stonith confirm {node}'"
     )]
     Unclean { node: NodeName, fencing: FencingProgress },
     #[error(
