@@ -187,8 +187,8 @@ pub const LOOP_STALL_LOST_AFTER: Duration = Duration::from_secs(3);
 /// How long a node is assumed to be processing queued messages after a stall of [`LOOP_STALL_LOST_AFTER`].
 pub const BACKLOG_GRACE: Duration = Duration::from_millis(400);
 
-/// How long a new leader without a majority's heartbeats delays its first transition: a little more than
-/// `rota_membership::Timing::steady`.
+/// How long a leader that was just elected, or unable to commit, waits for lost nodes that are reconnecting: a little
+/// more than `rota_membership::Timing::steady`.
 pub const NEW_LEADER_GRACE: Duration = Duration::from_millis(1_500);
 
 /// A failed scheduler run is retried after this long, even without a change.

@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::controller::{Controller, MemberHealth};
 use crate::event::Effect;
 use crate::fencing::Fencing;
+use crate::limits::NEW_LEADER_GRACE;
 use crate::log_event::LogEvent;
 use crate::peers::MembershipDecision;
 use crate::protocol::entry::Entry;
@@ -58,6 +59,8 @@ pub(crate) struct Membership {
     phase: Phase,
     /// When the leader began to delay the removal of a member that may soon reach its peers again.
     removal_delayed_since: Option<Moment>,
+    /// When stalled disks last kept this node's proposed membership from being committed.
+    proposal_stalled_at: Option<Moment>,
 }
 
 impl Membership {
@@ -83,11 +86,32 @@ impl Membership {
             Input::Sending if is_dc => self.start_reply_deadlines(cx),
             Input::Sending => {}
             Input::ScaleTimeouts => scale_raft_timeouts(cx),
-            Input::CheckFollowers | Input::ProposeMembership
-                if deps.health.is_cluster_stalled() => {}
+            Input::CheckFollowers if deps.health.is_cluster_stalled() => {
+                if let Phase::Leader(followers) = &mut self.phase {
+                    followers.end_probations();
+                }
+            }
             Input::CheckFollowers => self.check_followers(cx),
-            Input::ProposeMembership if deps.voting.delays_membership() => {}
+            Input::ProposeMembership if cx.proposals.has_pending(ProposalPurpose::View) => {
+                self.record_commit_wait(cx.now.moment, deps.health)
+            }
+            Input::ProposeMembership
+                if deps.health.is_cluster_stalled() || deps.voting.delays_membership() => {}
             Input::ProposeMembership => self.propose_membership(cx, deps),
+        }
+    }
+
+    /// Since when this DC has been able to commit memberships. One that was proposed earlier may be outdated.
+    pub fn committing_since(&self, controller: &Controller) -> Moment {
+        controller.elected_at().max(self.proposal_stalled_at.unwrap_or_default())
+    }
+
+    /// Disks that have just recovered may still be slow, so the wait for the next membership counts as well.
+    fn record_commit_wait(&mut self, now: Moment, health: &ReplicaHealth) {
+        let has_just_stalled =
+            self.proposal_stalled_at.is_some_and(|at| now.since(at) < NEW_LEADER_GRACE);
+        if has_just_stalled || health.commit_stall().is_some() {
+            self.proposal_stalled_at = Some(now);
         }
     }
 
@@ -187,11 +211,7 @@ impl Membership {
     }
 
     fn propose_membership(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
-        let Some(controller) =
-            deps.controller.filter(|_| !cx.proposals.has_pending(ProposalPurpose::View))
-        else {
-            return;
-        };
+        let Some(controller) = deps.controller else { return };
         let (state, peers, now) = (&cx.state, &cx.peers, cx.now.moment);
         if controller.is_cluster_shutdown_ready() {
             let view = state.view.next(BTreeMap::new(), &state.view.members);

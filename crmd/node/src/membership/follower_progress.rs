@@ -168,6 +168,12 @@ impl FollowerProgress {
         }
     }
 
+    /// Ends all probations, which cannot be served while observation is suspended. The next observation again reports
+    /// each node that is still overdue.
+    pub(crate) fn end_probations(&mut self) {
+        self.peers.values_mut().for_each(|peer| peer.responsiveness = Responsiveness::Responsive);
+    }
+
     /// Whether a reachable node may be in the next membership: a member until it falls behind, and a new node once it
     /// is in Raft and has caught up.
     pub fn is_eligible(&self, node: NodeId, is_member: bool) -> bool {

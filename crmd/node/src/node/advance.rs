@@ -108,7 +108,7 @@ impl<S: LogStore> Node<S> {
         // Lost nodes that may be about to return must not be fenced.
         let are_regrouping = cx.peers.are_reconnecting(
             cx.now.moment,
-            controller.elected_at(),
+            self.membership.committing_since(controller),
             &cx.state,
             &health.raft_members,
         );

@@ -111,12 +111,12 @@ impl Peers {
 
     /// Whether isolated hosts are reconnecting, so that a node that the log has as lost may return soon. Raft elects a
     /// leader before heartbeats are steady, and a returning node may have to catch up first. A briefly isolated leader
-    /// is in the same position: the loss that it proposed is committed when it reconnects. `elected_at` is the start of
-    /// the term.
+    /// is in the same position: the loss that it proposed is committed when it reconnects, and so is one that waited
+    /// for stalled disks. `committing_since` is the start of the term, or the end of that wait.
     pub fn are_reconnecting(
         &self,
         now: Moment,
-        elected_at: Moment,
+        committing_since: Moment,
         state: &ClusterState,
         members: &Members,
     ) -> bool {
@@ -130,7 +130,7 @@ impl Peers {
         let is_recent = |at: Moment| now.since(at) < NEW_LEADER_GRACE;
         state.lost_nodes().next().is_some()
             && (is_reconnecting
-                && (is_recent(elected_at) || self.last_loss_at.is_some_and(is_recent))
+                && (is_recent(committing_since) || self.last_loss_at.is_some_and(is_recent))
                 || self.has_recent_return(now))
     }
 

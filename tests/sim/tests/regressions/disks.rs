@@ -126,6 +126,73 @@ fn an_isolated_node_is_replaced_safely_while_disks_stall() {
     }
 }
 
+/// The DC proposes the loss of n3 before it notices the stall, so that membership is committed only afterwards.
+fn assert_spared_after_stall(interrupt: fn(&mut Scenario, u64)) {
+    for (seconds, next_commit) in [(2, 500 * MS), (12, 500 * MS), (12, 2_500 * MS)] {
+        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+            s.move_resource("db", N2)?;
+            let boot = s.hosts[N3].boot;
+            interrupt(s, seconds * SECOND);
+            s.run_for(25 * SECOND);
+            s.repair_disks();
+            s.until(|s| s.is_lost(N3))?;
+            // The disks are still slow, so the scheduler is faster than the next commit.
+            s.break_disks(&[N1, N2], World::stall_disk);
+            s.run_for(next_commit);
+            s.repair_disks();
+            s.assert_soon(|s| s.is_member(N3));
+            s.assert_not_fenced(&[N1, N2, N3]);
+            assert_eq!(s.hosts[N3].boot, boot, "{seconds} s\n{}", crate::common::log_tail(s));
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn a_hang_that_ends_during_a_stall_causes_no_fencing() {
+    assert_spared_after_stall(|s, time| {
+        s.hang(N3, 2 * SECOND + time);
+        s.run_for(2 * SECOND);
+        s.break_disks(&[N1, N2], World::stall_disk);
+    });
+}
+
+#[test]
+fn an_isolation_that_ends_during_a_stall_causes_no_fencing() {
+    assert_spared_after_stall(|s, time| {
+        s.break_disks(&[N1, N2], World::stall_disk);
+        s.isolate(N3);
+        s.run_for(time);
+        s.reconnect(N3);
+    });
+}
+
+#[test]
+fn message_loss_that_ends_during_a_stall_causes_no_fencing() {
+    assert_spared_after_stall(|s, time| {
+        s.net.message_faults_mut(N3, N1).cut = true;
+        s.run_for(2 * SECOND);
+        s.break_disks(&[N1, N2], World::stall_disk);
+        s.run_for(time);
+        s.net.message_faults_mut(N3, N1).cut = false;
+    });
+}
+
+#[test]
+fn a_node_that_stays_unresponsive_is_fenced_after_a_stall() {
+    check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        s.move_resource("db", N3)?;
+        s.hang(N3, 120 * SECOND);
+        s.run_for(2 * SECOND);
+        s.break_disks(&[N1, N2], World::stall_disk);
+        s.run_for(25 * SECOND);
+        s.repair_disks();
+        s.assert_soon(|s| !s.is_on(N3));
+        s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != N3));
+        Ok(())
+    });
+}
+
 #[test]
 fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
