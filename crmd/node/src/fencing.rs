@@ -346,7 +346,7 @@ impl Fencing {
             dc.jobs.release_deferred(&mut dc.context);
             dc.jobs.record_wrong_targets(dc.context.cx);
         }
-        self.devices.start_local_power_ons(cx);
+        self.devices.start_local_power_ons(cx, deps.health);
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             dc.jobs.start_logged_power_ons(&mut dc.context);
         }

@@ -18,6 +18,7 @@ use crate::context::Context;
 use crate::event::Now;
 use crate::log_event::LogEvent;
 use crate::protocol::message::{FenceDeviceRequest, Message};
+use crate::replica_health::ReplicaHealth;
 use crate::state::ClusterState;
 
 /// A target, its incarnation, and a device's confirmation that it is off.
@@ -260,7 +261,11 @@ impl DeviceRunner {
     }
 
     /// Starts the pending power-ons that are due and that no DC will request.
-    pub fn start_local_power_ons(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn start_local_power_ons(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
         self.log_applied(cx.replica.applied_index(), cx.now);
         let (state, runs) = (&cx.state, &self.local_runs);
         let target_state =
@@ -278,7 +283,11 @@ impl DeviceRunner {
                     .any(|it| it.target == *target && it.device != *device),
             };
         let first = AttemptId(u64::from(cx.config.life.start.0) << 32);
-        let has_leader = cx.replica.leader().is_some();
+        // A leader that cannot commit may never request the power-on, and the target's disk may be the one it needs.
+        // It can still be switching off redundant supplies, however, and those must be off at the same time.
+        let is_supply = |it: &FenceDeviceRequest| is_power_supply(state, &it.target, &it.device);
+        let has_leader = cx.replica.leader().is_some()
+            && (health.commit_stall().is_none() || self.power_ons.requests().any(is_supply));
         self.power_ons.start_due(cx.now.moment, has_leader, target_state, first, &mut cx.effects);
     }
 

@@ -1,8 +1,8 @@
 //! Ensures that a host that was powered off for a reboot is powered on again.
 //!
 //! The DC normally requests the power-on as part of the fencing. The node that ran the device powers the host on itself
-//! if the fencing left the cluster without a leader, or was cancelled after the device may have received the command. A
-//! new DC completes the power-ons that the Raft log records as pending.
+//! if the cluster has no leader that can commit, or the fencing was cancelled after the device may have received the
+//! command. A new DC completes the power-ons that the Raft log records as pending.
 
 mod persistence;
 #[cfg(test)]
@@ -185,6 +185,11 @@ impl PendingPowerOns {
     /// Whether no power-on is pending on this node.
     pub fn is_empty(&self) -> bool {
         self.by_device.is_empty()
+    }
+
+    /// The power-offs that a power-on must still follow.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = &FenceDeviceRequest> {
+        self.by_device.values().map(|pending| &*pending.request)
     }
 
     /// Returns the host that delays this node's shutdown because this node has powered it off or may still do so, and

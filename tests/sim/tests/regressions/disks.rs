@@ -193,6 +193,31 @@ fn a_node_that_stays_unresponsive_is_fenced_after_a_stall() {
     });
 }
 
+/// The new leader cannot commit the loss of the fenced DC, and so never requests its power-on.
+#[test]
+fn a_fenced_node_is_powered_on_while_the_leader_cannot_commit() {
+    for hosts in [&[N2][..], &[N3], &[N2, N3]] {
+        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+            s.command(ClientAction::Fence(N1));
+            s.until(|s| !s.is_on(N1))?;
+            [N2, N3].into_iter().for_each(|host| s.set_sync_latency(host, 200 * MS));
+            s.until(|s| {
+                let leader = s.hosts[N2].daemon.as_ref().and_then(|it| it.node.replica().leader());
+                leader.is_some_and(|leader| leader != s.hosts[N1].id)
+            })?;
+            s.break_disks(hosts, World::stall_disk);
+            s.run_for(2 * SECOND);
+            require(!s.is_on(N1) && !s.is_lost(N1))?;
+            s.assert_soon(|s| s.is_on(N1));
+            if hosts.len() == 1 {
+                s.assert_soon(|s| s.is_member(N1));
+            }
+            s.repair_disks();
+            Ok(())
+        });
+    }
+}
+
 #[test]
 fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
