@@ -249,9 +249,11 @@ fn main() -> ExitCode {
                 .flat_map(|it| it.rows())
             {
                 let pending: Vec<_> = row.pending.iter().map(|it| it.op).collect();
+                let params: Vec<_> = row.possible_definitions().map(|it| &it.params).collect();
                 let (roles, probe, migration) = (row.settled, row.probe_due, row.migration);
                 println!(
-                    "<!-- {} on {}: {roles:?}, probe {probe:?}, pending {pending:?}, migration {migration:?} -->",
+                    "<!-- {} on {}: {roles:?}, probe {probe:?}, pending {pending:?}, migration {migration:?}, \
+                     parameters {params:?} -->",
                     key.name, key.node
                 );
             }

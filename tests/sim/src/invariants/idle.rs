@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_cib::Cib;
+use rota_cib::resource::{Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_node::report::SchedulerContext;
@@ -55,10 +57,14 @@ impl World {
         if self.setup.pieces.as_ref().is_some_and(|known| known.pieces.iter().any(ignores)) {
             return;
         }
-        if node.state().instance_table().is_some_and(|it| self.is_awaiting_handover(it)) {
+        if node
+            .state()
+            .instance_table()
+            .is_some_and(|it| is_awaiting_handover(it, &node.state().cib))
+        {
             return;
         }
-        let mut cib = rota_cib::Cib::clone(&node.state().cib);
+        let mut cib = Cib::clone(&node.state().cib);
         cib.header.have_quorum = Some(true);
         cib.header.dc_uuid = Some(self.hosts[host_index].id.to_string().into());
         // What expires at this very second has yet to be noticed.
@@ -102,26 +108,6 @@ impl World {
             let description = format!("the DC rests, and this is left to do: {}", left.join("; "));
             self.record_violation(description);
         }
-    }
-
-    /// Whether an instance may still run with old parameters that another resource has now. Both then count as the same
-    /// service, so that resource must wait. The CIB does not show this, because it lacks the old parameters.
-    fn is_awaiting_handover(&self, table: &InstanceTable) -> bool {
-        let Some(specs) = &self.setup.pieces else { return false };
-        table.rows().filter(|(_, row)| row.may_be_active()).any(|(key, row)| {
-            let own = specs.index_of(strip_instance_suffix(&key.name));
-            row.possible_definitions().any(|definition| {
-                let has_it = |spec: &ResourceSpec| {
-                    definition.params.iter().all(|(name, value)| match name.as_str() {
-                        "edition" => *value == spec.edition.to_string(),
-                        "level" => *value == spec.level.to_string(),
-                        _ => true,
-                    })
-                };
-                own.is_some_and(|own| !has_it(&specs.pieces[own]))
-                    && specs.pieces.iter().any(has_it)
-            })
-        })
     }
 
     /// The resources that would only move, and their dependents. As in Pacemaker, a better placement may wait for the
@@ -187,4 +173,25 @@ impl World {
         relocated.extend(moved.into_iter().flat_map(|spec| specs.pieces[spec].primitive_ids()));
         relocated
     }
+}
+
+/// Whether an instance may still run with old parameters that another resource has now. Both then count as the same
+/// service, so that resource must wait. The CIB does not show this, because it lacks the old parameters.
+fn is_awaiting_handover(table: &InstanceTable, cib: &Cib) -> bool {
+    let primitives = || cib.config.resources.iter().flat_map(Resource::primitives);
+    let services = || primitives().filter(|it| parameter(it, "edition").is_some());
+    table.rows().filter(|(_, row)| row.may_be_active()).any(|(key, row)| {
+        let own = services().find(|it| it.id == strip_instance_suffix(&key.name));
+        row.possible_definitions().any(|definition| {
+            let has_it = |primitive: &Primitive| {
+                let mut params = definition.params.iter();
+                params.all(|(name, value)| parameter(primitive, name).is_none_or(|it| it == value))
+            };
+            own.is_some_and(|own| !has_it(own)) && services().any(has_it)
+        })
+    })
+}
+
+fn parameter<'a>(primitive: &'a Primitive, name: &str) -> Option<&'a Text> {
+    primitive.parameters.iter().find_map(|set| set.get(name))
 }
