@@ -80,4 +80,6 @@ def failed_stop(round_: Round) -> None:
     round_.lab.run(host, f"touch /run/soak-{service_of(host)}.fail-stop")
     round_.operator(f"rota resource ban {service_of(host)} {host}")
     round_.wait_fenced(host)
+    # Otherwise the next failed stop on this host would block the service instead of causing fencing.
+    round_.operator(f"rota resource cleanup {service_of(host)}")
     round_.operator(f"rota resource clear {service_of(host)}")
