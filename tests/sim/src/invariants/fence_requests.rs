@@ -24,8 +24,9 @@ impl World {
         let Some(node) = node.filter(|node| node.is_quorate() && host.is_working(self.now)) else {
             return;
         };
-        // The verdict may be uncommitted because large messages are lost.
-        if node.replica().commit_index() < node.replica().last_index() {
+        // The verdict may be uncommitted because large messages are lost, or queued until the disks work again.
+        let is_uncommitted = node.replica().commit_index() < node.replica().last_index();
+        if is_uncommitted || node.commit_stall().is_some() {
             return;
         }
         let jobs = node.pending_actions().fencing;

@@ -218,6 +218,27 @@ fn a_fenced_node_is_powered_on_while_the_leader_cannot_commit() {
     }
 }
 
+/// A slow BMC confirms the power-off only after the stall has begun, when the DC appends nothing to its log.
+#[test]
+fn a_fencing_result_from_a_stall_is_committed_after_it() {
+    check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        s.move_resource("db", N3)?;
+        s.break_disks(&[N2], World::stall_disk);
+        s.run_for(5 * SECOND);
+        s.hosts[N3].card = BmcBehaviour::Slow;
+        s.command(ClientAction::SwitchOff(N3));
+        s.until(|s| !s.is_on(N3))?;
+        s.run_for(25 * SECOND);
+        let replica = s.node(N1).replica();
+        require(replica.commit_index() == replica.last_index() && !s.is_being_fenced(N3))?;
+        s.hosts[N3].card = BmcBehaviour::Dead;
+        s.repair_disks();
+        s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != N3));
+        assert!(s.dc_state_matches(|state| state.fence_asked.is_empty()));
+        Ok(())
+    });
+}
+
 #[test]
 fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
