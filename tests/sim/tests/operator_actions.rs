@@ -81,3 +81,14 @@ fn a_swap_with_a_failed_stop_waits_for_the_fencing() {
     scenario.perform(Action::Swap, 0, Circumstance::FailedStop);
     assert_no_violation(&scenario.world);
 }
+
+#[test]
+fn a_start_with_a_rejected_value_stops_no_instance_of_a_formerly_unique_clone() {
+    for host in 0..3 {
+        let mut scenario = scenario(Agent::new(Validation::Accurate, 6), &[Shape::UniqueClone]);
+        scenario.perform(Action::Reshape(Shape::Clone), 0, Circumstance::Idle);
+        // The node returns while the value is still wrong.
+        scenario.perform(Action::RevertedTypo, 0, Circumstance::PowerLoss(host));
+        assert_no_violation(&scenario.world);
+    }
+}

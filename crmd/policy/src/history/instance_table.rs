@@ -2,13 +2,13 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, normalize_degraded_rc, operation_key};
-use rota_ids::{NodeName, OpKind, Text};
+use rota_ids::{NodeName, OpKind, Text, strip_instance_suffix};
 
 use super::failure::{definition_changed, failure_expired};
 use super::on_fail::{escalate_on_fail, on_fail, restrict_after_failure};
 use super::record::{ban_for_error, clear_on_fail, interpret_exit_code};
 use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
-use crate::model::{BanReason, ResourceHealth, ResourceIdx, WorkingSet};
+use crate::model::{BanReason, NodeIdx, ResourceHealth, ResourceIdx, WorkingSet};
 use crate::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
 
 /// Fills in `summary`; `ops` are in call order. Returns whether the state is known without a probe.
@@ -142,12 +142,27 @@ fn handle_failure(
 /// A fatal error of rejected or replaced parameters says nothing about the instances that are active on other nodes.
 fn ban_except_where_active(world: &mut WorkingSet<'_>, summary: &HistorySummary) {
     for nid in world.nodes.ids() {
-        let rows = world.options.observed.as_ref().and_then(|it| it.get(&world.nodes[nid].name));
-        let row = rows.and_then(|it| it.get(&world.rscs[summary.rid].history_id));
-        if nid == summary.nid || row.is_none_or(|it| it.role == ObservedRole::Stopped) {
+        if nid == summary.nid || !is_active_on(world, summary.rid, nid) {
             world.ban(world.ban_target(summary.rid), nid, BanReason::HardError);
         }
     }
+}
+
+/// Whether the instance table has the resource as active on a node. An anonymous instance has any number there, because
+/// those of a formerly unique clone keep theirs.
+fn is_active_on(world: &WorkingSet<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let rsc = &world.rscs[rid];
+    let is_instance = |name: &Text| {
+        if rsc.anonymous {
+            strip_instance_suffix(name) == rsc.conf_id
+        } else {
+            *name == rsc.history_id
+        }
+    };
+    let rows = world.options.observed.as_ref().and_then(|it| it.get(&world.nodes[nid].name));
+    rows.into_iter()
+        .flatten()
+        .any(|(name, row)| row.role != ObservedRole::Stopped && is_instance(name))
 }
 
 fn apply_unfinished_work(
