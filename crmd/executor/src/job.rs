@@ -192,7 +192,7 @@ impl Job {
         // Turn "not installed" and "invalid parameter" into errors, or clients would assume "stopped".
         if matches!(self.op, Op::Probe { .. }) && found.code.is_unavailable() && self.was_running {
             outcome.reason = format!(
-                "it was started here and may still run, but its agent is missing or cannot probe it (exit code {}: {})",
+                "it was started or migrated here and may still run, but its agent is missing or cannot probe it (exit code {}: {})",
                 outcome.rc, outcome.reason
             )
             .into();

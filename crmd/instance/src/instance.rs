@@ -46,7 +46,8 @@ pub struct Instance<D, P> {
     pub presumed: Role,
     /// The definitions (agent and parameters) that the instance may be running with after its completed operations.
     pub definitions: Vec<D>,
-    /// Whether the instance was observed running and has not been observed stopped since.
+    /// Whether the instance was observed running, here or on the source of a migration to this node, and has not been
+    /// observed stopped since.
     pub was_running: bool,
     /// Why the instance must be probed, if it must. A probe requested before this was set does not clear it.
     pub probe_due: Option<ProbeCause>,

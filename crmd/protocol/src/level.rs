@@ -148,6 +148,9 @@ pub const REMOTE_LIFECYCLE: u32 = 33;
 /// shutdown proves nothing after a cold start.
 pub const DYNAMIC_VOTES: u32 = 33;
 
+/// From this feature level on, a probe that finds no usable agent does not rule out an instance on a migration's target.
+pub const STRICT_MIGRATION_PROBES: u32 = 33;
+
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 

@@ -17,7 +17,7 @@ use rota_transition::{OpKey, ResourceOp};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::protocol::entry::{DispatchRequest, Member};
-use crate::protocol::level::DEFINITION_LIFECYCLE;
+use crate::protocol::level::{DEFINITION_LIFECYCLE, STRICT_MIGRATION_PROBES};
 use crate::table::{Event, InstanceTable, Key, Role};
 
 pub(crate) use reader::InstanceReader;
@@ -83,6 +83,9 @@ impl<'a> Instances<'a> {
     ) -> Result<(), ApplyError> {
         self.reader()?.check_admission(request, is_target_lost)?;
         self.table_mut()?.enqueue(&request.key, request.intent.clone());
+        if let Op::MigrateTo(target) = request.intent.op {
+            self.require_proof_of_absence(&request.key.with_node(target));
+        }
         let (reader, DispatchRequest { key, intent, .. }) = (self.reader()?, request);
         let adopters = if self.feature_level >= DEFINITION_LIFECYCLE {
             reader.adopters_affected_by(key, intent, |claim, it| claim.suspends_monitors_of(it))
@@ -192,6 +195,18 @@ impl<'a> Instances<'a> {
         {
             table.apply_event(&key, Event::Suspected(Role::Started, Vec::new()));
             table.apply_event(&key, Event::Invalidated(ProbeCause::Unknown));
+            self.require_proof_of_absence(&key);
+        }
+    }
+
+    /// A migration delivers a running service without any agent call on the target. A probe that cannot run there
+    /// therefore does not show that the service is absent.
+    fn require_proof_of_absence(&mut self, target: &Key) {
+        if self.feature_level >= STRICT_MIGRATION_PROBES
+            && let Ok(table) = self.table_mut()
+            && table.may_run_service(target)
+        {
+            table.instance_mut(target).was_running = true;
         }
     }
 

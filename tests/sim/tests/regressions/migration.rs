@@ -243,3 +243,15 @@ fn a_delayed_migration_does_not_begin_after_its_target_was_fenced() {
         },
     );
 }
+
+#[test]
+fn a_failed_migration_is_stopped_on_a_target_that_cannot_probe_it() {
+    for fault in [AgentFault::Blind, AgentFault::Missing] {
+        check_scenario_at(rota_node::level::LATEST, &setup_with(migratable_vm()), |s| {
+            s.begin_migration(N2, N3, AgentFault::Lie)?;
+            s.inject_one_shot_fault(N3, "vm", "monitor", fault);
+            s.until(|s| s.active_hosts("vm") == [N3])?;
+            s.until_running(N3, "vm", "stop")
+        });
+    }
+}
