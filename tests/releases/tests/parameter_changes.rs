@@ -217,3 +217,19 @@ fn stop_only_keeps_a_multiply_active_resource_stopped_until_a_cleanup() {
     cluster.run_and_settle("resource cleanup x");
     assert_eq!(holders(&cluster, "a"), ["n1"]);
 }
+
+#[test]
+fn a_reassigned_address_starts_once_a_probe_finds_its_blocked_holder_stopped() {
+    for command in ["resource cleanup x", "resource refresh x"] {
+        let cluster = cluster_with_service();
+        cluster.run_and_settle("resource create y ocf:t:strict address=b");
+        cluster.run_and_settle("constraint location y prefers n2");
+        cluster.sh("touch services/n1.a.stop-fails");
+        cluster.run_and_settle("resource update x address=c");
+        cluster.run_and_settle("resource update y address=a");
+        assert_eq!(holders(&cluster, "a"), ["n1"]);
+        cluster.sh("rm services/n1.a services/n1.a.stop-fails");
+        cluster.run_and_settle(command);
+        assert_eq!(holders(&cluster, "a"), ["n2"], "{command}");
+    }
+}

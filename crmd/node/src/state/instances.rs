@@ -130,6 +130,8 @@ impl<'a> Instances<'a> {
         }
         let monitors = |row: Option<&Instance>| row.map_or(0, |row| row.monitors.len());
         let monitors_before = monitors(row);
+        let may_be_active = |row: Option<&Instance>| row.is_some_and(Instance::may_be_active);
+        let probes_suspect = result.is_probe && may_be_active(row);
         if report.order.is_local() {
             let op = if result.record.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
             table.apply_event(&key, Event::RanAlone(op, result.code()));
@@ -144,9 +146,12 @@ impl<'a> Instances<'a> {
         if intent.is_some_and(|intent| table.update_validations(&key, &intent, result)) {
             state_changes.push(StateChange::Status);
         }
-        // Trigger rescheduling if a role change has ended a monitor, which the transition may rely on.
-        state_changes
-            .extend((monitors(table.get(&key)) < monitors_before).then_some(StateChange::Status));
+        // Reschedule if a role change has ended a monitor that the transition may rely on, or if a probe has ruled out
+        // an instance that may have blocked another resource with the same service.
+        let row = table.get(&key);
+        if monitors(row) < monitors_before || probes_suspect && !may_be_active(row) {
+            state_changes.push(StateChange::Status);
+        }
         Ok(Some(key))
     }
 
