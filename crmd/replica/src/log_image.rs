@@ -1,9 +1,14 @@
 //! A whole Raft log in memory, and the atomic steps that change it.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use crate::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use crate::{Bounds, ByteBudget, LogStore, StoreError, StoreId};
+
+/// The size of the entries in one step of a rewrite. The store copies a step to encode and encrypt it, and a daemon with
+/// locked memory never returns what those copies took.
+const REWRITE_STEP_BYTES: u64 = 256 << 10;
 
 /// The content of a store.
 #[derive(Clone, Debug)]
@@ -13,23 +18,31 @@ pub(crate) struct LogImage {
     snapshot: Snapshot,
     /// Index and term of the last entry that was dropped.
     last_compacted: (u64, u64),
-    entries: VecDeque<Entry>,
+    /// Shared with the steps that are being written.
+    entries: VecDeque<Arc<Entry>>,
 }
 
 /// One atomic write to a [`LogStore`].
 #[derive(Clone, Debug)]
 pub(crate) enum WriteOp {
     SetStoreId(StoreId),
-    Append(Vec<Entry>, Option<HardState>),
+    Append(Vec<Arc<Entry>>, Option<HardState>),
     Install(Snapshot, HardState),
     Compact(Snapshot, u64),
 }
 
 impl WriteOp {
+    pub fn append(entries: &[Entry], hard: Option<HardState>) -> Self {
+        Self::Append(entries.iter().cloned().map(Arc::new).collect(), hard)
+    }
+
     pub fn write_to(&self, store: &mut impl LogStore) -> Result<(), StoreError> {
         match self {
             Self::SetStoreId(id) => store.renumber(*id),
-            Self::Append(entries, hard) => store.append(entries, *hard),
+            Self::Append(entries, hard) => {
+                let entries: Vec<Entry> = entries.iter().map(|entry| Entry::clone(entry)).collect();
+                store.append(&entries, *hard)
+            }
             Self::Install(snapshot, hard) => store.install(snapshot, *hard),
             Self::Compact(snapshot, first) => store.compact(snapshot, *first),
         }
@@ -60,7 +73,7 @@ impl LogImage {
             hard_state: store.hard_state(),
             snapshot: if has_snapshot { store.snapshot()? } else { Snapshot::default() },
             last_compacted: (first - 1, store.term(first - 1)?),
-            entries: store.entries(first, last + 1, u64::MAX)?.into(),
+            entries: store.entries(first, last + 1, u64::MAX)?.into_iter().map(Arc::new).collect(),
         })
     }
 
@@ -70,12 +83,17 @@ impl LogImage {
         // Install a placeholder snapshot, so that the log can begin above index 1. `Compact` replaces it.
         let metadata = Some(SnapshotMeta { conf_state: None, index, term });
         let placeholder = Snapshot { data: Vec::new(), metadata };
-        let ops = [
-            (index > 0).then_some(WriteOp::Install(placeholder, self.hard_state)),
-            Some(WriteOp::Append(self.entries.iter().cloned().collect(), Some(self.hard_state))),
-            self.snapshot().ok().map(|snapshot| WriteOp::Compact(snapshot, index + 1)),
-        ];
-        ops.into_iter().flatten().collect()
+        let mut ops =
+            Vec::from_iter((index > 0).then_some(WriteOp::Install(placeholder, self.hard_state)));
+        let mut entries = self.entries.iter().cloned().peekable();
+        while entries.peek().is_some() {
+            let mut budget = ByteBudget::new(REWRITE_STEP_BYTES);
+            let step = std::iter::from_fn(|| entries.next_if(|entry| budget.try_consume(entry)));
+            ops.push(WriteOp::Append(step.collect(), None));
+        }
+        ops.push(WriteOp::Append(Vec::new(), Some(self.hard_state)));
+        ops.extend(self.snapshot().ok().map(|snapshot| WriteOp::Compact(snapshot, index + 1)));
+        ops
     }
 
     pub fn bounds(&self) -> Bounds {
@@ -110,7 +128,7 @@ impl LogImage {
         }
         let skip = usize::try_from(low - bounds.first).unwrap_or(usize::MAX);
         let count = usize::try_from(high - low).unwrap_or(usize::MAX);
-        let wanted = self.entries.iter().skip(skip).take(count);
+        let wanted = self.entries.iter().skip(skip).take(count).map(Arc::as_ref);
         let mut budget = ByteBudget::new(bytes_max);
         Ok(wanted.take_while(|entry| budget.try_consume(entry)).cloned().collect())
     }
@@ -160,5 +178,32 @@ impl LogImage {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rewrite_restores_a_large_log_in_small_steps() {
+        // One entry exceeds the size of a step.
+        let size = |index| if index == 500 { 1 << 20 } else { 2_000 };
+        let entry =
+            |index| Entry { term: 1, index, data: vec![7; size(index)], ..Entry::default() };
+        let entries: Vec<Entry> = (1..=1_000).map(entry).collect();
+        let hard_state = HardState { term: 1, commit: 1_000, ..HardState::default() };
+        let (mut image, mut copy) = (LogImage::empty(StoreId(1)), LogImage::empty(StoreId(1)));
+        image.apply(WriteOp::append(&entries, Some(hard_state)));
+
+        for step in image.to_write_ops() {
+            let is_single = matches!(&step, WriteOp::Append(entries, _) if entries.len() == 1);
+            assert!(is_single || step.size_bytes() as u64 <= REWRITE_STEP_BYTES + 1_000);
+            copy.check(&step).unwrap();
+            copy.apply(step);
+        }
+
+        assert_eq!(copy.entries(1, 1_001, u64::MAX).unwrap(), entries);
+        assert_eq!(copy.hard_state, hard_state);
     }
 }

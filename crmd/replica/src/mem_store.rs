@@ -104,7 +104,7 @@ impl LogStore for MemStore {
     }
 
     fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError> {
-        self.write(WriteOp::Append(entries.to_vec(), hard))
+        self.write(WriteOp::append(entries, hard))
     }
 
     fn install(&mut self, snapshot: &Snapshot, hard: HardState) -> Result<(), StoreError> {
