@@ -42,10 +42,12 @@ pub async fn serve(
     let admin = AdminServer::from_arc(Arc::clone(&relay)).max_decoding_message_size(MESSAGE_MAX);
     let server = Server::builder().serve_with_incoming(admin, UnixListenerStream::new(listener));
     let maintenance = async {
-        while !matches!(
-            tokio::time::timeout(MAINTENANCE_INTERVAL, current.changed()).await,
-            Ok(Err(_))
-        ) {
+        loop {
+            tokio::select! {
+                changed = current.changed() => if changed.is_err() { break },
+                () = relay.cache.first_use() => {}
+                () = tokio::time::sleep(MAINTENANCE_INTERVAL) => {}
+            }
             if current.borrow().is_some() {
                 relay.writes.flush(&relay.upstream).await;
                 relay.refresh_cache().await;

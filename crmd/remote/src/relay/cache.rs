@@ -8,6 +8,7 @@ use rota_cib::Cib;
 use rota_host::bundle_replica::HOST_VARIABLE;
 use rota_wire::admin::{CibReply, StatusReply};
 use serde_json::{Map, Value, json};
+use tokio::sync::Notify;
 
 use super::upstream::Reply;
 
@@ -27,13 +28,16 @@ pub enum View {
     Private,
 }
 
+const VIEWS: [View; 4] = [View::Cib, View::CibWithHistory, View::Status, View::Private];
+
 pub struct Cache {
     run_dir: PathBuf,
+    first_use: Notify,
 }
 
 impl Cache {
     pub const fn new(run_dir: PathBuf) -> Self {
-        Self { run_dir }
+        Self { run_dir, first_use: Notify::const_new() }
     }
 
     fn path(&self, view: View) -> PathBuf {
@@ -45,12 +49,20 @@ impl Cache {
         })
     }
 
+    fn is_used(&self) -> bool {
+        VIEWS.into_iter().any(|view| self.path(view).exists())
+    }
+
+    /// Returns when the first view has been stored. The others are then needed at once, since an outage may follow.
+    pub async fn first_use(&self) {
+        self.first_use.notified().await;
+    }
+
     /// The views to fetch. A node whose agents have never called a tool needs none.
     pub fn outdated_views(&self) -> Vec<View> {
-        let views = [View::Cib, View::CibWithHistory, View::Status, View::Private];
         let age = |view| self.path(view).metadata().ok()?.modified().ok()?.elapsed().ok();
-        let is_used = views.iter().any(|view| self.path(*view).exists());
-        views
+        let is_used = self.is_used();
+        VIEWS
             .into_iter()
             .filter(|view| is_used && age(*view).is_none_or(|it| it > AGE_MAX))
             .collect()
@@ -58,11 +70,13 @@ impl Cache {
 
     /// Keeps a successful reply, and returns it.
     pub fn store<T: Message>(&self, view: View, reply: Reply<T>) -> Reply<T> {
-        let (reply, path) = (reply?, self.path(view));
+        let (reply, path, was_used) = (reply?, self.path(view), self.is_used());
         if let Err(error) = rota_host::files::replace(&path, &reply.get_ref().encode_to_vec()) {
             tracing::warn!("could not save the cluster state for the agents' tools: {error:#}");
             // An outdated view would be trusted.
             let _ = std::fs::remove_file(path);
+        } else if !was_used {
+            self.first_use.notify_one();
         }
         Ok(reply)
     }
