@@ -13,6 +13,17 @@ pub(crate) enum DeviceFailure {
     TimedOut(String),
 }
 
+impl DeviceFailure {
+    /// Adds what the BMC reported last to a timeout. The deadline can cut off any request, and that request is rarely
+    /// the cause.
+    pub(crate) fn after(self, last_report: Option<&str>) -> Self {
+        match (self, last_report) {
+            (Self::TimedOut(why), Some(report)) => Self::TimedOut(format!("{report}; then {why}")),
+            (failure, _) => failure,
+        }
+    }
+}
+
 impl From<DeviceFailure> for Reply {
     fn from(failure: DeviceFailure) -> Self {
         match failure {

@@ -326,6 +326,18 @@ async fn accepted_off_times_out_if_the_power_stays_on() {
 }
 
 #[tokio::test]
+async fn a_timeout_during_a_status_query_reports_the_last_power_state() {
+    let mut responses = 0;
+    let falls_silent = with_network_faults(move |direction, kind| {
+        responses += u32::from(direction == Direction::Out && kind == COMMAND);
+        if responses > 4 { PacketFault::Lost } else { PacketFault::Pass }
+    });
+    let (_bmc, address) = spawn_bmc(Behaviour { stuck: true, ..falls_silent }).await;
+    let reply = ipmi::run(&login_params(address), Action::Off, Duration::from_secs(3)).await;
+    assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("stays on")), "{reply}");
+}
+
+#[tokio::test]
 async fn completion_codes_are_classified() {
     // Not supported in present state, and off: a success.
     let already = Behaviour { control_code: Some(0xd5), ..Behaviour::default() };

@@ -141,6 +141,17 @@ async fn assert_off_times_out(behaviour: Behaviour, why: &str) {
 }
 
 #[tokio::test]
+async fn a_timeout_during_a_status_query_reports_the_last_power_state() {
+    let mut since_reset = 0;
+    let falls_silent = Box::new(move |method: &str, _: &str| {
+        since_reset += u32::from(since_reset > 0 || method == "POST");
+        if since_reset > 2 { RequestFault::Unanswered } else { RequestFault::Answered }
+    });
+    let stuck = Behaviour { stuck: true, whims: falls_silent, ..Behaviour::default() };
+    assert_off_times_out(stuck, "accepted ForceOff, the power is on").await;
+}
+
+#[tokio::test]
 async fn stuck_or_busy_bmc_times_out_with_the_cause() {
     let stuck = Behaviour { stuck: true, ..Behaviour::default() };
     let slow = Behaviour { looks_on_the_way: 1000, ..Behaviour::default() };

@@ -33,6 +33,8 @@ pub(crate) struct BmcClient<'a> {
     session: Option<Session>,
     /// The session is a persistent one that has not been used in this call, so the BMC may have dropped it.
     is_session_reused: bool,
+    /// Why the client last had to wait.
+    last_report: Option<String>,
 }
 
 impl<'a> BmcClient<'a> {
@@ -43,6 +45,7 @@ impl<'a> BmcClient<'a> {
             timer: RetransmitTimer::new(login.silence_timeout),
             session: None,
             is_session_reused: false,
+            last_report: None,
         }
     }
 
@@ -127,8 +130,11 @@ impl<'a> BmcClient<'a> {
             if off_count == 0 && Instant::now() >= resend_at {
                 return Ok(None);
             }
-            self.wait_before_poll(polls, "the BMC accepted the power-off, but the power stays on")
-                .await?;
+            let why = match off_count {
+                0 => "the BMC accepted the power-off, but the power stays on",
+                _ => "the BMC reported the power off, but has not confirmed it",
+            };
+            self.wait_before_poll(polls, why).await?;
         }
     }
 
@@ -156,6 +162,7 @@ impl<'a> BmcClient<'a> {
         if Instant::now() + pause >= self.deadline {
             return Err(DeviceFailure::TimedOut(timeout_reason.into()));
         }
+        self.last_report = Some(timeout_reason.into());
         sleep(pause).await;
         Ok(())
     }
@@ -192,7 +199,9 @@ impl<'a> BmcClient<'a> {
         loop {
             let mut session = match self.session.take() {
                 Some(session) => session,
-                None => Session::open(self.login, &mut self.timer, self.deadline).await?,
+                None => Session::open(self.login, &mut self.timer, self.deadline)
+                    .await
+                    .map_err(|failure| failure.after(self.last_report.as_deref()))?,
             };
             let deadline = match std::mem::take(&mut self.is_session_reused) {
                 true => self.deadline.min(Instant::now() + REUSED_SESSION_TIMEOUT),

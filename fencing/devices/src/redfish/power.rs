@@ -108,9 +108,13 @@ impl Client {
         let reset = self.reset_type_for(system, resets, wanted).await?;
         let mut polls = 0;
         let mut time_for_effect = POWER_RESEND_DELAY;
+        let mut last_report: Option<String> = None;
         loop {
             let (outcome, description) = match reset {
-                Some(reset) => self.send_reset(system, reset).await?,
+                Some(reset) => self
+                    .send_reset(system, reset)
+                    .await
+                    .map_err(|failure| failure.after(last_report.as_deref()))?,
                 None => (
                     ResetOutcome::Refused,
                     format!("{} currently offers no suitable reset type", self.address()),
@@ -129,12 +133,14 @@ impl Client {
             let mut seen = 0;
             loop {
                 polls += 1;
-                let power = self.get_system(&system.path).await?.power;
+                let status = self.get_system(&system.path).await;
+                let power = status.map_err(|failure| failure.after(last_report.as_deref()))?.power;
                 seen = if power == wanted { seen + 1 } else { 0 };
                 if seen >= confirmations {
                     return Ok((description, polls));
                 }
                 let why = format!("{description}, the power is {power}");
+                last_report = Some(why.clone());
                 match resend_at {
                     None if seen == 0 && !power.is_transitional() => {
                         return Err(DeviceFailure::Refused(why));
