@@ -2,6 +2,7 @@
 //! newest records are copied into a new database.
 
 use std::fs;
+use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
@@ -23,27 +24,66 @@ pub fn rewrite(
     for leftover in [&new, &old].into_iter().filter(|path| path.exists()) {
         fs::remove_dir_all(leftover)?;
     }
+    // An open database caches at least 256 pages, and a daemon with locked memory would never return a second cache.
+    let newest = Records::read_newest(&archive, bytes_max / 2)?;
+    drop(archive);
     let mut copy = Archive::open(&new)?.with_encryption(key.clone());
-    let mut unmeasured = 0;
-    for event in archive.range(..).rev() {
-        let (record_key, record) = event?;
-        copy.add(&record_key, &record, bytes_max)?;
+    let (mut unmeasured, mut added) = (0, 0);
+    for (record_key, record) in newest.iter() {
+        copy.add(record_key, record, bytes_max)?;
         unmeasured += (record_key.len() + record.len()) as u64;
+        added += 1;
         if unmeasured > bytes_max / 128 {
-            unmeasured = 0;
             copy.flush()?;
+            // Adding in descending order always accesses the first page, and sled only evicts pages after an access.
+            copy.range(..).take(added).try_for_each(|event| event.map(drop))?;
+            (unmeasured, added) = (0, 0);
             if disk_usage(&new) >= bytes_max / 2 {
                 break;
             }
         }
     }
     copy.flush()?;
-    // sled addresses its files by path, so both databases are closed first.
-    drop((archive, copy));
+    // sled addresses its files by path, so the database is closed first.
+    drop((newest, copy));
     fs::rename(dir, &old)?;
     fs::rename(&new, dir)?;
     fs::remove_dir_all(old)?;
     Ok(reopen(dir)?.with_encryption(key))
+}
+
+/// Records and their keys, newest first. They share one large buffer, because the allocator returns those to the kernel.
+#[derive(Default)]
+struct Records {
+    bytes: Vec<u8>,
+    /// The positions of each key and its record in `bytes`.
+    ranges: Vec<(Range<usize>, Range<usize>)>,
+}
+
+impl Records {
+    fn read_newest(archive: &Archive, bytes_max: u64) -> Result<Self, Error> {
+        let mut records = Self::default();
+        for event in archive.range(..).rev() {
+            let (key, record) = event?;
+            let ranges = (records.append(&key), records.append(&record));
+            records.ranges.push(ranges);
+            if records.bytes.len() as u64 >= bytes_max {
+                break;
+            }
+        }
+        Ok(records)
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> Range<usize> {
+        let start = self.bytes.len();
+        self.bytes.extend_from_slice(bytes);
+        start..self.bytes.len()
+    }
+
+    fn iter(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        let ranges = self.ranges.iter().cloned();
+        ranges.map(|(key, record)| (&self.bytes[key], &self.bytes[record]))
+    }
 }
 
 /// Opens the archive with retries, because sled's threads briefly keep the lock after a database is dropped.
