@@ -132,4 +132,39 @@ mod tests {
                 .all(|(key, number)| *key == number.to_be_bytes())
         );
     }
+
+    /// The size of the calling thread's heap. Except in the main thread, glibc keeps that mapping at its largest size.
+    fn heap_bytes() -> usize {
+        let block = std::hint::black_box(Box::new([0_u8; 2_000]));
+        let maps = fs::read_to_string("/proc/self/maps").unwrap();
+        let parse = |hex| usize::from_str_radix(hex, 16).unwrap();
+        let mut ranges = maps.lines().map(|line| {
+            let (start, end) = line.split_once(' ').unwrap().0.split_once('-').unwrap();
+            parse(start)..parse(end)
+        });
+        ranges.find(|range| range.contains(&block.as_ptr().addr())).unwrap().len()
+    }
+
+    /// The daemon locks its memory, so it would keep whatever a rewrite took from the heap.
+    #[test]
+    #[expect(unsafe_code, reason = "nix has no wrapper for mallopt")]
+    fn slow_a_rewrite_needs_no_more_heap_than_normal_use() {
+        const LIMIT: u64 = 64 << 20;
+        // SAFETY: the call takes two integers, and only sets the allocator's parameter as the daemon does.
+        unsafe { nix::libc::mallopt(nix::libc::M_MMAP_THRESHOLD, 256 << 10) };
+        let measure = || {
+            let parent = tempfile::tempdir().unwrap();
+            let dir = parent.path().join("history");
+            let mut archive = Archive::open(&dir).unwrap();
+            for number in 0..8_000_u32 {
+                archive.add(&number.to_be_bytes(), &[7; 3_000], LIMIT).unwrap();
+            }
+            archive.flush().unwrap();
+            let before = heap_bytes();
+            rewrite(archive, &dir, None, LIMIT).unwrap();
+            (before, heap_bytes())
+        };
+        let (before, after) = std::thread::spawn(measure).join().unwrap();
+        assert!(after < before + before / 2, "the heap grew from {before} to {after} bytes");
+    }
 }
