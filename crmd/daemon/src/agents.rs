@@ -4,7 +4,8 @@ use anyhow::Result;
 use rota_fencing_devices::Registry;
 use rota_host::agents::AgentOptions;
 use rota_ids::NodeName;
-use rota_node::{Event, RunId};
+use rota_node::RunId;
+use rota_node::internal::Input;
 use rota_settings::Settings;
 use rota_transition::ResourceOp;
 
@@ -32,7 +33,7 @@ impl Agents {
         };
         let results = inputs.clone();
         let deliver =
-            move |run, outcome| results.send(LoopInput::Event(Event::AgentEnded { run, outcome }));
+            move |run, outcome| results.send(LoopInput::Node(Input::AgentEnded { run, outcome }));
         Ok(Self {
             resource_agents: rota_host::agents::Agents::open(options, deliver)?,
             fence_agents,
@@ -44,7 +45,7 @@ impl Agents {
     pub fn watch_units(&self) {
         let inputs = self.inputs.clone();
         self.resource_agents.watch_units(move |resource| {
-            inputs.send(LoopInput::Event(Event::MayHaveEnded(resource)))
+            inputs.send(LoopInput::Node(Input::MayHaveExited(resource)))
         });
     }
 
@@ -60,7 +61,7 @@ impl Agents {
             });
             let Some(names) = names.await else { return };
             let outcome = monitor::run(&registry, &op, &names).await;
-            inputs.send(LoopInput::Event(Event::AgentEnded { run, outcome }));
+            inputs.send(LoopInput::Node(Input::AgentEnded { run, outcome }));
         });
     }
 }

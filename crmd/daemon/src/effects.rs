@@ -10,10 +10,11 @@ use rota_membership::Report;
 use rota_membership_net::Handle;
 use rota_monitoring::LogObserver;
 use rota_node::entry::Member;
+use rota_node::internal::{Input, Output};
 use rota_node::keys::KeyRotation;
 use rota_node::state::ClusterState;
-use rota_node::{ClientReply, Effect, Event, HostAcknowledgement, Node, ObserverEvent, RequestId};
-use rota_protocol::refusal::Refusal;
+use rota_node::{HostAcknowledgement, Node, ObserverEvent, RequestId};
+use rota_protocol::extension::Extension;
 use rota_settings::{ConfigDir, Settings};
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -109,72 +110,76 @@ impl EffectDispatcher {
         }
     }
 
-    /// Performs an effect. Returns an exit code if the daemon must exit.
+    /// Executes an output of the node. Returns an exit code if the daemon must exit.
     pub fn apply(
         &mut self,
-        effect: Effect,
+        output: Output,
         state: &ClusterState,
         clients: &mut BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
     ) -> Option<ExitCode> {
-        match effect {
-            Effect::Raft { to, message } => self.peers.send_raft(to, message),
-            Effect::Peer { to, message } => self.peers.send(to, &message),
-            Effect::RunAgent { run, op } => {
+        match output {
+            Output::Raft { to, message } => self.peers.send_raft(to, message),
+            Output::Peer { to, message } => self.peers.send(to, &message),
+            Output::RunAgent { run, op } => {
                 self.agents.run(run, self.bundle_replicas.adapt_container_op(*op, state))
             }
-            Effect::CancelAgent(run) => self.agents.resource_agents.cancel(run),
-            Effect::ForgetRun(run) => self.agents.resource_agents.forget(run),
-            Effect::Remote { stream, message } => self.remote_streams.send(stream, &message),
-            Effect::CheckNetworks(targets) => self.network_checks.run(targets),
-            Effect::Plan(job) => self.planner.submit(job),
-            Effect::Digest(job) => self.digester.submit(job),
-            Effect::Diverged(diverged) => {
+            Output::CancelAgent(run) => self.agents.resource_agents.cancel(run),
+            Output::ForgetRun(run) => self.agents.resource_agents.forget(run),
+            Output::Remote { stream, message } => self.remote_streams.send(stream, &message),
+            Output::CheckNetworks(targets) => self.network_checks.run(targets),
+            Output::Schedule(job) => self.planner.submit(job),
+            Output::Digest(job) => self.digester.submit(job),
+            Output::RecordDivergence(diverged) => {
                 self.write_state(move |dir| consistency::record_divergence(dir, diverged))
             }
-            Effect::RunDevice(order) => self.fence_devices.run(*order),
-            Effect::CancelDevice(attempt) => self.fence_devices.cancel(attempt),
-            Effect::RollCall { race, rival, devices } => self.arp_check.run(race, rival, &devices),
-            Effect::Tell { request, told: reply } => send_reply(clients.remove(&request), reply),
-            Effect::Roster(members) => self.set_members(&members, state),
-            Effect::Keys(change) => self.rotate_keys(change),
-            Effect::TryLinks(trial) => {
+            Output::RunDevice(order) => self.fence_devices.run(*order),
+            Output::CancelDevice(attempt) => self.fence_devices.cancel(attempt),
+            Output::CheckArp { race, peer, devices } => self.arp_check.run(race, peer, &devices),
+            // The client may have disconnected.
+            Output::Reply { request, reply } => {
+                drop(clients.remove(&request).map(|it| it.send(reply)))
+            }
+            Output::NotifyRemote(stream, notice) => self.remote_streams.notify(stream, &notice),
+            Output::AccessTieBreaker(exchange) => self.tie_breaker.begin(*exchange),
+            Output::Roster(members) => self.set_members(&members, state),
+            Output::RotateKeys(change) => self.rotate_keys(change),
+            Output::TryLinks(trial) => {
                 let refused = self.links.validate_change(&trial, &self.heartbeat, state);
                 self.acknowledge(HostAcknowledgement::Links { number: trial.number, refused });
             }
-            Effect::KeepLevel(level) => {
+            Output::RecordLevel(level) => {
                 self.write_state(move |dir| versions::record_level(dir, level))
             }
-            Effect::LostAfter(time) => self.set_detection_time(time),
-            Effect::Prefer(priorities) => {
+            Output::SetDetectionTime(time) => self.set_detection_time(time),
+            Output::SetLinkPriorities(priorities) => {
                 heartbeat::set_link_priorities(&self.heartbeat, priorities)
             }
-            Effect::LinkMode(mode) => self.peers.set_mode(mode),
-            Effect::Named(name) => self.update_settings(|it| it.cluster = name.into()),
-            Effect::Remember(memory) => runtime::save_executor(&self.settings.run_dir, &memory),
-            Effect::FeedWatchdog { timeout_s, until } => {
+            Output::SetLinkMode(mode) => self.peers.set_mode(mode),
+            Output::SaveClusterName(name) => self.update_settings(|it| it.cluster = name.into()),
+            Output::SaveRuntimeState(memory) => {
+                runtime::save_executor(&self.settings.run_dir, &memory)
+            }
+            Output::FeedWatchdog { timeout_s, until } => {
                 if let Some(armed) = self.watchdog.feed(timeout_s, until) {
                     self.acknowledge(HostAcknowledgement::Watchdog(armed));
                 }
             }
-            Effect::StopWatchdog => self.watchdog.stop(),
-            Effect::ResetHost => watchdog::reset_host(&self.settings),
-            Effect::Depart => {
+            Output::StopWatchdog => self.watchdog.stop(),
+            Output::ResetHost => watchdog::reset_host(&self.settings),
+            Output::Depart => {
                 tracing::info!("leaving the cluster");
                 if let Err(error) = self.heartbeat.leave() {
                     tracing::error!(%error, "could not announce this node's shutdown to the other nodes");
                     return Some(ExitCode::FAILURE);
                 }
             }
-            Effect::Die(reason) => {
+            Output::Exit(reason) => {
                 tracing::error!("{reason}");
                 return Some(ExitCode::from(FATAL));
             }
-            Effect::Tale(event) => self.event_log.log_event(&event, state),
-            Effect::Log(logged) => {
-                if let ObserverEvent::Planned { plan, .. } = &logged {
-                    self.planner.save_input(plan);
-                }
-                self.observer.submit(logged);
+            Output::Log(event) => self.event_log.log_event(&event, state),
+            Output::Observe(event, extension) => {
+                self.observe(event, extension.map(|it| *it), state)
             }
         }
         None
@@ -186,6 +191,23 @@ impl EffectDispatcher {
         self.config_saver.save_now(node);
         self.files.flush();
         ExitCode::SUCCESS
+    }
+
+    fn observe(
+        &mut self,
+        event: ObserverEvent,
+        extension: Option<Extension>,
+        state: &ClusterState,
+    ) {
+        if let ObserverEvent::Planned { plan, .. } = &event {
+            self.planner.save_input(plan);
+        }
+        if matches!(extension, Some(Extension::QuorumDevice(None, _)))
+            && state.quorum_device().is_none()
+        {
+            self.tie_breaker.close();
+        }
+        self.observer.submit_extended(event, extension);
     }
 
     fn write_state(&self, write: impl FnOnce(&Path) + Send + 'static) {
@@ -214,7 +236,7 @@ impl EffectDispatcher {
     }
 
     fn acknowledge(&self, ack: HostAcknowledgement) {
-        self.inputs.send(LoopInput::Event(Event::Followed(ack)));
+        self.inputs.send(LoopInput::Node(Input::HostAcknowledged(ack)));
     }
 
     fn set_members(&mut self, members: &[Member], state: &ClusterState) {
@@ -242,13 +264,4 @@ impl EffectDispatcher {
             }
         });
     }
-}
-
-fn send_reply(client: Option<oneshot::Sender<NodeReply>>, reply: ClientReply) {
-    let Some(client) = client else { return };
-    // The client may have disconnected.
-    let _ = client.send(match reply {
-        ClientReply::Refused(message) => Err(Refusal::from_text(message)),
-        reply => Ok(reply),
-    });
 }

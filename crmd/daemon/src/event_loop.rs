@@ -6,14 +6,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use anyhow::Result;
-use rota_executor::remote::GatewayNotice;
 use rota_ids::Moment;
 use rota_membership::Report;
-use rota_node::event_loop::{self, BATCH_MAX, Environment};
-use rota_node::{Effect, Event, Node, Now, ObserverEvent, RequestId, StreamId};
-use rota_protocol::extension::Extension;
-use rota_protocol::quorum_device::Exchange;
-use rota_protocol::refusal::Refusal;
+use rota_node::event_loop::BATCH_MAX;
+use rota_node::internal::{self, Driver, Input, Output};
+use rota_node::{Node, Now, RequestId};
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -84,18 +81,18 @@ impl EventLoop {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
         }
-        // Leave room in the batch for a tick event.
-        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 2));
+        // Leave room in the batch for the tick and the disk report.
+        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 3));
         let time = now().moment;
         if time >= self.next_tick {
             // Do not replay missed ticks: Raft would count them as time without messages from its peers.
             self.next_tick = time + Duration::from_millis(TICK_MS);
-            self.batch.push_back(LoopInput::Event(Event::Tick));
+            self.batch.push_back(LoopInput::Node(Input::Tick));
             let mut disk = self.effects.disk_health.report();
             disk.lost_log = self.effects.config_saver.lost_log_report(&self.node);
-            self.node.set_disk_report(disk);
+            self.batch.push_back(LoopInput::Node(Input::Disk(disk)));
         }
-        event_loop::run_round(self)?;
+        internal::run_iteration(self)?;
         if self.exit_code.is_some() {
             return Ok(self.exit_code);
         }
@@ -112,7 +109,7 @@ impl EventLoop {
     }
 }
 
-impl Environment for EventLoop {
+impl Driver for EventLoop {
     type Store = BackgroundLog;
 
     fn node(&mut self) -> Option<&mut Node<BackgroundLog>> {
@@ -123,22 +120,22 @@ impl Environment for EventLoop {
         now()
     }
 
-    fn next_event(&mut self) -> Option<Event> {
+    fn next_input(&mut self) -> Option<Input> {
         loop {
             match self.batch.pop_front()? {
-                LoopInput::Message(event, _permit) => return Some(event),
-                LoopInput::Event(event) => {
-                    if let Event::Membership(report) = &event {
+                LoopInput::Message(input, _permit) => return Some(input),
+                LoopInput::Node(input) => {
+                    if let Input::Membership(report) = &input {
                         self.shutdown_complete |= matches!(report, Report::Departed);
                         self.effects.on_membership(report, self.node.state());
                     }
-                    return Some(event);
+                    return Some(input);
                 }
-                LoopInput::Request(client_request, reply, _permit) => {
+                LoopInput::Request(request, reply, _permit) => {
                     self.next_request += 1;
-                    let request = RequestId(self.next_request);
-                    self.pending_replies.insert(request, reply);
-                    self.node.submit(now(), request, client_request);
+                    let id = RequestId(self.next_request);
+                    self.pending_replies.insert(id, reply);
+                    return Some(Input::Request { id, request });
                 }
                 LoopInput::Query(query) => query(&mut self.node),
                 LoopInput::LogSynced => {}
@@ -146,32 +143,8 @@ impl Environment for EventLoop {
         }
     }
 
-    fn refuse(&mut self, request: RequestId, refusal: Refusal) {
-        if let Some(client) = self.pending_replies.remove(&request) {
-            // The client may have disconnected.
-            let _ = client.send(Err(refusal));
-        }
-    }
-
-    fn observe_extended(&mut self, event: ObserverEvent, extension: Extension) {
-        if matches!(extension, Extension::QuorumDevice(None, _))
-            && self.node.state().quorum_device().is_none()
-        {
-            self.effects.tie_breaker.close();
-        }
-        self.effects.observer.submit_extended(event, Some(extension));
-    }
-
-    fn access_tie_breaker(&mut self, exchange: Exchange) {
-        self.effects.tie_breaker.begin(exchange);
-    }
-
-    fn notify_remote(&mut self, stream: StreamId, notice: GatewayNotice) {
-        self.effects.remote_streams.notify(stream, &notice);
-    }
-
-    fn carry_out(&mut self, effect: Effect) {
-        if let Some(code) = self.effects.apply(effect, self.node.state(), &mut self.pending_replies)
+    fn execute(&mut self, output: Output) {
+        if let Some(code) = self.effects.apply(output, self.node.state(), &mut self.pending_replies)
         {
             self.exit_code = Some(code);
         }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use rota_node::{ClientReply, Event, ExtendedRequest, Node};
+use rota_node::internal::Input;
+use rota_node::{ClientReply, ExtendedRequest, Node};
 use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -25,10 +26,10 @@ type NodeQuery = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
 
 /// An input to the event loop. Its back-pressure permit, if any, is released when the loop dequeues it.
 pub enum LoopInput {
-    /// A local event.
-    Event(Event),
-    /// An event whose source is subject to back-pressure.
-    Message(Event, OwnedSemaphorePermit),
+    /// A local input of the node.
+    Node(Input),
+    /// An input whose source is subject to back-pressure.
+    Message(Input, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
     Request(ExtendedRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
     /// A direct call on the node.
@@ -60,10 +61,10 @@ impl InputSender {
         let _ = self.queue.send(input);
     }
 
-    /// Queues an event, waiting while the queue is full.
-    pub async fn deliver(&self, event: Event) {
+    /// Queues an input of the node, waiting while the queue is full.
+    pub async fn deliver(&self, input: Input) {
         if let Ok(permit) = Arc::clone(&self.message_permits).acquire_owned().await {
-            self.send(LoopInput::Message(event, permit));
+            self.send(LoopInput::Message(input, permit));
         }
     }
 

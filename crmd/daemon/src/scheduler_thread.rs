@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use rota_ids::Term;
+use rota_node::internal::Input;
 use rota_node::planner::Cancellation;
-use rota_node::{Event, SchedulerJob, TransitionSummary};
+use rota_node::{SchedulerJob, TransitionSummary};
 
 use crate::inputs::{InputSender, LoopInput};
 use crate::scheduler_inputs::{SchedulerInput, SchedulerInputStore, TransitionId};
@@ -77,7 +78,7 @@ fn run_worker(
                 let job_copy = may_save.then(|| job.clone());
                 let result = run_job(*job, cancellation);
                 let has_actions = result.graph.as_ref().is_ok_and(|graph| !graph.is_empty());
-                inputs.send(LoopInput::Event(Event::Planned(Box::new(result))));
+                inputs.send(LoopInput::Node(Input::Scheduled(Box::new(result))));
                 // Serialize now: while this job holds the state, the event loop must copy it for the next change.
                 let job_copy = job_copy.filter(|_| has_actions);
                 last = job_copy.map(|job| (job.ticket.term, SchedulerInput::from_job(&job)));

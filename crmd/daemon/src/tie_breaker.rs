@@ -1,6 +1,6 @@
 //! Runs the node's exchanges with a pair's tie-breaker.
 
-use rota_host::clock::now;
+use rota_node::internal::Input;
 use rota_protocol::quorum_device::{DeviceKey, Exchange};
 use rota_tiebreaker::Connection;
 use tokio::sync::mpsc;
@@ -51,8 +51,6 @@ async fn run_exchanges(mut exchanges: mpsc::UnboundedReceiver<Exchange>, inputs:
             _ => {}
         }
         let result = result.map_err(|error| error.to_string().into());
-        inputs.send(LoopInput::Query(Box::new(move |node| {
-            node.tie_breaker_replied(now(), key, result)
-        })));
+        inputs.send(LoopInput::Node(Input::TieBreakerReplied(key, result)));
     }
 }

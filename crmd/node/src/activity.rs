@@ -6,7 +6,7 @@ use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::controller::{Controller, Input};
-use crate::event::{ClientReply, Effect, Now, RequestId};
+use crate::event::{ClientReply, Now, Output, RequestId};
 use crate::fencing::{self, Fencing};
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::message::Message;
@@ -52,8 +52,8 @@ impl ActivityReports {
         let build = || sources.build_report(&self.received, cx);
         let Some(report) = self.sender.next_report(cx.now.moment, is_idle, build) else { return };
         for &to in cx.state.view.members.keys().filter(|node| **node != cx.config.me) {
-            cx.effects
-                .push(Effect::Peer { to, message: Message::Doings(Box::new(report.clone())) });
+            cx.outputs
+                .push(Output::Peer { to, message: Message::Doings(Box::new(report.clone())) });
         }
     }
 }

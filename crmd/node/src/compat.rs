@@ -1,5 +1,9 @@
 //! Items that only earlier releases used. New code must not use them.
 
+pub(crate) mod controller;
+pub(crate) mod event_loop;
+pub(crate) mod events;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,12 +5,11 @@ use std::collections::BTreeSet;
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
-use rota_protocol::refusal::RefusalKind;
 use rota_replica::{LogStore, Replica, Role};
 
 use crate::cib;
 use crate::consensus::proposals::{ProposalPurpose, Proposals};
-use crate::event::{ClientReply, Effect, Now, RequestId};
+use crate::event::{ClientReply, Now, Output, RequestId};
 use crate::log_event::LogEvent;
 use crate::peers::Peers;
 use crate::protocol::entry::Entry;
@@ -29,7 +28,7 @@ pub struct Config {
     pub name: NodeName,
     /// The daemon's incarnation.
     pub life: Incarnation,
-    /// The runtime state that an earlier daemon of this boot last saved through [`Effect::Remember`].
+    /// The runtime state that an earlier daemon of this boot last saved through [`Output::SaveRuntimeState`].
     pub memory: Option<Vec<u8>>,
     /// Identifies the cluster, so that runtime state from another cluster is ignored.
     pub cluster: Text,
@@ -50,9 +49,7 @@ pub(crate) struct Context<S: LogStore> {
     pub replica: Replica<S>,
     pub proposals: Proposals,
     pub retries: RetryTimers,
-    pub effects: Vec<Effect>,
-    /// The kinds of the refusals among the effects, for which the released [`ClientReply`] has no field.
-    pub refusal_kinds: Vec<(RequestId, RefusalKind)>,
+    pub outputs: Vec<Output>,
 }
 
 impl<S: LogStore> Context<S> {
@@ -66,8 +63,7 @@ impl<S: LogStore> Context<S> {
             replica,
             proposals: Proposals::new(config.me, config.life),
             retries: RetryTimers::default(),
-            effects: Vec::new(),
-            refusal_kinds: Vec::new(),
+            outputs: Vec::new(),
             config,
         }
     }
@@ -147,12 +143,12 @@ impl<S: LogStore> Context<S> {
     }
 
     pub fn send(&mut self, to: NodeId, message: Message) {
-        self.effects.push(Effect::Peer { to, message });
+        self.outputs.push(Output::Peer { to, message });
     }
 
     /// Writes to the daemon log.
     pub fn log(&mut self, event: LogEvent) {
-        self.effects.push(Effect::Tale(event));
+        self.outputs.push(Output::Log(event));
     }
 
     /// Writes a committed event to the daemon log, unless it is replayed from before this incarnation joined.
@@ -163,7 +159,7 @@ impl<S: LogStore> Context<S> {
     }
 
     pub fn reply(&mut self, request: RequestId, reply: ClientReply) {
-        self.effects.push(Effect::Tell { request, told: reply });
+        self.outputs.push(Output::Reply { request, reply: Ok(reply) });
     }
 
     /// Reports success for a request that needed no log entry.
@@ -172,9 +168,7 @@ impl<S: LogStore> Context<S> {
     }
 
     pub fn refuse(&mut self, request: RequestId, error: RequestError) {
-        let refusal = error.to_refusal();
-        self.refusal_kinds.push((request, refusal.kind));
-        self.reply(request, ClientReply::Refused(refusal.message));
+        self.outputs.push(Output::Reply { request, reply: Err(error.to_refusal()) });
     }
 
     /// Refuses the queued writes of transient attributes, which must not wait for quorum.

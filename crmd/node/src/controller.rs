@@ -38,7 +38,7 @@ use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, FenceAction, Task};
 
 use crate::consensus::proposals::ProposalPurpose;
-use crate::event::{Effect, Now};
+use crate::event::{Now, Output};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
 use dispatch::Dispatcher;
@@ -50,6 +50,7 @@ use scheduling::{InputChange, Scheduling};
 use throttle::RestartThrottle;
 use transitions::Transitions;
 
+pub use crate::compat::controller::ControllerContext;
 pub use crate::compat::controller_aliases::*;
 pub use crate::planner::ordering::{NodeOperation, OrderingRelations};
 pub(crate) use input::{Input, MemberHealth};
@@ -75,15 +76,15 @@ pub enum ControllerRequest {
 }
 
 /// The context of one call to the controller.
-pub struct ControllerContext<'a> {
+pub(crate) struct DcContext<'a> {
     /// The time.
     pub now: Now,
     /// The replicated state.
     pub state: &'a ClusterState,
-    /// Collects the effects for the daemon to perform, such as messages and log events.
-    pub todo: &'a mut Vec<Effect>,
+    /// Collects the outputs for the daemon to perform, such as messages and log events.
+    pub outputs: &'a mut Vec<Output>,
     /// Collects the controller's requests to its node, such as proposals and fencing.
-    pub wants: &'a mut Vec<ControllerRequest>,
+    pub requests: &'a mut Vec<ControllerRequest>,
 }
 
 /// The DC's control loop, which runs the scheduler and executes its transitions.
@@ -157,7 +158,7 @@ impl Controller {
     }
 
     /// Aborts the transition. Only work that has begun continues.
-    pub fn abort_transition(&mut self, reason: AbortReason, context: &mut ControllerContext<'_>) {
+    pub(crate) fn abort(&mut self, reason: AbortReason, context: &mut DcContext<'_>) {
         self.scheduling.record_input_change(InputChange::from(&reason));
         if matches!(reason, AbortReason::Configuration | AbortReason::Status)
             && self.transitions.withdraw_unmanaged(&context.state.cib)
@@ -169,7 +170,7 @@ impl Controller {
     }
 
     /// Aborts the transition after a status change, and discards any that is still being computed.
-    pub(crate) fn invalidate_schedule(&mut self, context: &mut ControllerContext<'_>) {
+    pub(crate) fn invalidate_schedule(&mut self, context: &mut DcContext<'_>) {
         self.scheduling.record_input_change(InputChange::ActualState);
         self.scheduling.request_run(AbortReason::Status);
         self.step_current_transition(StepInput::Drain, context);
@@ -281,7 +282,7 @@ impl Controller {
     }
 
     /// Queries members, starts the scheduler and resends requests as needed. Call it after every batch of events.
-    pub fn advance(&mut self, may_act: bool, context: &mut ControllerContext<'_>) {
+    pub(crate) fn run_due_work(&mut self, may_act: bool, context: &mut DcContext<'_>) {
         self.check_invariants();
         self.handshake.query_members(self.local_node, self.term, context);
         if !self.handshake.is_complete() || !may_act {
@@ -290,13 +291,13 @@ impl Controller {
         self.send_missed_notifications(context);
         let (now, state) = (context.now, context.state);
         if self.scheduling.take_due_recheck(now) {
-            self.abort_transition(AbortReason::Time, context);
+            self.abort(AbortReason::Time, context);
         }
         self.scheduling.cancel_stuck_run(now.moment);
         self.fencing.expire_cancellations(now.moment);
         // A node that was exempt from fencing to preserve quorum may now have to be fenced for a failure.
         if self.scheduling.has_outdated_exemption(|| self.members_needed_for_quorum(state), state) {
-            self.abort_transition(AbortReason::Status, context);
+            self.abort(AbortReason::Status, context);
         }
         if let Some(run_id) = self.scheduling.poll_due_run(now.moment) {
             self.start_scheduler(run_id, context);

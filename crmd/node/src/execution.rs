@@ -17,7 +17,7 @@ use rota_replica::LogStore;
 use rota_transition::{Graph, ResourceOp};
 
 use crate::context::Context;
-use crate::event::{AgentOutcome, Effect, RunId};
+use crate::event::{AgentOutcome, Output, RunId};
 use crate::fencing::SavedPowerOns;
 use crate::limits::REMEMBERED_REQUESTS;
 use crate::log_event::LogEvent;
@@ -112,7 +112,7 @@ impl Execution {
         let token = self.newest_token();
         match (&mut self.backend, cx.state.instance_table()) {
             (Backend::Legacy(old), Some(_)) => {
-                let Some((memory, last_run, reprobe)) = old.retire(&mut cx.effects) else { return };
+                let Some((memory, last_run, reprobe)) = old.retire(&mut cx.outputs) else { return };
                 let mut backend = TableBackend::new(memory, last_run, reprobe, cx);
                 backend.raise_token(token);
                 backend.load_rows(cx);
@@ -155,7 +155,7 @@ impl Execution {
         if let Some(bytes) =
             on_backend!(&mut self.backend, save(&cx.config.cluster, power_ons, have_changed))
         {
-            cx.effects.insert(0, Effect::Remember(bytes));
+            cx.outputs.insert(0, Output::SaveRuntimeState(bytes));
         }
     }
 

@@ -7,7 +7,7 @@ use rota_ids::{LinkId, Moment, NodeId, Text};
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::limits::{NODE_REMOVAL_TIMEOUT, RESEND_KEYS, RESEND_LINK_TEST};
 use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::entry::Entry;
@@ -37,28 +37,28 @@ impl HostSettings {
         let (state, now) = (&cx.state, cx.now.moment);
         if self.detection_time != state.lost_after {
             self.detection_time = state.lost_after;
-            cx.effects.push(Effect::LostAfter(state.lost_after));
+            cx.outputs.push(Output::SetDetectionTime(state.lost_after));
         }
         if self.link_priorities != state.link_priorities {
             self.link_priorities.clone_from(&state.link_priorities);
-            cx.effects.push(Effect::Prefer(state.link_priorities.clone()));
+            cx.outputs.push(Output::SetLinkPriorities(state.link_priorities.clone()));
         }
         if self.link_mode != state.link_mode {
             self.link_mode = state.link_mode;
-            cx.effects.push(Effect::LinkMode(state.link_mode));
+            cx.outputs.push(Output::SetLinkMode(state.link_mode));
         }
         // Apply the cluster name only as a member, which skips the old names in a log replay.
         if self.cluster_name != state.name && cx.is_member() {
             self.cluster_name = state.name.clone();
-            cx.effects.push(Effect::Named(state.name.clone()));
+            cx.outputs.push(Output::SaveClusterName(state.name.clone()));
         }
         if let Some(change) = state.keys.as_ref().filter(|it| self.is_key_step_due(it, cx)) {
             self.requested_key_step = Some((change.number, change.step, now));
-            cx.effects.push(Effect::Keys(Box::new(change.clone())));
+            cx.outputs.push(Output::RotateKeys(Box::new(change.clone())));
         }
         if let Some(trial) = state.links.as_ref().filter(|it| self.is_link_trial_due(it, cx)) {
             self.requested_link_trial = Some((trial.number, now));
-            cx.effects.push(Effect::TryLinks(Box::new(trial.clone())));
+            cx.outputs.push(Output::TryLinks(Box::new(trial.clone())));
         }
     }
 
@@ -67,7 +67,7 @@ impl HostSettings {
         if cx.state.reached > self.feature_level {
             self.feature_level = cx.state.reached;
             cx.replica.request_commit_save();
-            cx.effects.push(Effect::KeepLevel(self.feature_level));
+            cx.outputs.push(Output::RecordLevel(self.feature_level));
         }
     }
 

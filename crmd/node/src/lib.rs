@@ -1,7 +1,7 @@
 //! One cluster node as a state machine (pure).
 //!
 //! The daemon drives [`Node`] with real sockets, disks and agents, and the simulator with simulated ones. Data flows
-//! one way: [`Event`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
+//! one way: [`internal::Input`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
 //! on the DC → logged operation request → executor → result, which is a proposal again. `docs/architecture.md`
 //! describes the layers.
 
@@ -19,6 +19,8 @@ mod execution;
 mod fencing;
 mod hash;
 mod host_settings;
+#[doc(hidden)]
+pub mod internal;
 mod legacy;
 pub mod limits;
 mod log_event;
@@ -47,13 +49,14 @@ mod watchdogs;
 use rota_protocol as protocol;
 
 pub use crate::compat::root_aliases::*;
+pub use compat::events::{Effect, Event};
 pub use compat::local;
 pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
 pub use event::observer::{ObserverEvent, TransitionSummary};
 pub use event::{
-    AgentOutcome, ClientReply, ClientRequest, Effect, Event, ExecStatus, ExtendedRequest,
-    HostAcknowledgement, NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
+    AgentOutcome, ClientReply, ClientRequest, ExecStatus, ExtendedRequest, HostAcknowledgement,
+    NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
 };
 pub use fencing::configured as fences;
 pub use log_event::LogEvent;

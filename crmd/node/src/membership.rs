@@ -14,7 +14,7 @@ use rota_replica::{self as replica, LogStore, Role};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::{Controller, MemberHealth};
-use crate::event::Effect;
+use crate::event::Output;
 use crate::fencing::Fencing;
 use crate::limits::NEW_LEADER_GRACE;
 use crate::log_event::LogEvent;
@@ -201,8 +201,8 @@ impl Membership {
     /// Starts a reply deadline for each queued request to a member. Non-members accept no requests, and get none.
     fn start_reply_deadlines(&mut self, cx: &Context<impl LogStore>) {
         let Phase::Leader(followers) = &mut self.phase else { return };
-        for effect in &cx.effects {
-            if let Effect::Peer { to, message } = effect
+        for output in &cx.outputs {
+            if let Output::Peer { to, message } = output
                 && cx.state.view.members.get(to) == cx.peers.incarnation_of(*to).as_ref()
             {
                 followers.record_request(*to, message);

@@ -7,16 +7,15 @@ mod messages;
 mod raft_events;
 mod requests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use rota_protocol::refusal::RefusalKind;
-use rota_replica::{self as replica, LogIndex, LogStore, Replica};
+use rota_replica::{self as replica, LogStore, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
 use crate::context::Context;
-use crate::controller::{self, Controller, ControllerContext, ControllerRequest};
+use crate::controller::{self, Controller, ControllerRequest, DcContext};
 use crate::dampening::DampeningTimers;
-use crate::event::{Effect, Event, HostAcknowledgement, Now, RequestId, RunId};
+use crate::event::{HostAcknowledgement, Input, Now, Output, RunId};
 use crate::execution::Execution;
 use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
@@ -24,8 +23,6 @@ use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::Extension;
-use crate::protocol::quorum_device::{DeviceKey, ExchangeResult};
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
 use crate::replica_health::ReplicaHealth;
@@ -38,7 +35,7 @@ use crate::watchdogs::{Watchdog, WatchdogExpiry};
 pub use crate::context::Config;
 pub use error::Error;
 
-/// One cluster node. [`crate::event_loop::run_round`] passes it events, and executes its effects.
+/// One cluster node. The event loop passes it inputs, and executes its outputs.
 pub struct Node<S: LogStore> {
     cx: Context<S>,
     health: ReplicaHealth,
@@ -59,8 +56,6 @@ pub struct Node<S: LogStore> {
     host_settings: HostSettings,
     activity: ActivityReports,
     idle_waiters: IdleWaiters,
-    /// The extensions of the applied entries among the effects, for which the released observer event has no field.
-    applied_extensions: BTreeMap<LogIndex, Extension>,
     is_snapshot_requested: bool,
     has_more_effects: bool,
 }
@@ -88,7 +83,6 @@ impl<S: LogStore> Node<S> {
             host_settings: HostSettings::default(),
             activity: ActivityReports::default(),
             idle_waiters: IdleWaiters::default(),
-            applied_extensions: BTreeMap::new(),
             is_snapshot_requested: false,
             has_more_effects: false,
             cx,
@@ -102,59 +96,66 @@ impl<S: LogStore> Node<S> {
         self.execution.resume(journaled, &mut self.cx);
     }
 
-    /// Handles one event. The next flush returns its effects.
+    /// Handles one input. The next iteration of the event loop executes its outputs.
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    pub fn step(&mut self, now: Now, event: Event) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn handle(&mut self, now: Now, input: Input) -> Result<(), Error> {
         self.cx.now = now;
         self.detect_loop_stall();
         let cx = &mut self.cx;
-        match event {
-            Event::Tick => cx.replica.step(replica::Input::Tick)?,
-            Event::Raft { from, message } => {
+        match input {
+            Input::Tick => cx.replica.step(replica::Input::Tick)?,
+            Input::Raft { from, message } => {
                 membership::receive_raft_message(from, message, cx, &self.voting)?
             }
-            Event::Peer { from, message } => self.route_message(from, message),
-            Event::Unreachable(peer) => cx.replica.step(replica::Input::PeerUnreachable(peer))?,
-            Event::StandBack if cx.is_member() => {}
-            Event::StandBack => cx.replica.suspend_campaigns(),
-            Event::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
-            Event::AgentEnded { run, outcome } => {
+            Input::Peer { from, message } => self.route_message(from, message),
+            Input::PeerUnreachable(peer) => {
+                cx.replica.step(replica::Input::PeerUnreachable(peer))?
+            }
+            Input::DeferCampaign if cx.is_member() => {}
+            Input::DeferCampaign => cx.replica.suspend_campaigns(),
+            Input::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
+            Input::AgentEnded { run, outcome } => {
                 self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
                 self.tickets.agent_ended(now, run, &outcome, &self.execution);
                 self.execution.agent_ended(run, outcome, cx);
             }
-            Event::MayHaveEnded(resource) => self.execution.monitor_now(&resource, cx),
-            Event::DeviceEnded { attempt, reply } => {
+            Input::MayHaveExited(resource) => self.execution.monitor_now(&resource, cx),
+            Input::DeviceEnded { attempt, reply } => {
                 self.step_fencing(fencing::Input::LocalReply(attempt, reply))
             }
-            Event::DevicesLooked(reports) => {
-                self.step_fencing(fencing::Input::PowerStatus(reports))
+            Input::PowerStatus(reports) => self.step_fencing(fencing::Input::PowerStatus(reports)),
+            Input::ArpChecked { race, isolated } => {
+                self.step_fencing(fencing::Input::ArpChecked(race, isolated))
             }
-            Event::CutOff { race, who } => self.step_fencing(fencing::Input::ArpChecked(race, who)),
-            Event::Remote { stream, event } => {
+            Input::Remote { stream, event } => {
                 self.step_remotes(remote::Input::Stream(stream, event))
             }
-            Event::NetworksChecked(answered) => {
+            Input::NetworksChecked(answered) => {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
-            Event::Asked { request, ask } => self.submit(now, request, ask.into()),
-            Event::Followed(HostAcknowledgement::Keys { number, step }) => {
+            Input::Request { id, request } => self.route_client_request(id, request),
+            Input::TieBreakerReplied(key, result) => {
+                self.step_voting(voting::Input::Exchanged(key, result))
+            }
+            Input::Disk(report) => self.update_disk_report(report),
+            Input::HostAcknowledged(HostAcknowledgement::Keys { number, step }) => {
                 self.host_settings.key_step_completed(number, step, cx)
             }
-            Event::Followed(HostAcknowledgement::Links { number, refused }) => {
+            Input::HostAcknowledged(HostAcknowledgement::Links { number, refused }) => {
                 HostSettings::link_trial_completed(number, refused, cx)
             }
-            Event::Followed(HostAcknowledgement::Watchdog(result)) => {
+            Input::HostAcknowledged(HostAcknowledgement::Watchdog(result)) => {
                 self.watchdog.device_replied(result, cx)
             }
-            Event::SnapshotWanted => self.is_snapshot_requested |= cx.replica.applied_index().0 > 0,
-            Event::Digested(digest) => self.health.update_status(|own| own.digest = Some(digest)),
-            Event::ForkedStores(paths) => {
+            Input::TakeSnapshot => self.is_snapshot_requested |= cx.replica.applied_index().0 > 0,
+            Input::Digested(digest) => self.health.update_status(|own| own.digest = Some(digest)),
+            Input::ForkedStores(paths) => {
                 self.health.update_status(|own| own.forked_stores = paths)
             }
-            Event::Planned(result) => self.step_controller([controller::Input::Planned {
+            Input::Scheduled(result) => self.step_controller([controller::Input::Planned {
                 result,
                 may_act: self.is_quorate(),
             }]),
@@ -162,25 +163,19 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    /// Handles the result of the exchange that [`crate::event_loop::Environment::access_tie_breaker`] has begun.
-    pub fn tie_breaker_replied(&mut self, now: Now, key: DeviceKey, result: ExchangeResult) {
-        self.cx.now = now;
-        self.step_voting(voting::Input::Exchanged(key, result));
-    }
-
     /// Returns the messages with the leader's new entries, which may be sent before they are durable locally so that
-    /// all disks write in parallel. Execute these effects and flush immediately afterwards.
-    pub fn take_early_messages(&mut self, now: Now) -> Vec<Effect> {
+    /// all disks write in parallel. Execute these outputs and take the others immediately afterwards.
+    pub(crate) fn take_early_outputs(&mut self, now: Now) -> Vec<Output> {
         self.cx.now = now;
         self.run_executor();
         self.send_proposals();
-        let mut effects = Vec::new();
-        self.cx.replica.send_before_persist(&mut effects);
-        let to_message = |effect| match effect {
-            replica::Effect::Send { to, message } => Some(Effect::Raft { to, message }),
+        let mut outputs = Vec::new();
+        self.cx.replica.send_before_persist(&mut outputs);
+        let to_message = |output| match output {
+            replica::Effect::Send { to, message } => Some(Output::Raft { to, message }),
             _ => None,
         };
-        effects.into_iter().filter_map(to_message).collect()
+        outputs.into_iter().filter_map(to_message).collect()
     }
 
     /// Whether the last flush returned only part of the effects. Execute them and flush again.
@@ -188,33 +183,24 @@ impl<S: LogStore> Node<S> {
         self.has_more_effects
     }
 
-    /// Queues log writes, applies committed entries, and returns all effects in execution order. If
+    /// Queues log writes, applies committed entries, and returns all outputs in execution order. If
     /// [`Self::has_more_effects`], it returns only the answers to clients, so that they do not wait for the transition that
     /// their change causes.
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
+    pub(crate) fn take_outputs(&mut self, now: Now) -> Result<Vec<Output>, Error> {
         // Bounds the flush loop: applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
-        if !self.has_more_effects {
-            self.applied_extensions.clear();
-        }
         (self.cx.now, self.has_more_effects) = (now, false);
-        self.cx.refusal_kinds.retain(|(id, _)| {
-            self.cx
-                .effects
-                .iter()
-                .any(|it| matches!(it, Effect::Tell { request, .. } if request == id))
-        });
         for _ in 0..ROUNDS_MAX {
             let mut events = Vec::new();
             self.cx.replica.flush(&mut events)?;
             let is_raft_idle = events.is_empty();
             events.into_iter().try_for_each(|event| self.route_raft_event(event))?;
             self.proposer.answer_no_ops(&mut self.cx);
-            let is_answer = |effect: &mut Effect| matches!(effect, Effect::Tell { .. });
-            let answers: Vec<Effect> = self.cx.effects.extract_if(.., is_answer).collect();
+            let is_answer = |output: &mut Output| matches!(output, Output::Reply { .. });
+            let answers: Vec<Output> = self.cx.outputs.extract_if(.., is_answer).collect();
             if !answers.is_empty() {
                 self.has_more_effects = true;
                 return Ok(answers);
@@ -228,23 +214,9 @@ impl<S: LogStore> Node<S> {
         self.execution.finish_flush(self.fencing.power_ons_to_save(&self.cx), &mut self.cx);
         self.write_snapshot()?;
         self.step_membership(membership::Input::Sending);
-        let mut effects = std::mem::take(&mut self.cx.effects);
-        upgrade::fit_messages_to_level(&mut effects, &self.cx, &self.health);
-        Ok(effects)
-    }
-
-    /// Why a request was refused by an effect of the last flush.
-    pub(crate) fn refusal_kind(&self, request: RequestId) -> RefusalKind {
-        self.cx
-            .refusal_kinds
-            .iter()
-            .find(|(id, _)| *id == request)
-            .map_or(RefusalKind::Other, |(_, kind)| *kind)
-    }
-
-    /// Takes the extension of an entry that the last flush reported as applied.
-    pub(crate) fn take_extension(&mut self, at: LogIndex) -> Option<Extension> {
-        self.applied_extensions.remove(&at)
+        let mut outputs = std::mem::take(&mut self.cx.outputs);
+        upgrade::fit_messages_to_level(&mut outputs, &self.cx, &self.health);
+        Ok(outputs)
     }
 
     /// Expires Raft's peer contacts after a long event loop stall. Raft counts ticks, so it would otherwise rely on a
@@ -290,11 +262,11 @@ impl<S: LogStore> Node<S> {
     fn step_controller<'a>(&mut self, inputs: impl IntoIterator<Item = controller::Input<'a>>) {
         let Some(controller) = &mut self.controller else { return };
         let (cx, mut requests) = (&mut self.cx, Vec::new());
-        let mut context = ControllerContext {
+        let mut context = DcContext {
             now: cx.now,
             state: &cx.state,
-            todo: &mut cx.effects,
-            wants: &mut requests,
+            outputs: &mut cx.outputs,
+            requests: &mut requests,
         };
         inputs.into_iter().for_each(|input| controller.step(input, &mut context));
         requests.into_iter().for_each(|request| self.route_controller_request(request));

@@ -214,7 +214,7 @@ impl Proposer {
             &mut cx.replica,
             &mut self.validation,
             has_announced,
-            &mut cx.effects,
+            &mut cx.outputs,
         );
         // Validate only with this term's controller, which exists once earlier terms' entries are applied.
         let controller =

@@ -10,7 +10,7 @@ use rota_replica::LogStore;
 
 use crate::context::{Config, Context};
 use crate::event::observer::ObserverEvent;
-use crate::event::{AgentOutcome, Effect, Now, RunId};
+use crate::event::{AgentOutcome, Now, Output, RunId};
 use crate::execution::Execution;
 use crate::fencing::Fencing;
 use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE};
@@ -98,7 +98,7 @@ impl QuorumLoss {
                 || voting.awaits_tie_breaker(cx)
                 || self.keeps_resources_during_stall(cx, health));
         if keeps_resources {
-            cx.effects.extend(was_alone.then_some(Effect::Tale(LogEvent::QuorumBack)));
+            cx.outputs.extend(was_alone.then_some(Output::Log(LogEvent::QuorumBack)));
             self.phase = Phase::Quorate;
             execution.quorum_confirmed();
         } else {
@@ -115,7 +115,7 @@ impl QuorumLoss {
             if execution.has_lost_runtime_state() && cx.state.roster.is_empty() {
                 let error = "cannot shut down gracefully: both the Raft log and the runtime state are lost, so \
                      resources may still be running on this node";
-                return cx.effects.push(Effect::Die(error.into()));
+                return cx.outputs.push(Output::Exit(error.into()));
             }
             // Leave without a DC's approval; the other nodes learn of the shutdown when they return.
             shutdown.begin_handover(cx.now.moment, None);
@@ -180,7 +180,7 @@ impl QuorumLoss {
             others.filter(|(id, incarnation)| cx.peers.incarnation_of(**id) != Some(**incarnation));
         let missing: BTreeSet<NodeId> = missing.map(|(id, _)| *id).collect();
         if self.reported_missing.as_ref() != Some(&missing) {
-            cx.effects.push(Effect::Log(ObserverEvent::Missing(missing.clone())));
+            cx.outputs.push(Output::Observe(ObserverEvent::Missing(missing.clone()), None));
         }
         self.reported_missing = self.is_alone().then_some(missing);
     }

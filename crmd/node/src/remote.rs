@@ -14,14 +14,14 @@ mod supervisor;
 use std::time::Duration;
 
 use rota_cib::remote::MANAGEMENT_NETWORK;
-use rota_executor::remote::{DownstreamMessage, GatewayNotice, IDLE_TIMEOUT, PING_INTERVAL};
+use rota_executor::remote::{DownstreamMessage, IDLE_TIMEOUT, PING_INTERVAL};
 use rota_ids::{BootId, Moment, NodeId, NodeName};
 use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::protocol::entry::{Entry, ExecutorEvent};
 use crate::protocol::message::Message;
 use crate::protocol::remote::{RemoteEvent, RemoteReachability};
@@ -111,7 +111,7 @@ impl Remotes {
             Input::Deposed => (self.phase, self.awaits_hosts) = (Phase::Gateway, false),
             // Close the stream without a refusal, which could be wrong because this node's state may be stale.
             Input::Stream(stream, StreamEvent::Opened { .. }) if !is_current => {
-                cx.effects.push(Effect::Remote { stream, message: DownstreamMessage::Close });
+                cx.outputs.push(Output::Remote { stream, message: DownstreamMessage::Close });
             }
             Input::Stream(stream, event) => {
                 self.read_configuration(cx);
@@ -146,11 +146,6 @@ impl Remotes {
     /// Whether remote nodes are about to be enrolled or to connect. The scheduler would treat them as absent.
     pub const fn delays_scheduling(&self) -> bool {
         self.needs_enrolment || self.awaits_hosts
-    }
-
-    /// The notices to send after this node's effects.
-    pub fn take_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
-        self.gateway.take_notices()
     }
 
     pub fn observations(&self, cx: &Context<impl LogStore>) -> RemoteObservations {
@@ -212,7 +207,7 @@ impl Remotes {
                         &cx.zone,
                     )
             },
-            effects: &mut cx.effects,
+            outputs: &mut cx.outputs,
             entries: &mut entries,
         };
         act(&mut self.gateway, &mut context);
@@ -237,11 +232,11 @@ impl Remotes {
         }
     }
 
-    fn read_configuration(&mut self, cx: &Context<impl LogStore>) {
+    fn read_configuration(&mut self, cx: &mut Context<impl LogStore>) {
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
             self.checks.mark_outdated();
-            self.gateway.send_notices(&cx.state, &self.configuration);
+            self.gateway.send_notices(&cx.state, &self.configuration, &mut cx.outputs);
         }
     }
 
@@ -283,15 +278,15 @@ impl Remotes {
             self.next_maintenance_check = cx.now.moment + MAINTENANCE_RECHECK;
             self.configuration.maintenance = Maintenance::read(&cx.state, cx.now.wall, &cx.zone);
         }
-        self.gateway.send_notices(&cx.state, &self.configuration);
+        self.gateway.send_notices(&cx.state, &self.configuration, &mut cx.outputs);
         let is_edited = std::mem::take(&mut self.is_edited);
         let is_reordered = self.preferences.refresh(
             (&cx.state, &self.configuration),
             is_edited,
             (cx.now.wall, &cx.zone),
         );
-        cx.effects.extend(
-            self.checks.begin_round(&cx.state, &self.configuration).map(Effect::CheckNetworks),
+        cx.outputs.extend(
+            self.checks.begin_round(&cx.state, &self.configuration).map(Output::CheckNetworks),
         );
         self.with_gateway(cx, |gateway, context| {
             gateway.ping_remote_nodes(is_current, is_reordered, context)

@@ -11,7 +11,7 @@ use rota_replica::{LogIndex, LogStore, Role};
 use crate::consensus::consistency::{Consistency, Reachable, ReplicaStatus};
 use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::context::{Config, Context};
-use crate::event::Effect;
+use crate::event::Output;
 use crate::protocol::entry::Entry;
 use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
@@ -88,7 +88,7 @@ impl ReplicaHealth {
 
     /// Requests a state digest if a replica comparison waits for this index. Call it before each entry is applied.
     pub fn log_applied(&mut self, index: LogIndex, cx: &mut Context<impl LogStore>) {
-        cx.effects.extend(self.consistency.digest_job(index.0, &cx.state));
+        cx.outputs.extend(self.consistency.digest_job(index.0, &cx.state));
     }
 
     pub fn snapshot_restored(&mut self, index: LogIndex) {
@@ -113,7 +113,7 @@ impl ReplicaHealth {
             self.consistency.check_divergence(now, &reachable, &cx.replica.members(), &cx.state);
         if let Some(diverged) = verdict {
             self.set_diverged(diverged, cx);
-            cx.effects.push(Effect::Diverged(diverged));
+            cx.outputs.push(Output::RecordDivergence(diverged));
         }
         verdict.is_some()
     }
@@ -126,7 +126,7 @@ impl ReplicaHealth {
         self.consistency.publish(
             cx.now.moment,
             &cx.peers.reachable_incarnations().collect(),
-            &mut cx.effects,
+            &mut cx.outputs,
         );
         if cx.replica.role() == Role::Leader
             && self.is_diverged()

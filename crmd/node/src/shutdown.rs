@@ -6,7 +6,7 @@ use rota_replica::LogStore;
 
 use crate::cib;
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::limits::LEADER_TRANSFER_TIMEOUT;
 use crate::protocol::entry::Entry;
 use crate::retries::Retry;
@@ -136,7 +136,7 @@ impl Shutdown {
             successor.filter(|_| cx.is_elected() && self.has_handover_time(cx.now.moment))
         else {
             self.phase = Phase::Done;
-            return cx.effects.push(Effect::Depart);
+            return cx.outputs.push(Output::Depart);
         };
         if cx.claim_retry(Retry::HandOver) {
             let _already_deposed = cx.replica.transfer_leadership(successor);
@@ -155,9 +155,10 @@ impl Shutdown {
         }
         let reaction = cib::property_by_aliases(&cx.state.cib, &REACTION, cx.now.wall, &cx.zone);
         if awaits_watchdog_reset || reaction.is_some_and(|it| it.eq_ignore_ascii_case("panic")) {
-            cx.effects.push(Effect::ResetHost);
+            cx.outputs.push(Output::ResetHost);
         }
-        cx.effects
-            .push(Effect::Die("the cluster has fenced this node, so its daemon is exiting".into()));
+        cx.outputs.push(Output::Exit(
+            "the cluster has fenced this node, so its daemon is exiting".into(),
+        ));
     }
 }

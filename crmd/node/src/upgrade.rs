@@ -7,7 +7,7 @@ use rota_replica::LogStore;
 
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::{Effect, RequestId};
+use crate::event::{Output, RequestId};
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::ExtendedEntry;
 use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, LEADER_VALIDATION};
@@ -112,15 +112,15 @@ pub(crate) fn fit_proposals_to_level(cx: &mut Context<impl LogStore>, health: &R
 
 /// Rewrites or drops the outgoing messages that a peer of release bbe5289 cannot decode.
 pub(crate) fn fit_messages_to_level(
-    effects: &mut Vec<Effect>,
+    outputs: &mut Vec<Output>,
     cx: &Context<impl LogStore>,
     health: &ReplicaHealth,
 ) {
     if !cx.state.is_unversioned() {
         return;
     }
-    effects.retain_mut(|effect| {
-        let Effect::Peer { to, message } = effect else { return true };
+    outputs.retain_mut(|output| {
+        let Output::Peer { to, message } = output else { return true };
         if let Message::Ask(bytes) = message {
             *message = Message::Propose(std::mem::take(bytes));
         }

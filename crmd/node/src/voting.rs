@@ -28,12 +28,12 @@ use rota_membership::tie_breaker::Demand;
 use rota_replica::{LogStore, StoreId};
 
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::execution::SavedTakeover;
 use crate::fencing::{Fencing, RaceTarget};
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::message::Message;
-use crate::protocol::quorum_device::{DeviceKey, Exchange, ExchangeResult};
+use crate::protocol::quorum_device::{DeviceKey, ExchangeResult};
 use crate::replica_health::ReplicaHealth;
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
@@ -69,7 +69,7 @@ pub(crate) enum Input {
     LogQuery(NodeId),
     /// A peer's reply to a `LogQuery`.
     LogReply(NodeId, LogState),
-    /// The result of the last [`Voting::take_exchange`] for the tie-breaker with this key.
+    /// The result of the last exchange with the tie-breaker with this key.
     Exchanged(DeviceKey, ExchangeResult),
 }
 
@@ -243,11 +243,6 @@ impl Voting {
         Some(verdict)
     }
 
-    /// The access to the tie-breaker that is due. [`Input::Exchanged`] must follow.
-    pub const fn take_exchange(&mut self) -> Option<Exchange> {
-        self.tie_breaker.take_exchange()
-    }
-
     /// What the next daemon of this boot may rely on.
     pub const fn takeover_to_save(&self) -> Option<SavedTakeover> {
         self.pair.takeover_to_save()
@@ -294,7 +289,7 @@ impl Voting {
     fn log_obstacle(&mut self, cx: &mut Context<impl LogStore>) {
         let obstacle = self.obstacle(cx);
         if obstacle != self.logged_obstacle {
-            cx.effects.extend(obstacle.as_ref().and_then(Obstacle::to_log_event).map(Effect::Tale));
+            cx.outputs.extend(obstacle.as_ref().and_then(Obstacle::to_log_event).map(Output::Log));
             self.logged_obstacle = obstacle;
         }
     }

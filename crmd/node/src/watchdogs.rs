@@ -11,7 +11,7 @@ use rota_replica::LogStore;
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::execution::Execution;
 use crate::limits::WATCHDOG_RESET_GRACE;
 use crate::protocol::entry::Entry;
@@ -209,7 +209,7 @@ impl Watchdog {
     fn feed(&mut self, timeout_s: u32, until: Moment, cx: &mut Context<impl LogStore>) {
         debug_assert!(cx.now.moment <= until, "the lease has expired");
         (self.fed_timeout_s, self.fed_at) = (Some(timeout_s), cx.now.moment);
-        cx.effects.push(Effect::FeedWatchdog { timeout_s, until });
+        cx.outputs.push(Output::FeedWatchdog { timeout_s, until });
     }
 
     /// Feeds the watchdog without a lease if nothing runs here. Otherwise a switch restart would reset all hosts.
@@ -259,7 +259,7 @@ impl Watchdog {
 
     fn disarm(&mut self, cx: &mut Context<impl LogStore>) {
         (self.device_state, self.is_fed_without_lease) = (None, false);
-        cx.effects.extend(self.fed_timeout_s.take().map(|_| Effect::StopWatchdog));
+        cx.outputs.extend(self.fed_timeout_s.take().map(|_| Output::StopWatchdog));
     }
 }
 

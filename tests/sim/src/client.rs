@@ -6,7 +6,8 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
 use rota_ids::{NodeName, Text};
-use rota_node::{ClientReply, ClientRequest, Event, RequestId, RunId};
+use rota_node::internal::Input;
+use rota_node::{ClientReply, ClientRequest, RequestId, RunId};
 
 use crate::agent_writes::BlockedAgent;
 use crate::clock::{MS, SECOND, Time};
@@ -106,14 +107,11 @@ impl World {
         action: ClientAction,
         command: rota_node::ExtendedRequest,
     ) -> Option<RequestId> {
-        let (now, is_working) =
-            (self.local_now(host_index), self.hosts[host_index].is_working(self.now));
-        let daemon = self.hosts[host_index].daemon.as_mut().filter(|_| is_working)?;
+        self.hosts[host_index].is_working(self.now).then_some(())?;
         self.client.last_request_id += 1;
         let request = RequestId(self.client.last_request_id);
         self.client.pending_requests.insert(request, (host_index, action));
-        daemon.node.submit(now, request, command);
-        self.schedule_loop_iteration(host_index);
+        self.deliver_input(host_index, Input::Request { id: request, request: command });
         Some(request)
     }
 
@@ -134,7 +132,7 @@ impl World {
             self.client.pending_writes.insert(request, (change.name.clone(), value.clone()));
         }
         self.client.pending_requests.insert(request, (host_index, action));
-        self.push_event(host_index, Event::Asked { request, ask: command });
+        self.push_input(host_index, Input::Request { id: request, request: command.into() });
         Some(request)
     }
 

@@ -122,6 +122,13 @@ pub(crate) mod world_aliases {
     };
 }
 
+impl crate::world::World {
+    /// Queues a released event for a host's next round.
+    pub fn push_event(&mut self, host_index: usize, event: rota_node::Event) {
+        self.push_input(host_index, event.into());
+    }
+}
+
 /// The released names of renamed methods. Clippy rejects their use in this workspace.
 mod renamed_methods {
     use std::collections::BTreeSet;

@@ -8,9 +8,10 @@ use rota_membership::{
     Report, Timing,
 };
 use rota_node::entry::Entry;
+use rota_node::internal::{Input, Output};
 use rota_node::message::Message;
 use rota_node::state::ClusterState;
-use rota_node::{Config, Effect, Event, Node, Now, RunId};
+use rota_node::{Config, Node, Now, RunId};
 use rota_replica::limits::TICK_MS;
 use rota_replica::{LogStore, Replica};
 
@@ -171,6 +172,7 @@ impl World {
         self.client.drop_requests_to(host_index);
         self.close_watchdog(host_index);
         self.hosts[host_index].daemon = None;
+        self.inputs.remove(&host_index);
         self.fail_pending_writes(host_index);
         self.hosts[host_index].deferred_loop.clear();
         self.hosts[host_index].hung_until = 0;
@@ -305,7 +307,7 @@ impl World {
             }
         }
         let departed = report == Report::Departed;
-        self.push_event(host_index, Event::Membership(report));
+        self.push_input(host_index, Input::Membership(report));
         if departed && self.is_current_daemon(host_index, daemon_serial) {
             self.log(format!("* daemon of {} has left", self.name(host_index)));
             self.terminate_daemon(host_index);
@@ -320,7 +322,7 @@ impl World {
         peer: NodeId,
     ) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::Unreachable(peer));
+            self.push_input(host_index, Input::PeerUnreachable(peer));
         }
     }
 
@@ -329,7 +331,7 @@ impl World {
             return;
         }
         self.schedule(TICK_MS * MS, SimEvent::Tick(host_index, daemon_serial));
-        self.push_event(host_index, Event::Tick);
+        self.push_input(host_index, Input::Tick);
     }
 
     pub(crate) fn count_down_to_crash(&mut self, host_index: usize) -> bool {
@@ -365,85 +367,91 @@ impl World {
         }
     }
 
-    pub(crate) fn execute_effect(&mut self, host_index: usize, daemon_serial: u64, effect: Effect) {
-        match effect {
-            Effect::Raft { to, message } => {
+    pub(crate) fn execute_output(&mut self, host_index: usize, daemon_serial: u64, output: Output) {
+        match output {
+            Output::Raft { to, message } => {
                 self.send_message(host_index, to, &WireMessage::Raft(message))
             }
-            Effect::Peer { to, message } => {
+            Output::Peer { to, message } => {
                 if let Ok(bytes) = message.encode() {
                     self.send_message(host_index, to, &WireMessage::Peer(bytes));
                 }
             }
-            Effect::RunAgent { run, op } => self.run_agent(host_index, daemon_serial, run, *op),
-            Effect::CancelAgent(run) => self.cancel_agent(host_index, daemon_serial, run),
-            Effect::ForgetRun(run) => {
+            Output::RunAgent { run, op } => self.run_agent(host_index, daemon_serial, run, *op),
+            Output::CancelAgent(run) => self.cancel_agent(host_index, daemon_serial, run),
+            Output::ForgetRun(run) => {
                 if !self.bug_retains_run(host_index, run) {
                     self.hosts[host_index].run.services.runs.remove(&run);
                 }
             }
-            Effect::Remote { stream, message } => self.send_to_remote(stream, message),
-            Effect::CheckNetworks(targets) => {
+            Output::Remote { stream, message } => self.send_to_remote(stream, message),
+            Output::CheckNetworks(targets) => {
                 self.check_networks(host_index, daemon_serial, &targets)
             }
-            Effect::Plan(job) => self.run_scheduler(host_index, daemon_serial, *job),
-            Effect::Digest(job) => self.compute_digest(host_index, daemon_serial, &job),
-            Effect::Diverged(diverged) => self.record_divergence(host_index, diverged),
-            Effect::RunDevice(order) => self.run_fence_device(host_index, daemon_serial, *order),
-            Effect::RollCall { race, rival, .. } => {
-                self.run_arp_check(host_index, daemon_serial, race, rival)
+            Output::Schedule(job) => self.run_scheduler(host_index, daemon_serial, *job),
+            Output::Digest(job) => self.compute_digest(host_index, daemon_serial, &job),
+            Output::RecordDivergence(diverged) => self.record_divergence(host_index, diverged),
+            Output::RunDevice(order) => self.run_fence_device(host_index, daemon_serial, *order),
+            Output::CheckArp { race, peer, .. } => {
+                self.run_arp_check(host_index, daemon_serial, race, peer)
             }
-            Effect::CancelDevice(attempt) => {
+            Output::CancelDevice(attempt) => {
                 self.cancelled_bmc_commands.insert((host_index, attempt), self.now);
             }
-            Effect::Tell { request, told: reply } => self.on_reply(host_index, request, &reply),
-            Effect::Roster(members) => {
+            Output::Reply { request, reply } => {
+                let reply = reply.unwrap_or_else(|it| rota_node::ClientReply::Refused(it.message));
+                self.on_reply(host_index, request, &reply)
+            }
+            Output::NotifyRemote(stream, notice) => self.notify_remote(stream, notice),
+            Output::AccessTieBreaker(exchange) => {
+                self.begin_exchange(host_index, daemon_serial, *exchange)
+            }
+            Output::Roster(members) => {
                 if !members.is_empty() {
                     self.hosts[host_index].disk.roster = members;
                     self.configure_heartbeats(host_index);
                 }
             }
-            Effect::Keys(change) => self.apply_key_change(host_index, &change),
-            Effect::TryLinks(trial) => self.try_links(host_index, &trial),
+            Output::RotateKeys(change) => self.apply_key_change(host_index, &change),
+            Output::TryLinks(trial) => self.try_links(host_index, &trial),
             // No simulated host is downgraded, and the network faults cover every link mode.
-            Effect::KeepLevel(_) | Effect::Named(_) | Effect::LinkMode(_) => {}
-            Effect::Prefer(priorities) => {
+            Output::RecordLevel(_) | Output::SaveClusterName(_) | Output::SetLinkMode(_) => {}
+            Output::SetLinkPriorities(priorities) => {
                 self.step_membership(host_index, MemberInput::Prefer(priorities))
             }
-            Effect::LostAfter(time) => {
+            Output::SetDetectionTime(time) => {
                 self.step_membership(host_index, MemberInput::Retime(heartbeat_options(time)))
             }
-            Effect::Remember(memory) => self.hosts[host_index].run.memory = Some(memory),
-            Effect::FeedWatchdog { timeout_s, until } => {
+            Output::SaveRuntimeState(memory) => self.hosts[host_index].run.memory = Some(memory),
+            Output::FeedWatchdog { timeout_s, until } => {
                 self.feed_watchdog(host_index, daemon_serial, timeout_s, until)
             }
-            Effect::StopWatchdog => self.hosts[host_index].run.dog = None,
-            Effect::ResetHost => {
+            Output::StopWatchdog => self.hosts[host_index].run.dog = None,
+            Output::ResetHost => {
                 self.power_off(host_index);
                 self.power_on(host_index, 5 * SECOND);
             }
-            Effect::Depart => {
+            Output::Depart => {
                 self.check_clean_shutdown(host_index);
                 self.step_membership(host_index, MemberInput::Leave);
             }
-            Effect::Die(why) => {
+            Output::Exit(why) => {
                 self.log(format!("{}: must die: {why}", self.name(host_index)));
                 self.crash(host_index, 500 * MS);
             }
-            Effect::Log(logged) => self.check_feature_level(host_index, &logged),
-            Effect::Tale(log_event) => {
-                self.observe_event(&log_event);
-                if let Some(reports) = &mut self.reports {
-                    reports.push((host_index, log_event.clone()));
-                }
-                self.log(format!("{}: {log_event}", self.name(host_index)));
-                if let Some(why) = self.checks.refused.take() {
-                    self.record_violation(format!(
-                        "{} refuses its own plan: {why}",
-                        self.name(host_index)
-                    ));
-                }
-            }
+            Output::Observe(logged, _) => self.check_feature_level(host_index, &logged),
+            Output::Log(event) => self.on_log_event(host_index, event),
+        }
+    }
+
+    fn on_log_event(&mut self, host_index: usize, log_event: rota_node::LogEvent) {
+        self.observe_event(&log_event);
+        if let Some(reports) = &mut self.reports {
+            reports.push((host_index, log_event.clone()));
+        }
+        self.log(format!("{}: {log_event}", self.name(host_index)));
+        if let Some(why) = self.checks.refused.take() {
+            self.record_violation(format!("{} refuses its own plan: {why}", self.name(host_index)));
         }
     }
 
@@ -487,7 +495,7 @@ impl World {
         };
         match payload {
             WireMessage::Raft(message) => {
-                self.push_event(to, Event::Raft { from: sender, message })
+                self.push_input(to, Input::Raft { from: sender, message })
             }
             WireMessage::Peer(bytes) => match Message::decode(&bytes) {
                 Ok(message) if self.loses.is_some_and(|loses| loses(&message)) => {}
@@ -509,7 +517,7 @@ impl World {
                             );
                         }
                     }
-                    self.push_event(to, Event::Peer { from: sender, message });
+                    self.push_input(to, Input::Peer { from: sender, message });
                 }
                 Err(error) => self.record_violation(format!("a message cannot be read: {error}")),
             },

@@ -111,7 +111,7 @@ pub struct Daemon {
     pub member_wake: u64,
     /// When the node will be woken for its monitors.
     pub node_wake: Option<Time>,
-    /// The main loop's pending events.
+    /// Released events, which the main loop takes before its other inputs.
     pub inbox: std::collections::VecDeque<Event>,
     /// A round of its main loop is about to begin.
     pub round_due: bool,

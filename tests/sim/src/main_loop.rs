@@ -1,8 +1,8 @@
-//! Runs the daemon's real main loop ([`event_loop::run_round`]) in virtual time.
+//! Runs the daemon's real main loop ([`internal::run_iteration`]) in virtual time.
 
-use rota_executor::remote::GatewayNotice;
-use rota_node::event_loop::{self, BATCH_MAX, Environment};
-use rota_node::{Effect, Event, Node, Now, SchedulerJob, SchedulerResult};
+use rota_node::event_loop::BATCH_MAX;
+use rota_node::internal::{self, Driver, Input, Output};
+use rota_node::{Node, Now, SchedulerJob, SchedulerResult};
 
 use crate::clock::{MS, SECOND, Time};
 use crate::disk::SimDisk;
@@ -13,13 +13,13 @@ use crate::world::{SimEvent, World};
 const LOOP_LAG: Time = MS / 5;
 
 /// The simulated environment of one daemon for one round.
-struct DaemonEnvironment<'w> {
+struct SimDriver<'w> {
     world: &'w mut World,
     host_index: usize,
     daemon_serial: u64,
 }
 
-impl Environment for DaemonEnvironment<'_> {
+impl Driver for SimDriver<'_> {
     type Store = SimDisk;
 
     fn node(&mut self) -> Option<&mut Node<SimDisk>> {
@@ -31,32 +31,40 @@ impl Environment for DaemonEnvironment<'_> {
         self.world.local_now(self.host_index)
     }
 
-    fn next_event(&mut self) -> Option<Event> {
-        self.world.hosts[self.host_index].daemon.as_mut()?.inbox.pop_front()
+    fn next_input(&mut self) -> Option<Input> {
+        let released = self.world.hosts[self.host_index].daemon.as_mut()?.inbox.pop_front();
+        released
+            .map(Input::from)
+            .or_else(|| self.world.inputs.get_mut(&self.host_index)?.pop_front())
     }
 
-    fn notify_remote(&mut self, stream: rota_node::StreamId, notice: GatewayNotice) {
-        self.world.notify_remote(stream, notice);
-    }
-
-    fn access_tie_breaker(&mut self, exchange: rota_node::quorum_device::Exchange) {
-        self.world.begin_exchange(self.host_index, self.daemon_serial, exchange);
-    }
-
-    fn carry_out(&mut self, effect: Effect) {
+    fn execute(&mut self, output: Output) {
         let (world, host_index) = (&mut *self.world, self.host_index);
         if world.count_down_to_crash(host_index) {
             return world.crash(host_index, 300 * MS);
         }
-        world.execute_effect(host_index, self.daemon_serial, effect);
+        world.execute_output(host_index, self.daemon_serial, output);
     }
 }
 
 impl World {
-    /// Queues an event for a host's next round.
-    pub fn push_event(&mut self, host_index: usize, event: Event) {
+    /// Queues an input for a host's next round.
+    #[doc(hidden)]
+    pub fn push_input(&mut self, host_index: usize, input: Input) {
+        if self.hosts[host_index].daemon.is_none() {
+            return;
+        }
+        self.inputs.entry(host_index).or_default().push_back(input);
+        self.schedule_loop_iteration(host_index);
+    }
+
+    /// Passes an input to a host's node ahead of those that are queued.
+    pub(crate) fn deliver_input(&mut self, host_index: usize, input: Input) {
+        let now = self.local_now(host_index);
         let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
-        daemon.inbox.push_back(event);
+        if let Err(error) = daemon.node.handle(now, input) {
+            self.on_node_error(host_index, &error);
+        }
         self.schedule_loop_iteration(host_index);
     }
 
@@ -97,9 +105,10 @@ impl World {
         let Some(daemon) = self.hosts[host_index].daemon.as_mut() else { return };
         daemon.round_due = false;
         daemon.progress += u64::from(!daemon.node.is_watchdog_overdue(moment));
-        let is_more = daemon.inbox.len() > BATCH_MAX;
+        let is_more =
+            daemon.inbox.len() + self.inputs.get(&host_index).map_or(0, |it| it.len()) > BATCH_MAX;
         if let Err(error) =
-            event_loop::run_round(&mut DaemonEnvironment { world: self, host_index, daemon_serial })
+            internal::run_iteration(&mut SimDriver { world: self, host_index, daemon_serial })
         {
             return self.on_node_error(host_index, &error);
         }
@@ -159,7 +168,7 @@ impl World {
         result: Box<SchedulerResult>,
     ) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::Planned(result));
+            self.push_input(host_index, Input::Scheduled(result));
         }
     }
 }

@@ -149,13 +149,10 @@ impl World {
                 Stage::Reply(_) if !self.hosts[host].is_working(now) => {
                     self.send_to_store(50 * MS, transit)
                 }
-                Stage::Reply(result) => {
-                    let time = self.local_now(host);
-                    if let Some(daemon) = &mut self.hosts[host].daemon {
-                        daemon.node.tie_breaker_replied(time, exchange.device.key, result);
-                    }
-                    self.schedule_loop_iteration(host);
-                }
+                Stage::Reply(result) => self.deliver_input(
+                    host,
+                    rota_node::internal::Input::TieBreakerReplied(exchange.device.key, result),
+                ),
             }
         }
     }

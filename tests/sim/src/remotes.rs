@@ -12,8 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_executor::remote::{Gateway, RemoteNode, RemoteSavedState};
 use rota_fencing::{Action, Reply};
 use rota_ids::{BootId, MachineDigest, NodeName, Text};
+use rota_node::internal::Input;
 use rota_node::message::FenceDeviceRequest;
-use rota_node::{Event, RunId, StreamId};
+use rota_node::{RunId, StreamId};
 
 pub use self::chaos::run;
 pub use self::config::{FENCE_DEVICE_ID, RemoteFleet};
@@ -220,7 +221,7 @@ impl World {
                 self.schedule(100 * MS, SimEvent::Remote(event))
             }
             RemoteEvent::Checked(host_index, _, answered) => {
-                self.push_event(host_index, Event::NetworksChecked(answered))
+                self.push_input(host_index, Input::NetworksChecked(answered))
             }
             RemoteEvent::Switch(host_index, daemon_serial, order) => {
                 self.execute_remote_bmc_command(host_index, daemon_serial, &order)

@@ -190,6 +190,8 @@ pub struct World {
     pub planning_time: Option<Time>,
     /// The agent and the harm checker of an operator run.
     pub(crate) operator: Option<crate::operator::OperatorState>,
+    /// The inputs that wait for each host's main loop.
+    pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::internal::Input>>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -228,6 +230,7 @@ impl World {
             reports: None,
             planning_time: None,
             operator: None,
+            inputs: BTreeMap::new(),
             queue: BinaryHeap::new(),
             seq: 0,
             last_serial: 0,

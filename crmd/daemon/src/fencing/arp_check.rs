@@ -10,8 +10,9 @@ use rota_arp::NetworkSegment;
 use rota_fencing::AttemptId;
 use rota_fencing::arp_check::{ROUNDS, device_addresses, find_isolated_host};
 use rota_ids::{NodeId, Text};
+use rota_node::fences;
+use rota_node::internal::Input;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{Event, fences};
 use rota_wire::peer::{NeighbourReply, NeighbourRequest};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
@@ -94,7 +95,7 @@ impl ArpCheck {
             );
             tracing::info!(answered = ?rounds, cut_off = ?isolated, "ARP reachability check finished");
             if let Some(isolated) = isolated {
-                inputs.send(LoopInput::Event(Event::CutOff { race, who: isolated }));
+                inputs.send(LoopInput::Node(Input::ArpChecked { race, isolated }));
             }
         });
     }

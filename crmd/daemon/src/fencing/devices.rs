@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rota_fencing::AttemptId;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
-use rota_node::Event;
+use rota_node::internal::Input;
 use rota_node::message::FenceDeviceRequest;
 use tokio::task::AbortHandle;
 
@@ -40,7 +40,7 @@ impl FenceDeviceRunner {
             let reply = registry.run(&call, request.action, deadline).await;
             tracing::info!(device = %request.device, target = %request.target, %reply, "fence device replied");
             running.lock().unwrap_or_else(PoisonError::into_inner).remove(&attempt);
-            inputs.send(LoopInput::Event(Event::DeviceEnded { attempt, reply }));
+            inputs.send(LoopInput::Node(Input::DeviceEnded { attempt, reply }));
         });
         self.running
             .lock()

@@ -13,8 +13,9 @@ use rota_fencing::coverage::{self, CoverageInputs, DeviceCheck, DueChecks, next_
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
+use rota_node::internal::Input;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, Event, ObservedPowerStatus, fences};
+use rota_node::{ClientRequest, ObservedPowerStatus, fences};
 use rota_wire::admin::{TryDevicesReply, TryDevicesRequest};
 use rota_wire::peer::{Looks, NeighbourReply, NeighbourRequest, TryDevicesRequest as PeerRequest};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -178,7 +179,7 @@ impl DeviceChecker {
             let (device, misleads) = (check.device.clone(), check.misleads);
             Some(ObservedPowerStatus { target: check.target.clone()?, device, misleads })
         });
-        self.inputs.send(LoopInput::Event(Event::DevicesLooked(observations.collect())));
+        self.inputs.send(LoopInput::Node(Input::PowerStatus(observations.collect())));
         coverage::merge_checks(
             &mut self.results.lock().unwrap_or_else(PoisonError::into_inner),
             results,

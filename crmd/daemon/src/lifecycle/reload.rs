@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use rota_cib::change::{Change, Configure};
 use rota_monitoring::LogObserver;
-use rota_node::{ClientRequest, Event, Node};
+use rota_node::internal::Input;
+use rota_node::{ClientRequest, Node};
 use rota_replica::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
 use rota_store::BackgroundLog;
@@ -123,7 +124,7 @@ pub async fn save_state(
     let Some(applied) = inputs.query(|node| node.replica().applied_index().0).await else {
         return Ok(());
     };
-    inputs.send(LoopInput::Event(Event::SnapshotWanted));
+    inputs.send(LoopInput::Node(Input::TakeSnapshot));
     let is_pending = move |node: &Node<BackgroundLog>| {
         !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
     };

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, NodeName};
-use rota_node::Event;
+use rota_node::internal::Input;
 use rota_node::report::StatusReport;
 use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
@@ -120,7 +120,7 @@ impl ExclusionTracker {
             return self.record_key_mismatch(peer);
         }
         // Abstain from elections first, or other returning hosts could elect this node meanwhile.
-        inputs.send(LoopInput::Event(Event::StandBack));
+        inputs.send(LoopInput::Node(Input::DeferCampaign));
         if self.update(|observed| observed.rejected_by.is_some()) {
             return;
         }
@@ -187,14 +187,14 @@ impl ExclusionTracker {
     /// Keeps this node out of elections while it is excluded. Returns once it has quorum.
     pub async fn abstain_while_excluded(self, inputs: InputSender) {
         // Abstain at startup, so that peers have time to reject this node before its first election.
-        inputs.send(LoopInput::Event(Event::StandBack));
+        inputs.send(LoopInput::Node(Input::DeferCampaign));
         loop {
             tokio::time::sleep(ABSTAIN_INTERVAL).await;
             match inputs.query(|node| node.is_quorate()).await {
                 None => return,
                 Some(true) => return self.mark_joined(),
                 Some(false) if self.is_excluded().await => {
-                    inputs.send(LoopInput::Event(Event::StandBack));
+                    inputs.send(LoopInput::Node(Input::DeferCampaign));
                 }
                 Some(false) => {}
             }

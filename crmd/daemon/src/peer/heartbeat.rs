@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use rota_ids::{Incarnation, LinkId, NodeId};
 use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses, PrivilegeOutcome};
-use rota_node::Event;
+use rota_node::internal::Input;
 use rota_node::links::address_on_link;
 use rota_settings::{Roster, Settings};
 
@@ -34,7 +34,7 @@ pub fn start(
         realtime: true,
         lock_memory: true,
     };
-    let report = Box::new(move |report| inputs.send(LoopInput::Event(Event::Membership(report))));
+    let report = Box::new(move |report| inputs.send(LoopInput::Node(Input::Membership(report))));
     let handle =
         rota_membership_net::start(config, report).context("could not start heartbeats")?;
     let describe = |outcome: &PrivilegeOutcome| match outcome {

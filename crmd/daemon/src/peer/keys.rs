@@ -6,8 +6,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use rota_ids::NodeId;
 use rota_membership_net as net;
+use rota_node::HostAcknowledgement;
+use rota_node::internal::Input;
 use rota_node::keys::{KeyRing, KeyRotation, KeySet, RotationStep};
-use rota_node::{Event, HostAcknowledgement};
 use rota_settings::{CertificateAuthority, ConfigDir, Identity, LinkKey, Settings, permissions};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -167,8 +168,10 @@ impl KeyManager {
             tracing::info!(number = change.number, step = ?change.step, "key rotation step completed");
         }
         let (number, step) = (change.number, change.step);
-        self.inputs
-            .send(LoopInput::Event(Event::Followed(HostAcknowledgement::Keys { number, step })));
+        self.inputs.send(LoopInput::Node(Input::HostAcknowledged(HostAcknowledgement::Keys {
+            number,
+            step,
+        })));
         Ok(())
     }
 }

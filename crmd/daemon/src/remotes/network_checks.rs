@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_host::network_check;
-use rota_node::{CheckTarget, Event};
+use rota_node::CheckTarget;
+use rota_node::internal::Input;
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc;
 
@@ -33,7 +34,7 @@ impl NetworkChecks {
         tokio::spawn(async move {
             let mut sockets = Vec::new();
             while let Some(targets) = rounds.recv().await {
-                inputs.send(LoopInput::Event(Event::NetworksChecked(
+                inputs.send(LoopInput::Node(Input::NetworksChecked(
                     run_check_round(targets, &mut sockets).await,
                 )));
             }

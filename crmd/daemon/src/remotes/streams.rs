@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::NodeId;
-use rota_node::{Event, StreamEvent, StreamId};
+use rota_node::internal::Input;
+use rota_node::{StreamEvent, StreamId};
 use rota_wire::remote::Frame;
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
@@ -109,7 +110,7 @@ impl RemoteStreams {
     }
 
     async fn deliver(&self, stream: StreamId, event: StreamEvent) {
-        self.inputs.deliver(Event::Remote { stream, event }).await;
+        self.inputs.deliver(Input::Remote { stream, event }).await;
     }
 
     fn lock(&self) -> MutexGuard<'_, OpenStreams> {

@@ -5,8 +5,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::{fs, io, thread};
 
 use anyhow::{Context, Result};
-use rota_node::Event;
 use rota_node::consistency::{COMPARE_EVERY, DigestJob};
+use rota_node::internal::Input;
 
 use crate::inputs::{InputSender, LoopInput};
 use crate::storage::store;
@@ -42,7 +42,7 @@ fn run_worker(queue: &Receiver<Box<DigestJob>>, inputs: &InputSender, state_dir:
         let forked = store::forked_store_paths(state_dir);
         if forked != reported {
             reported.clone_from(&forked);
-            inputs.send(LoopInput::Event(Event::ForkedStores(forked)));
+            inputs.send(LoopInput::Node(Input::ForkedStores(forked)));
         }
         let job = match queue.recv_timeout(COMPARE_EVERY) {
             Ok(job) => queue.try_iter().last().unwrap_or(job),
@@ -50,7 +50,7 @@ fn run_worker(queue: &Receiver<Box<DigestJob>>, inputs: &InputSender, state_dir:
             Err(RecvTimeoutError::Disconnected) => return,
         };
         match job.run() {
-            Ok(digest) => inputs.send(LoopInput::Event(Event::Digested(digest))),
+            Ok(digest) => inputs.send(LoopInput::Node(Input::Digested(digest))),
             Err(error) => {
                 tracing::error!(%error, "could not compute the checksum that compares this node's cluster state with \
                  the others'")

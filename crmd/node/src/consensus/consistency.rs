@@ -12,7 +12,7 @@ use std::time::Duration;
 use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::Members;
 
-use crate::event::Effect;
+use crate::event::Output;
 use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
 pub use crate::protocol::message::{ReplicaStatus, StateDigest};
@@ -135,7 +135,7 @@ impl Consistency {
     }
 
     /// Sends this replica's status to the peers that may lack it.
-    pub fn publish(&mut self, now: Moment, reachable: &Reachable, effects: &mut Vec<Effect>) {
+    pub fn publish(&mut self, now: Moment, reachable: &Reachable, outputs: &mut Vec<Output>) {
         for (&to, &incarnation) in reachable {
             // Poll during a disk stall, because the message that reports its start or end may be lost.
             let wants_reply = self.own_status.disk_stalled
@@ -149,7 +149,7 @@ impl Consistency {
                 self.status_sent.insert(to, (incarnation, now));
                 let status = Box::new(self.own_status.clone());
                 let message = Message::ReplicaStatus { status, wants_reply };
-                effects.push(Effect::Peer { to, message });
+                outputs.push(Output::Peer { to, message });
             }
         }
     }
@@ -183,11 +183,11 @@ impl Consistency {
 
     /// Returns the digest job once `state` has reached the index being compared. Call this before applying each Raft
     /// log entry, with the preceding index as `applied`.
-    pub fn digest_job(&mut self, applied: u64, state: &ClusterState) -> Option<Effect> {
+    pub fn digest_job(&mut self, applied: u64, state: &ClusterState) -> Option<Output> {
         let round = self.round.as_mut()?;
         (round.phase == Phase::Applying && round.index <= applied).then(|| {
             round.phase = Phase::Collecting;
-            Effect::Digest(Box::new(DigestJob { index: round.index, state: state.clone() }))
+            Output::Digest(Box::new(DigestJob { index: round.index, state: state.clone() }))
         })
     }
 

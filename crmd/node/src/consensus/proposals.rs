@@ -7,7 +7,7 @@ use rota_replica::{LogStore, Replica};
 use rota_transition::ActionId;
 
 use crate::consensus::validation::ValidationQueue;
-use crate::event::{Effect, Now, RequestId};
+use crate::event::{Now, Output, RequestId};
 use crate::limits::RESEND_PROPOSAL;
 use crate::protocol::entry::{Entry, ProposalId};
 use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
@@ -247,7 +247,7 @@ impl Proposals {
         replica: &mut Replica<S>,
         validation: &mut ValidationQueue,
         is_introduced: bool,
-        effects: &mut Vec<Effect>,
+        outputs: &mut Vec<Output>,
     ) -> bool {
         let Some(leader) = replica.leader() else { return false };
         let mut proposed = false;
@@ -300,7 +300,7 @@ impl Proposals {
                     0 if is_change => Message::Ask(bytes),
                     _ => Message::Propose(bytes),
                 };
-                effects.push(Effect::Peer { to: leader, message });
+                outputs.push(Output::Peer { to: leader, message });
                 pending.sent_at = Some(now.moment);
                 pending.send_count += 1;
             }

@@ -12,7 +12,7 @@ use rota_instance::{ActiveLimit, Key, Limits, Op};
 use rota_policy::{ConfiguredLimits, ResourceLimits};
 use rota_transition::ResourceOp;
 
-use super::ControllerContext;
+use super::DcContext;
 use super::handover::ServiceAccess;
 use crate::protocol::entry::{DispatchRequest, Entry, Member};
 use crate::state::{ClusterState, RemoteNode};
@@ -40,7 +40,7 @@ impl Dispatcher {
         action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
         zone: &Zone,
-        context: &ControllerContext<'_>,
+        context: &DcContext<'_>,
     ) -> Option<Entry> {
         Some(match &action_request.task {
             _ if context.state.instance_table().is_none() => return None,
@@ -73,7 +73,7 @@ impl Dispatcher {
         node: NodeId,
         request: &ActionRequest,
         zone: &Zone,
-        context: &ControllerContext<'_>,
+        context: &DcContext<'_>,
     ) -> Vec<(Text, NodeName)> {
         let request = self.build_request(node, request, None, zone, context);
         let Some((DispatchRequest { key, limits, .. }, table)) =
@@ -96,7 +96,7 @@ impl Dispatcher {
         action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
         zone: &Zone,
-        context: &ControllerContext<'_>,
+        context: &DcContext<'_>,
     ) -> Option<DispatchRequest> {
         let state = context.state;
         let mut request = DispatchRequest::parse(node, action_request.clone(), |name| {
@@ -133,7 +133,7 @@ impl Dispatcher {
         configured: &ResourceLimits,
         request: &DispatchRequest,
         zone: &Zone,
-        context: &ControllerContext<'_>,
+        context: &DcContext<'_>,
     ) -> Limits {
         let (state, op) = (context.state, request.intent.op);
         let active_limit = match configured.active_max {

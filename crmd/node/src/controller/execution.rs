@@ -13,9 +13,9 @@ use super::lost_dependencies::LostDependencies;
 use super::requests::InFlightRequest;
 use super::transitions::ActionRef;
 use super::wait_conditions::{WaitConditions, concurrent_operations};
-use super::{Controller, ControllerContext, ControllerRequest};
+use super::{Controller, ControllerRequest, DcContext};
 use crate::consensus::proposals::ProposalPurpose;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::log_event::LogEvent;
 use crate::planner::{SchedulerJob, SchedulerResult, SchedulerRunId};
 use crate::protocol::entry::{Entry, ExecutorEvent, Member};
@@ -24,11 +24,7 @@ use crate::state::ClusterState;
 use crate::{cib, planner};
 
 impl Controller {
-    pub(super) fn start_scheduler(
-        &mut self,
-        run_id: SchedulerRunId,
-        context: &mut ControllerContext<'_>,
-    ) {
+    pub(super) fn start_scheduler(&mut self, run_id: SchedulerRunId, context: &mut DcContext<'_>) {
         // Start no further actions of the current transition: the next one would not know of them, and both could start
         // the same resource.
         self.step_current_transition(StepInput::Drain, context);
@@ -48,11 +44,11 @@ impl Controller {
     }
 
     /// Takes a scheduler result, and executes it unless it is outdated.
-    pub fn handle_scheduler_result(
+    pub(crate) fn on_scheduler_result(
         &mut self,
         mut result: SchedulerResult,
         may_act: bool,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let Some((input, reason)) =
             self.scheduling.finish_run(&result, may_act, &context.state.cib)
@@ -77,8 +73,8 @@ impl Controller {
             self.scheduling.request_run(AbortReason::Status);
         }
         context
-            .todo
-            .extend(result.refusal.map(|it| Effect::Tale(LogEvent::PlanRefused { why: it.why })));
+            .outputs
+            .extend(result.refusal.map(|it| Output::Log(LogEvent::PlanRefused { why: it.why })));
         let Ok(graph) = result.graph else { return };
         self.refusals.retain_scheduled(&graph);
         self.fencing.cancel(
@@ -86,11 +82,11 @@ impl Controller {
             &self.health,
             context.now.moment,
         );
-        context.wants.push(ControllerRequest::FenceOnly(result.fences));
+        context.requests.push(ControllerRequest::FenceOnly(result.fences));
         self.broadcast_transition(&graph, &reason, context);
         let actions = cib::in_summary_order(&graph).filter_map(cib::action_key).collect();
         let transition = self.transition_number();
-        context.todo.push(Effect::Tale(LogEvent::Planned { transition, why: reason, actions }));
+        context.outputs.push(Output::Log(LogEvent::Planned { transition, why: reason, actions }));
         // Each transition issues its own shutdown requests.
         self.requests.retain(|request| request.message.task != RequestedAction::Leave);
         let mut executor = Executor::new(graph, result.limits);
@@ -103,7 +99,7 @@ impl Controller {
     pub(super) fn step_current_transition(
         &mut self,
         input: StepInput,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         self.step_transition(self.transition_number(), input, context);
     }
@@ -113,7 +109,7 @@ impl Controller {
         &mut self,
         action_ref: Option<ActionRef>,
         outcome: fn(ActionId) -> StepInput,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         if let Some(action_ref) = action_ref
             && let Some(id) = self.transitions.executor_action_id(action_ref)
@@ -128,7 +124,7 @@ impl Controller {
     }
 
     /// Starts all actions that no longer have to wait.
-    pub(crate) fn start_ready_actions(&mut self, context: &mut ControllerContext<'_>) {
+    pub(crate) fn start_ready_actions(&mut self, context: &mut DcContext<'_>) {
         self.throttle.clear_delayed();
         self.send_missed_notifications(context);
         let earlier: Vec<u64> = self.transitions.unfinished().map(|(number, _)| number).collect();
@@ -139,12 +135,7 @@ impl Controller {
         self.step_current_transition(StepInput::Begin, context);
     }
 
-    fn step_transition(
-        &mut self,
-        transition: u64,
-        input: StepInput,
-        context: &mut ControllerContext<'_>,
-    ) {
+    fn step_transition(&mut self, transition: u64, input: StepInput, context: &mut DcContext<'_>) {
         let (state, is_current) = (context.state, transition == self.transition_number());
         let guard = self.quorum_guard(state);
         let mut steps = Vec::new();
@@ -199,8 +190,8 @@ impl Controller {
         }
     }
 
-    fn finish_transition(&mut self, complete: bool, context: &mut ControllerContext<'_>) {
-        context.todo.push(Effect::Tale(LogEvent::Finished {
+    fn finish_transition(&mut self, complete: bool, context: &mut DcContext<'_>) {
+        context.outputs.push(Output::Log(LogEvent::Finished {
             transition: self.transition_number(),
             complete,
         }));
@@ -220,7 +211,7 @@ impl Controller {
         &mut self,
         action: &Action,
         action_ref: ActionRef,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let ActionRef { transition, action: id } = action_ref;
         let message = match &action.task {
@@ -229,7 +220,7 @@ impl Controller {
             {
                 Some(entry) => {
                     let purpose = ProposalPurpose::Before { transition, action: id };
-                    context.wants.push(ControllerRequest::Propose(Box::new(entry), purpose));
+                    context.requests.push(ControllerRequest::Propose(Box::new(entry), purpose));
                     return;
                 }
                 None => RequestedAction::Run(op.clone()),
@@ -243,7 +234,7 @@ impl Controller {
                 Some(entry) => {
                     let purpose = ProposalPurpose::Action { transition, action: id };
                     return context
-                        .wants
+                        .requests
                         .push(ControllerRequest::Propose(Box::new(entry), purpose));
                 }
                 None => RequestedAction::Leave,
@@ -253,7 +244,11 @@ impl Controller {
             Task::Fence { target, action, delay_s, .. } => {
                 let (target, action) = (target.clone(), *action);
                 self.fencing.schedule(target.clone());
-                context.wants.push(ControllerRequest::Fence { target, action, delay_s: *delay_s });
+                context.requests.push(ControllerRequest::Fence {
+                    target,
+                    action,
+                    delay_s: *delay_s,
+                });
                 return;
             }
             Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource }
@@ -274,7 +269,7 @@ impl Controller {
                 let before = changes.into_iter().map(|change| (change, ProposalPurpose::Plain));
                 for (change, purpose) in before.chain(last) {
                     context
-                        .wants
+                        .requests
                         .push(ControllerRequest::Propose(Box::new(Entry::Change(change)), purpose));
                 }
                 return;
@@ -288,7 +283,7 @@ impl Controller {
         resource: &Text,
         action: &Action,
         action_ref: ActionRef,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let Some(member) = action.node.as_ref().and_then(|name| context.state.node_named(name))
         else {
@@ -302,7 +297,7 @@ impl Controller {
             transition: action_ref.transition,
             action: action_ref.action,
         };
-        context.wants.push(ControllerRequest::Propose(Box::new(entry), purpose));
+        context.requests.push(ControllerRequest::Propose(Box::new(entry), purpose));
     }
 
     pub(super) fn request_action(
@@ -310,7 +305,7 @@ impl Controller {
         task: RequestedAction,
         action: &Action,
         action_ref: ActionRef,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let state = context.state;
         let Some(member) = action.executing_node().and_then(|name| state.node_named(name)) else {
@@ -327,7 +322,7 @@ impl Controller {
             let changes = rota_policy::failure_to_count(op).map(count).unwrap_or_default();
             for change in changes {
                 let entry = Box::new(Entry::Change(change));
-                context.wants.push(ControllerRequest::Propose(entry, ProposalPurpose::Plain));
+                context.requests.push(ControllerRequest::Propose(entry, ProposalPurpose::Plain));
             }
         }
         // Requests in the Raft log arrive in order, so only directly sent ones can be superseded.
@@ -337,7 +332,7 @@ impl Controller {
             self.requests.superseded_by(&task, member.id)
         };
         self.issue_request(member, task, Some((action, action_ref)), context);
-        superseded.into_iter().for_each(|message| self.abandon_request(message, context));
+        superseded.into_iter().for_each(|message| self.on_request_abandoned(message, context));
     }
 
     /// Issues an action request to a member. `origin` is the action behind it, if that is in a transition of this term.
@@ -346,7 +341,7 @@ impl Controller {
         member: &Member,
         task: RequestedAction,
         origin: Option<(&Action, ActionRef)>,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let action_ref = origin.map(|(_, action_ref)| action_ref);
         let id = self.requests.allocate_id(self.term);
@@ -362,7 +357,7 @@ impl Controller {
             origin.filter(|(_, action_ref)| action_ref.transition == self.transition_number());
         let reason =
             current.and_then(|(action, _)| self.transitions.reasons().for_action(action)).cloned();
-        context.todo.push(Effect::Tale(LogEvent::Ordered {
+        context.outputs.push(Output::Log(LogEvent::Ordered {
             node: member.name.clone(),
             key: cib::request_key(&message),
             why: reason.clone(),
@@ -378,10 +373,10 @@ impl Controller {
         if let Some(entry) = entry {
             self.requests.mark_logged(id);
             context
-                .wants
+                .requests
                 .push(ControllerRequest::Propose(Box::new(entry), ProposalPurpose::Dispatch(id)));
         } else if is_local {
-            context.wants.push(ControllerRequest::OrderHere(Box::new(message.clone())));
+            context.requests.push(ControllerRequest::OrderHere(Box::new(message.clone())));
         }
         // A shutdown request is resent until the node leaves.
         if message.task != RequestedAction::Leave || !is_local {
@@ -391,8 +386,8 @@ impl Controller {
     }
 
     /// Abandons an action that cannot be requested, and aborts the transition.
-    fn abandon_action(&mut self, action_ref: ActionRef, context: &mut ControllerContext<'_>) {
-        self.abort_transition(AbortReason::Membership, context);
+    fn abandon_action(&mut self, action_ref: ActionRef, context: &mut DcContext<'_>) {
+        self.abort(AbortReason::Membership, context);
         self.finish_action(Some(action_ref), StepInput::WriteOff, context);
     }
 
@@ -420,7 +415,7 @@ impl Controller {
 
     /// Sends the post-notifications that no transition will send, because an earlier DC began the action or the
     /// recipient was offline. Replicas would otherwise keep following the old primary.
-    pub(super) fn send_missed_notifications(&mut self, context: &mut ControllerContext<'_>) {
+    pub(super) fn send_missed_notifications(&mut self, context: &mut DcContext<'_>) {
         let state = context.state;
         if !self.handshake.has_completed_once() || state.unheard.is_empty() {
             return;

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{Moment, NodeId, Term};
 
-use super::ControllerContext;
-use crate::event::Effect;
+use super::DcContext;
+use crate::event::Output;
 use crate::limits::RESEND_SYNC;
 use crate::log_event::LogEvent;
 use crate::protocol::message::Message;
@@ -55,12 +55,7 @@ impl DcHandshake {
 
     /// Asks each member for its in-flight actions once per term, including members that return during the term. A
     /// member that has answered accepts no more requests from earlier DCs.
-    pub fn query_members(
-        &mut self,
-        local_node: NodeId,
-        term: Term,
-        context: &mut ControllerContext<'_>,
-    ) {
+    pub fn query_members(&mut self, local_node: NodeId, term: Term, context: &mut DcContext<'_>) {
         debug_assert!(self.answered_nodes.is_disjoint(&self.unanswered_nodes));
         let (now, state) = (context.now, context.state);
         let members = state.view.members.keys().copied();
@@ -70,7 +65,7 @@ impl DcHandshake {
         if unanswered.is_empty() {
             self.unanswered_nodes = unanswered;
             if !std::mem::replace(&mut self.has_completed_once, true) {
-                context.todo.push(Effect::Tale(LogEvent::InCharge { term }));
+                context.outputs.push(Output::Log(LogEvent::InCharge { term }));
             }
             return;
         }
@@ -80,7 +75,7 @@ impl DcHandshake {
             self.last_asked_at = Some(now.moment);
             let token = FencingToken { term, view: state.view.id, transition: 0 };
             for &to in &self.unanswered_nodes {
-                context.todo.push(Effect::Peer { to, message: Message::Sync { token } });
+                context.outputs.push(Output::Peer { to, message: Message::Sync { token } });
             }
         }
     }

@@ -8,7 +8,7 @@ use rota_ids::{NodeId, NodeName, Term, Text};
 use rota_replica::Members;
 use rota_transition::{AbortReason, ActionId};
 
-use super::{Controller, ControllerContext};
+use super::{Controller, DcContext};
 use crate::planner::SchedulerResult;
 use crate::state::{OperationOutcome, ProposalOutcome};
 
@@ -85,22 +85,22 @@ pub(crate) struct MemberHealth {
 
 impl Controller {
     /// Handles one event.
-    pub(crate) fn step(&mut self, input: Input<'_>, context: &mut ControllerContext<'_>) {
+    pub(crate) fn step(&mut self, input: Input<'_>, context: &mut DcContext<'_>) {
         match input {
             Input::Elected => self.adopt_remote_intents(context.state),
-            Input::Advance { may_act } => self.advance(may_act, context),
+            Input::Advance { may_act } => self.run_due_work(may_act, context),
             Input::MemberHealth(health) => self.health = health,
             Input::ManualFencingTargets(targets) => {
                 self.set_manual_fencing_targets(targets, context.state, context.now.moment)
             }
-            Input::Abort(reason) => self.abort_transition(reason, context),
+            Input::Abort(reason) => self.abort(reason, context),
             Input::Invalidate => self.invalidate_schedule(context),
-            Input::Stalled => self.handle_event_loop_stall(context),
+            Input::Stalled => self.on_event_loop_stall(context),
             Input::Planned { result, may_act } => {
-                self.handle_scheduler_result(*result, may_act, context)
+                self.on_scheduler_result(*result, may_act, context)
             }
             Input::Synced { from, term, in_flight } => {
-                self.handle_sync_reply(from, term, in_flight, context)
+                self.on_sync_reply(from, term, in_flight, context)
             }
             Input::Adopt { node, in_flight } => {
                 self.adopt_requests(node, in_flight);
@@ -111,22 +111,22 @@ impl Controller {
             Input::RequestCommitted { id, answer } => {
                 self.handle_request_committed(id, answer, context)
             }
-            Input::RequestAbandoned(id) => self.abandon_request(id, context),
+            Input::RequestAbandoned(id) => self.on_request_abandoned(id, context),
             Input::OperationEnded { id, key, outcome } => {
-                self.handle_operation_result(id, key, outcome, context)
+                self.on_operation_result(id, key, outcome, context)
             }
             Input::ActionCommitted { transition, action } => {
-                self.handle_action_committed(transition, action, context)
+                self.on_action_committed(transition, action, context)
             }
             Input::PrerequisiteCommitted { transition, action } => {
-                self.handle_prerequisite_committed(transition, action, context)
+                self.on_prerequisite_committed(transition, action, context)
             }
             Input::TableChanged(nodes) => self.reconcile_with_table(nodes, context),
             Input::DaemonRegistered => self.start_ready_actions(context),
             Input::DaemonRestarted(node) => self.handle_daemon_restart(node, context.state),
-            Input::NodeLost(node) => self.handle_node_lost(node, context),
-            Input::NodeDown(node) => self.handle_node_down(node, context),
-            Input::NodeFenced { name, id } => self.handle_node_fenced(name, id, context),
+            Input::NodeLost(node) => self.on_node_lost(node, context),
+            Input::NodeDown(node) => self.on_node_down(node, context),
+            Input::NodeFenced { name, id } => self.on_node_fenced(name, id, context),
             Input::RemoteLeft(node) => self.handle_remote_left(node, context),
             Input::WaitForIdle { node, request } => self.add_idle_waiter(node, request),
         }

@@ -10,18 +10,18 @@ use rota_transition::executor::Input as StepInput;
 
 use super::requests::InFlightRequest;
 use super::scheduling::InputChange;
-use super::{Controller, ControllerContext, ControllerRequest};
+use super::{Controller, ControllerRequest, DcContext};
 use crate::state::{ClusterState, FIRST_REMOTE_ID};
 use crate::table::InstanceTable;
 
 impl Controller {
     /// Adopts the in-flight actions that a member reports, in reply to a new DC or after acting without quorum.
-    pub fn handle_sync_reply(
+    pub(crate) fn on_sync_reply(
         &mut self,
         from: NodeId,
         term: Term,
         in_flight: Vec<ActionRequest>,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         if term != self.term {
             return;
@@ -32,7 +32,7 @@ impl Controller {
         self.adopt_requests(from, in_flight);
         self.adopt_intents(from, context.state);
         if !was_asked && has_unknown {
-            self.abort_transition(AbortReason::Membership, context);
+            self.abort(AbortReason::Membership, context);
         }
     }
 
@@ -85,7 +85,7 @@ impl Controller {
 
     /// Handles a lost node. Its actions may be in flight until it is fenced, but it starts no more. Its notifications
     /// and monitor cancellations are no longer awaited.
-    pub fn handle_node_lost(&mut self, node: NodeId, context: &mut ControllerContext<'_>) {
+    pub(crate) fn on_node_lost(&mut self, node: NodeId, context: &mut DcContext<'_>) {
         let is_awaited = |request: &InFlightRequest| match &request.message.task {
             RequestedAction::Run(op) => !op.is_notification(),
             RequestedAction::Cancel { .. } => false,
@@ -100,52 +100,52 @@ impl Controller {
             &self.health,
             context.now.moment,
         ) {
-            context.wants.push(ControllerRequest::FenceOnly(self.fencing.scheduled().clone()));
+            context.requests.push(ControllerRequest::FenceOnly(self.fencing.scheduled().clone()));
         }
     }
 
     /// Drops the requests of a node whose incarnation has ended.
-    pub fn handle_node_down(&mut self, node: NodeId, context: &mut ControllerContext<'_>) {
+    pub(crate) fn on_node_down(&mut self, node: NodeId, context: &mut DcContext<'_>) {
         self.requests.retain(|request| request.node != node);
         self.exclude_node(node, true, context);
     }
 
-    fn exclude_node(&mut self, node: NodeId, is_down: bool, context: &mut ControllerContext<'_>) {
+    fn exclude_node(&mut self, node: NodeId, is_down: bool, context: &mut DcContext<'_>) {
         // Query the node again when it returns: a notification may be in flight and must not be repeated.
         self.handshake.forget_answer(node);
         let Some(name) = context.state.name_of(node) else { return };
         if self.transitions.exclude_node(name, is_down) {
-            self.abort_transition(AbortReason::Membership, context);
+            self.abort(AbortReason::Membership, context);
         }
         self.start_ready_actions(context);
     }
 
     /// Abandons the requests of a remote node that has left, or of a guest whose parent resource has stopped. The
     /// transition that caused this continues, because it may start the guest again.
-    pub(crate) fn handle_remote_left(&mut self, node: NodeId, context: &mut ControllerContext<'_>) {
+    pub(crate) fn handle_remote_left(&mut self, node: NodeId, context: &mut DcContext<'_>) {
         let open = self
             .requests
             .iter()
             .filter(|request| request.node == node)
             .map(|request| request.message.id);
         for order in open.collect::<Vec<_>>() {
-            self.abandon_request(order, context);
+            self.on_request_abandoned(order, context);
         }
     }
 
     /// Handles the committed fencing of a node: completes its fence action, or aborts the transition if there is none.
-    pub fn handle_node_fenced(
+    pub(crate) fn on_node_fenced(
         &mut self,
         target: &NodeName,
         id: Option<NodeId>,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let is_in_transition =
             self.transitions.fencing_in_flight().any(|(fenced, _)| fenced == target);
         // Record the fencing first, or another node could be fenced for the same failed stop.
         self.fencing.confirm(target, id, is_in_transition);
         if let Some(id) = id {
-            self.handle_node_down(id, context);
+            self.on_node_down(id, context);
         }
         let waiting = self
             .transitions
@@ -162,7 +162,7 @@ impl Controller {
             }
             None => {
                 if let Some(id) = id {
-                    self.abort_transition(AbortReason::Fenced(id), context);
+                    self.abort(AbortReason::Fenced(id), context);
                 }
             }
         }
@@ -180,10 +180,10 @@ impl Controller {
 
     /// Aborts the transition after this node has stalled. Members may have lost quorum and stopped their resources, so
     /// nothing is scheduled until each has answered again or is lost.
-    pub fn handle_event_loop_stall(&mut self, context: &mut ControllerContext<'_>) {
+    pub(crate) fn on_event_loop_stall(&mut self, context: &mut DcContext<'_>) {
         self.handshake.forget_answers_except(self.local_node);
         // Abort explicitly, because the members' answers alone would not trigger the scheduler.
-        self.abort_transition(AbortReason::Membership, context);
+        self.abort(AbortReason::Membership, context);
     }
 }
 

@@ -13,9 +13,9 @@ use rota_transition::executor::{ExternalLoad, Input as StepInput};
 use rota_transition::{ActionId, Executor, OpKey, ResourceOp, Task};
 
 use super::transitions::{ActionRef, Transitions};
-use super::{ControllerContext, NodeOperation};
+use super::{DcContext, NodeOperation};
 use crate::cib;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::limits::{ACTION_RESULT_GRACE, RESEND_ACTION_REQUEST};
 use crate::planner::{ExpectedEffect, ExpectedResult};
 use crate::protocol::message::Message;
@@ -139,11 +139,7 @@ impl Requests {
         }
     }
 
-    pub fn resend_unacknowledged(
-        &mut self,
-        token: FencingToken,
-        context: &mut ControllerContext<'_>,
-    ) {
+    pub fn resend_unacknowledged(&mut self, token: FencingToken, context: &mut DcContext<'_>) {
         let now = context.now;
         for request in self.in_flight.values_mut() {
             let is_due =
@@ -155,7 +151,7 @@ impl Requests {
                 // Resend with the current fencing token, because the current transition also relies on the request.
                 request.message.token = token;
                 let message = Message::Order(Box::new(request.message.clone()));
-                context.todo.push(Effect::Peer { to: request.node, message });
+                context.outputs.push(Output::Peer { to: request.node, message });
             }
         }
     }
@@ -310,11 +306,11 @@ impl Requests {
             match &request.message.task {
                 RequestedAction::Run(op) if op.interval > 0 => {
                     let is_obsolete = stops.contains(&(request.node, op.key.resource.clone()));
-                    let effect = match is_obsolete {
+                    let output = match is_obsolete {
                         true => ExpectedEffect::Ended(op.key.clone()),
                         false => ExpectedEffect::Did(op.clone()),
                     };
-                    recurring.insert((node, op.key.to_string()), effect);
+                    recurring.insert((node, op.key.to_string()), output);
                 }
                 RequestedAction::Cancel { resource, operation, interval } => {
                     let key = OpKey {
@@ -325,15 +321,15 @@ impl Requests {
                     recurring.insert((node, key.to_string()), ExpectedEffect::Ended(key));
                 }
                 RequestedAction::Run(op) if request.action_ref.is_none() => {
-                    let effect = ExpectedEffect::Did(op.clone());
+                    let output = ExpectedEffect::Did(op.clone());
                     let order = Some(request.message.clone());
-                    expected.push(ExpectedResult { order, ..expected_result(node, effect, state) });
+                    expected.push(ExpectedResult { order, ..expected_result(node, output, state) });
                 }
                 RequestedAction::Run(_) | RequestedAction::Leave => {}
             }
         }
         expected.extend(
-            recurring.into_iter().map(|((node, _), effect)| expected_result(node, effect, state)),
+            recurring.into_iter().map(|((node, _), output)| expected_result(node, output, state)),
         );
         expected
     }
@@ -411,11 +407,11 @@ pub(super) fn is_probe(op: &ResourceOp) -> bool {
 
 fn expected_result(
     node: &NodeName,
-    effect: ExpectedEffect,
+    output: ExpectedEffect,
     state: &ClusterState,
 ) -> ExpectedResult {
     let is_online = state.node_named(node).is_some_and(|member| state.is_online(member.id));
-    ExpectedResult { node: node.clone(), what: effect, order: None, is_there: is_online }
+    ExpectedResult { node: node.clone(), what: output, order: None, is_there: is_online }
 }
 
 /// The node and resource of a stop request.

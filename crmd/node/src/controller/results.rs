@@ -8,10 +8,10 @@ use rota_transition::{AbortReason, ActionId, Task};
 
 use super::requests::{InFlightRequest, is_probe};
 use super::transitions::ActionRef;
-use super::{Controller, ControllerContext, ControllerRequest};
+use super::{Controller, ControllerRequest, DcContext};
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::state::{OperationOutcome, ProposalOutcome};
@@ -39,7 +39,7 @@ impl Controller {
         &mut self,
         request_id: ActionRequestId,
         answer: Option<ProposalOutcome>,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         self.requests.set_acknowledged(request_id, true);
         let Some(request) = self.requests.get(request_id) else { return };
@@ -64,18 +64,18 @@ impl Controller {
             let log_event = LogEvent::NotAdmitted { key, node: node.clone(), why: reason };
             let transition = request.message.token.transition;
             self.refusals.record_refusal(&op.key, node, transition, log_event.to_string().into());
-            context.todo.push(Effect::Tale(log_event));
+            context.outputs.push(Output::Log(log_event));
         }
         self.withdraw_request(request_id, context);
     }
 
     /// Handles a committed operation result: advances the transition, or aborts it if the result was unexpected.
-    pub fn handle_operation_result(
+    pub(crate) fn on_operation_result(
         &mut self,
         request_id: Option<ActionRequestId>,
         key: &Text,
         outcome: OperationOutcome,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         // The node's own stop ended before the DC's request, not after it as assumed; do not start twice.
         let local_stop_ended_first = request_id.is_some_and(ActionRequestId::is_local)
@@ -83,8 +83,7 @@ impl Controller {
         let request = request_id.and_then(|request_id| self.requests.remove(request_id));
         let Some(request) = request else {
             // A recurring monitor changed its result, or a request of an earlier DC ended.
-            return self
-                .abort_transition(AbortReason::UnexpectedResult { key: key.clone() }, context);
+            return self.abort(AbortReason::UnexpectedResult { key: key.clone() }, context);
         };
         let unexpected = outcome == OperationOutcome::Unexpectedly;
         // A cancellation needs an abort, because the next transition assumes that the request ran.
@@ -97,15 +96,15 @@ impl Controller {
                 }
                 _ => AbortReason::ActionFailed { key: key.clone() },
             };
-            self.abort_transition(reason, context);
+            self.abort(reason, context);
             self.transitions.withdraw_dependents(&request, context.state);
         } else if was_cancelled || local_stop_ended_first || is_unplanned_probe(&request) {
-            self.abort_transition(AbortReason::UnexpectedResult { key: key.clone() }, context);
+            self.abort(AbortReason::UnexpectedResult { key: key.clone() }, context);
         }
         if self.confirm_promotion(&request, context)
             || self.has_kept_old_parameters(&request, context)
         {
-            self.abort_transition(AbortReason::Status, context);
+            self.abort(AbortReason::Status, context);
         }
         let input = if unexpected { StepInput::Failed } else { StepInput::Confirmed };
         self.finish_action(request.action_ref, input, context);
@@ -113,10 +112,10 @@ impl Controller {
 
     /// Abandons a request whose result will never be committed, because it came from an incarnation that is not a
     /// member. Only a probe can determine the outcome; a notification counts as delivered.
-    pub fn abandon_request(
+    pub(crate) fn on_request_abandoned(
         &mut self,
         request_id: ActionRequestId,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let Some(request) = self.requests.remove(request_id) else { return };
         self.invalidate_schedule(context);
@@ -128,11 +127,7 @@ impl Controller {
 
     /// Confirms a promotion if `request` was its first monitor, so the agent's own score applies. Returns whether it
     /// was.
-    fn confirm_promotion(
-        &mut self,
-        request: &InFlightRequest,
-        context: &ControllerContext<'_>,
-    ) -> bool {
+    fn confirm_promotion(&mut self, request: &InFlightRequest, context: &DcContext<'_>) -> bool {
         let (RequestedAction::Run(op), Some(name)) =
             (&request.message.task, context.state.name_of(request.node))
         else {
@@ -144,11 +139,7 @@ impl Controller {
 
     /// Whether a role change ran with the instance's old parameters while a later transition assumed the current ones.
     /// The pending restart would be lost.
-    fn has_kept_old_parameters(
-        &self,
-        request: &InFlightRequest,
-        context: &ControllerContext<'_>,
-    ) -> bool {
+    fn has_kept_old_parameters(&self, request: &InFlightRequest, context: &DcContext<'_>) -> bool {
         let (RequestedAction::Run(op), Some(name)) =
             (&request.message.task, context.state.name_of(request.node))
         else {
@@ -163,11 +154,11 @@ impl Controller {
     }
 
     /// Completes an action whose CIB change has been committed.
-    pub fn handle_action_committed(
+    pub(crate) fn on_action_committed(
         &mut self,
         transition: u64,
         action: ActionId,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         if transition == self.transition_number() {
             self.step_current_transition(StepInput::Confirmed(action), context);
@@ -175,11 +166,11 @@ impl Controller {
     }
 
     /// Requests an action now that the Raft log entry that must precede it is committed.
-    pub fn handle_prerequisite_committed(
+    pub(crate) fn on_prerequisite_committed(
         &mut self,
         transition: u64,
         action: ActionId,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let action_ref = ActionRef { transition, action };
         // Check that the action is still in flight, because its node may have left in the meantime.
@@ -194,7 +185,7 @@ impl Controller {
     pub(crate) fn reconcile_with_table(
         &mut self,
         changed_nodes: &[NodeId],
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let Some(table) = context.state.instance_table() else { return };
         for request_id in self.requests.missing_from_table(table, changed_nodes) {
@@ -202,24 +193,15 @@ impl Controller {
         }
     }
 
-    fn withdraw_request(
-        &mut self,
-        request_id: ActionRequestId,
-        context: &mut ControllerContext<'_>,
-    ) {
+    fn withdraw_request(&mut self, request_id: ActionRequestId, context: &mut DcContext<'_>) {
         let Some(request) = self.requests.get(request_id) else { return };
         self.transitions.withdraw_dependents(request, context.state);
         let is_monitor = request.message.operation().is_some_and(|op| op.interval > 0);
         let key = cib::request_key(&request.message);
         if is_monitor {
-            self.handle_operation_result(
-                Some(request_id),
-                &key,
-                OperationOutcome::Cancelled,
-                context,
-            );
+            self.on_operation_result(Some(request_id), &key, OperationOutcome::Cancelled, context);
         } else {
-            self.abandon_request(request_id, context);
+            self.on_request_abandoned(request_id, context);
         }
     }
 
@@ -228,7 +210,7 @@ impl Controller {
     pub(super) fn abandon_overdue_request(
         &mut self,
         request_id: ActionRequestId,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let Some(request) = self.requests.get(request_id) else { return };
         match &request.message.task {
@@ -243,13 +225,13 @@ impl Controller {
                     node: Some(cib::node_uuid(request.node)),
                     filter: OperationFilter::All,
                 });
-                context.wants.push(ControllerRequest::Propose(
+                context.requests.push(ControllerRequest::Propose(
                     Box::new(delete_history),
                     ProposalPurpose::Void(request_id),
                 ));
             }
             RequestedAction::Run(_) | RequestedAction::Cancel { .. } | RequestedAction::Leave => {
-                self.abandon_request(request_id, context);
+                self.on_request_abandoned(request_id, context);
             }
         }
     }

@@ -8,9 +8,9 @@ use rota_cib::Cib;
 use rota_ids::{Moment, NodeName, Term, Text, WallTime};
 use rota_transition::AbortReason;
 
-use super::ControllerContext;
+use super::DcContext;
 use crate::cib;
-use crate::event::{Effect, Now};
+use crate::event::{Now, Output};
 use crate::limits::{SLOW_SCHEDULER_THRESHOLD, TRANSITION_BACKOFF, TRANSITION_BURST_MAX};
 use crate::log_event::LogEvent;
 use crate::planner::{SchedulerHistory, SchedulerJob, SchedulerResult, SchedulerRunId};
@@ -183,7 +183,7 @@ impl Scheduling {
     }
 
     /// Starts the scheduler run whose id [`Self::poll_due_run`] has returned.
-    pub fn start_run(&mut self, job: SchedulerJob, context: &mut ControllerContext<'_>) {
+    pub fn start_run(&mut self, job: SchedulerJob, context: &mut DcContext<'_>) {
         debug_assert!(matches!(self.phase, Phase::Aborted(_)) && job.ticket > self.last_ticket);
         let Phase::Aborted(trigger) = &self.phase else { return };
         self.phase = Phase::Scheduling(SchedulerRun {
@@ -199,10 +199,12 @@ impl Scheduling {
         self.last_run_at = context.now;
         self.needed_for_quorum.clone_from(&job.needed);
         self.exempt_from_fencing.clone_from(&job.spared);
-        context.todo.push(Effect::Plan(Box::new(job.with_history(self.earlier_runs.clone()))));
+        context
+            .outputs
+            .push(Output::Schedule(Box::new(job.with_history(self.earlier_runs.clone()))));
     }
 
-    /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The time limit
+    /// Abandons a slow scheduler run whose input has changed; the next [`Output::Schedule`] cancels it. The time limit
     /// doubles after each cancellation, so that a large and busy cluster still gets a transition.
     pub fn cancel_stuck_run(&mut self, now: Moment) {
         let allowed = SLOW_SCHEDULER_THRESHOLD.saturating_mul(1 << self.cancelled_runs.min(8));
@@ -216,15 +218,15 @@ impl Scheduling {
     }
 
     /// Reports a slow scheduler run once.
-    pub fn report_slow_run(&mut self, context: &mut ControllerContext<'_>) {
+    pub fn report_slow_run(&mut self, context: &mut DcContext<'_>) {
         if let Phase::Scheduling(run) = &mut self.phase
             && !run.is_reported_slow
             && context.now.moment.since(run.started_at) >= SLOW_SCHEDULER_THRESHOLD
         {
             run.is_reported_slow = true;
             context
-                .todo
-                .push(Effect::Tale(LogEvent::PlanIsSlow { since: SLOW_SCHEDULER_THRESHOLD }));
+                .outputs
+                .push(Output::Log(LogEvent::PlanIsSlow { since: SLOW_SCHEDULER_THRESHOLD }));
         }
     }
 

@@ -7,9 +7,9 @@ use rota_transition::{AbortReason, Action, Executor, Graph};
 
 use super::lost_dependencies::LostDependencies;
 use super::requests::InFlightRequest;
-use super::{Controller, ControllerContext};
+use super::{Controller, DcContext};
 use crate::cib;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::event::observer::{ObserverEvent, TransitionSummary};
 use crate::limits::SUMMARY_ACTIONS_MAX;
 use crate::protocol::message::Message;
@@ -99,7 +99,7 @@ impl Controller {
         &self,
         graph: &Graph,
         reason: &AbortReason,
-        context: &mut ControllerContext<'_>,
+        context: &mut DcContext<'_>,
     ) {
         let known = |action: &Action| {
             Some((cib::action_key(action)?, self.transitions.reasons().for_action(action)))
@@ -118,13 +118,14 @@ impl Controller {
             return;
         };
         let others = context.state.view.members.keys().filter(|node| **node != self.local_node);
-        context.todo.extend(others.map(|to| {
+        context.outputs.extend(others.map(|to| {
             let message = Message::Planned(Box::new(plan.clone()));
-            Effect::Peer { to: *to, message }
+            Output::Peer { to: *to, message }
         }));
-        context
-            .todo
-            .push(Effect::Log(ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) }));
+        context.outputs.push(Output::Observe(
+            ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) },
+            None,
+        ));
     }
 
     /// Whether the current transition is a fallback for one that the transition checker rejected.

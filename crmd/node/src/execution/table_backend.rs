@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use rota_executor::action_request::{ActionRequest, FencingToken};
-use rota_executor::{ExecutionPermit, Executor, OperationResult, Output, PersistentState};
+use rota_executor::{
+    ExecutionPermit, Executor, OperationResult, Output as ExecutorOutput, PersistentState,
+};
 use rota_ids::{Moment, OpKind, Text};
 use rota_instance::{Op, ProbeCause};
 use rota_replica::LogStore;
@@ -14,7 +16,7 @@ use super::connections::Connections;
 use super::runtime_state::{RuntimeState, SavedTakeover};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::{AgentOutcome, Effect, RunId};
+use crate::event::{AgentOutcome, Output, RunId};
 use crate::fencing::SavedPowerOns;
 use crate::protocol::entry::{Entry, ExecutorEvent, Proposal};
 use crate::table::Key;
@@ -159,14 +161,16 @@ impl TableBackend {
         }
         for output in self.executor.advance(now, permit(conditions, cx)) {
             match output {
-                Output::Call(run, op) if op.is_connection() => connections.call(now, run, op),
-                Output::Call(run, op) => cx.effects.push(Effect::RunAgent { run, op }),
-                Output::Cancel(run) => {
-                    connections.cancel(run);
-                    cx.effects.push(Effect::CancelAgent(run));
+                ExecutorOutput::Call(run, op) if op.is_connection() => {
+                    connections.call(now, run, op)
                 }
-                Output::Forget(run) => cx.effects.push(Effect::ForgetRun(run)),
-                Output::Report(report) => cx.propose(Entry::Report(report)),
+                ExecutorOutput::Call(run, op) => cx.outputs.push(Output::RunAgent { run, op }),
+                ExecutorOutput::Cancel(run) => {
+                    connections.cancel(run);
+                    cx.outputs.push(Output::CancelAgent(run));
+                }
+                ExecutorOutput::Forget(run) => cx.outputs.push(Output::ForgetRun(run)),
+                ExecutorOutput::Report(report) => cx.propose(Entry::Report(report)),
             }
         }
     }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use rota_fencing::{AttemptId, Reply};
 use rota_ids::{Moment, NodeId, NodeName};
 
-use crate::event::{Effect, Now};
+use crate::event::{Now, Output};
 use crate::limits::{REMEMBERED_ATTEMPTS, RESEND_ACTION_REQUEST};
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use rota_executor::action_request::FencingToken;
@@ -27,12 +27,12 @@ struct PendingRequest {
 
 impl OutgoingRequests {
     /// Sends a request.
-    pub fn send(&mut self, now: Now, executor: NodeId, request: Box<FenceDeviceRequest>) -> Effect {
+    pub fn send(&mut self, now: Now, executor: NodeId, request: Box<FenceDeviceRequest>) -> Output {
         let deadline = now.moment + std::time::Duration::from_millis(request.timeout_ms);
         let pending =
             PendingRequest { executor, request: request.clone(), sent_at: now.moment, deadline };
         self.0.insert(request.attempt, pending);
-        Effect::Peer { to: executor, message: Message::RunDevice(request) }
+        Output::Peer { to: executor, message: Message::RunDevice(request) }
     }
 
     /// Drops a request that was answered or cancelled.
@@ -52,7 +52,7 @@ impl OutgoingRequests {
     }
 
     /// Resends overdue requests with their remaining timeout.
-    pub fn resend_overdue(&mut self, now: Now, token: FencingToken, effects: &mut Vec<Effect>) {
+    pub fn resend_overdue(&mut self, now: Now, token: FencingToken, outputs: &mut Vec<Output>) {
         self.0.retain(|_, pending| now.moment < pending.deadline);
         for pending in self.0.values_mut() {
             if now.moment.since(pending.sent_at) < RESEND_ACTION_REQUEST {
@@ -63,8 +63,8 @@ impl OutgoingRequests {
             let mut request = pending.request.clone();
             request.token = token;
             request.timeout_ms = u64::try_from(left).unwrap_or(u64::MAX);
-            effects
-                .push(Effect::Peer { to: pending.executor, message: Message::RunDevice(request) });
+            outputs
+                .push(Output::Peer { to: pending.executor, message: Message::RunDevice(request) });
         }
     }
 }
@@ -92,17 +92,17 @@ impl LocalDeviceRuns {
         &mut self,
         requester: NodeId,
         request: Box<FenceDeviceRequest>,
-        effects: &mut Vec<Effect>,
+        outputs: &mut Vec<Output>,
     ) {
         let attempt = request.attempt;
         match self.runs.get(&attempt) {
             None => {
                 self.set_run(attempt, DeviceRun::Running(requester, request.clone()));
-                effects.push(Effect::RunDevice(request));
+                outputs.push(Output::RunDevice(request));
             }
             Some(DeviceRun::Ended(reply)) => {
                 let message = Message::DeviceReplied { attempt, reply: reply.clone() };
-                effects.push(Effect::Peer { to: requester, message });
+                outputs.push(Output::Peer { to: requester, message });
             }
             Some(DeviceRun::Running(..) | DeviceRun::Cancelled) => {}
         }
@@ -112,11 +112,11 @@ impl LocalDeviceRuns {
     pub fn cancel(
         &mut self,
         attempt: AttemptId,
-        effects: &mut Vec<Effect>,
+        outputs: &mut Vec<Output>,
     ) -> Option<Box<FenceDeviceRequest>> {
         let known = self.runs.remove(&attempt);
         self.set_run(attempt, DeviceRun::Cancelled);
-        effects.push(Effect::CancelDevice(attempt));
+        outputs.push(Output::CancelDevice(attempt));
         match known {
             Some(DeviceRun::Running(_, request)) => Some(request),
             Some(DeviceRun::Ended(_) | DeviceRun::Cancelled) | None => None,
@@ -208,10 +208,10 @@ mod tests {
             driven.start(requester, order(attempt), &mut Vec::new());
             assert!(driven.record_reply(AttemptId(attempt), &no).is_some());
         }
-        let mut effects = Vec::new();
-        driven.start(requester, order(7), &mut effects);
-        driven.start(requester, order(7), &mut effects);
-        assert_eq!(effects.len(), 1, "once");
+        let mut outputs = Vec::new();
+        driven.start(requester, order(7), &mut outputs);
+        driven.start(requester, order(7), &mut outputs);
+        assert_eq!(outputs.len(), 1, "once");
         assert!(driven.record_reply(AttemptId(7), &no).is_some(), "somebody waits for it");
         assert_eq!(driven.runs.len(), REMEMBERED_ATTEMPTS);
     }

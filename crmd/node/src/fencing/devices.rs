@@ -114,7 +114,7 @@ impl DeviceRunner {
     ) {
         match executor == cx.config.me {
             true => self.run_here(executor, request, cx),
-            false => cx.effects.push(self.requests_to_peers.send(cx.now, executor, request)),
+            false => cx.outputs.push(self.requests_to_peers.send(cx.now, executor, request)),
         }
     }
 
@@ -129,7 +129,7 @@ impl DeviceRunner {
             cx.state.fence_request(&request.target).is_none_or(|it| it.wish != FenceGoal::Off);
         self.power_ons.adopt_saved();
         self.power_ons.record_leader_request(&request, cx.now.moment);
-        self.local_runs.start(requester, request, &mut cx.effects);
+        self.local_runs.start(requester, request, &mut cx.outputs);
     }
 
     pub fn cancel(
@@ -141,7 +141,7 @@ impl DeviceRunner {
         if executor != cx.config.me {
             self.requests_to_peers.remove(attempt);
             cx.send(executor, Message::CancelDevice { attempt });
-        } else if let Some(request) = self.local_runs.cancel(attempt, &mut cx.effects) {
+        } else if let Some(request) = self.local_runs.cancel(attempt, &mut cx.outputs) {
             self.power_ons.record_aborted_power_off(request, cx.now.moment);
             self.update_power_ons(cx);
         }
@@ -209,7 +209,7 @@ impl DeviceRunner {
     }
 
     pub fn resend_requests(&mut self, token: FencingToken, cx: &mut Context<impl LogStore>) {
-        self.requests_to_peers.resend_overdue(cx.now, token, &mut cx.effects);
+        self.requests_to_peers.resend_overdue(cx.now, token, &mut cx.outputs);
     }
 
     /// Cancels the power-on of every past and running reboot of a target.
@@ -288,7 +288,7 @@ impl DeviceRunner {
         let is_supply = |it: &FenceDeviceRequest| is_power_supply(state, &it.target, &it.device);
         let has_leader = cx.replica.leader().is_some()
             && (health.commit_stall().is_none() || self.power_ons.requests().any(is_supply));
-        self.power_ons.start_due(cx.now.moment, has_leader, target_state, first, &mut cx.effects);
+        self.power_ons.start_due(cx.now.moment, has_leader, target_state, first, &mut cx.outputs);
     }
 
     /// Whether the DC should now request a power-on that the log records. If so, its timer restarts.

@@ -11,7 +11,7 @@ use super::devices::configured_devices;
 use super::jobs::{JobContext, Jobs};
 use super::targets::logged_incarnation;
 use crate::context::Context;
-use crate::controller::{ControllerContext, Input};
+use crate::controller::{DcContext, Input};
 use crate::protocol::entry::{Entry, ProposalId};
 use crate::request_error::RequestError;
 use crate::state::{ClusterState, ManualFenceRequest};
@@ -218,11 +218,11 @@ impl ManualQueue {
     fn report_targets(&self, dc: &mut JobContext<'_, impl LogStore>) {
         let started = self.0.iter().filter(|it| it.stage == Stage::Started);
         let targets = started.filter(|it| it.request.wish.needs_off()).map(|it| it.target.clone());
-        let (cx, wants) = (&mut *dc.cx, &mut Vec::new());
+        let (cx, requests) = (&mut *dc.cx, &mut Vec::new());
         let mut context =
-            ControllerContext { now: cx.now, state: &cx.state, todo: &mut cx.effects, wants };
+            DcContext { now: cx.now, state: &cx.state, outputs: &mut cx.outputs, requests };
         dc.controller.step(Input::ManualFencingTargets(targets.collect()), &mut context);
-        debug_assert!(wants.is_empty(), "the controller only records the targets");
+        debug_assert!(requests.is_empty(), "the controller only records the targets");
     }
 }
 

@@ -17,7 +17,7 @@ use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{Moment, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::event::Effect;
+use crate::event::Output;
 use crate::limits::{
     BMC_COMMAND_DELAY_MAX, BOOT_TIMEOUT, POWER_ON_REPEATS, POWER_ON_RETRY_DELAY,
     POWER_ON_RETRY_DELAY_MAX, POWER_ON_TAKEOVER_DELAY,
@@ -231,7 +231,7 @@ impl PendingPowerOns {
         has_leader: bool,
         target_state: impl Fn(&FenceDeviceRequest) -> TargetState,
         first: AttemptId,
-        effects: &mut Vec<Effect>,
+        outputs: &mut Vec<Output>,
     ) {
         self.leaderless_since = if has_leader { None } else { self.leaderless_since.or(Some(now)) };
         // Treat the leader as present for a short time after its loss, to allow for an election.
@@ -274,9 +274,9 @@ impl PendingPowerOns {
             {
                 continue;
             }
-            let (attempt, effect) = pending.power_on_request(first, &mut self.attempt_count);
+            let (attempt, output) = pending.power_on_request(first, &mut self.attempt_count);
             pending.in_flight = Some(attempt);
-            effects.push(effect);
+            outputs.push(output);
         }
     }
 
@@ -317,11 +317,11 @@ impl PendingPowerOns {
 
 impl PendingPowerOn {
     /// A new attempt ID and its power-on request.
-    fn power_on_request(&self, first: AttemptId, next: &mut u64) -> (AttemptId, Effect) {
+    fn power_on_request(&self, first: AttemptId, next: &mut u64) -> (AttemptId, Output) {
         *next += 1;
         // The top bit keeps the ID distinct from those of any leader.
         let attempt = AttemptId(first.0 | (1 << 63) | *next);
         let request = FenceDeviceRequest { attempt, action: Action::On, ..(*self.request).clone() };
-        (attempt, Effect::RunDevice(Box::new(request)))
+        (attempt, Output::RunDevice(Box::new(request)))
     }
 }

@@ -11,9 +11,10 @@ use rota_transition::{Graph, ResourceOp};
 
 use super::local::{Local, Memory, Taken};
 use super::node::Reprobe;
+use crate::compat::events::with_effects;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::{AgentOutcome, Effect, RunId};
+use crate::event::{AgentOutcome, Output, RunId};
 use crate::fencing::SavedPowerOns;
 
 pub(crate) struct Execution {
@@ -40,7 +41,7 @@ impl Execution {
             &config.cluster,
             cx.replica.term(),
         );
-        cx.effects.extend(saved.tales.into_iter().map(Effect::Tale));
+        cx.outputs.extend(saved.tales.into_iter().map(Output::Log));
         let power_ons = saved.memory.as_ref().map(|it| it.owed.clone()).unwrap_or_default();
         (Self::new(saved.memory, cx), power_ons)
     }
@@ -55,9 +56,9 @@ impl Execution {
     /// Hands over to the table's executor, once every action has ended and its result is committed.
     pub fn retire(
         &mut self,
-        effects: &mut Vec<Effect>,
+        outputs: &mut Vec<Output>,
     ) -> Option<(rota_executor::PersistentState, RunId, Option<ProbeCause>)> {
-        let (memory, last_run) = self.local.retire(effects)?;
+        let (memory, last_run) = with_effects(outputs, |effects| self.local.retire(effects))?;
         let after_shutdown = (self.reprobe != Reprobe::Done).then_some(ProbeCause::Refresh);
         Some((
             memory,
@@ -111,14 +112,18 @@ impl Execution {
     pub fn take(&mut self, request: ActionRequest, cx: &mut Context<impl LogStore>) -> bool {
         let mut entries = Vec::new();
         self.local.awaits(cx.state.arrivals_on(&cx.config.name));
-        let taken = self.local.take(cx.now, request, &mut entries, &mut cx.effects);
+        let taken = with_effects(&mut cx.outputs, |effects| {
+            self.local.take(cx.now, request, &mut entries, effects)
+        });
         cx.propose_all(entries);
         taken == Taken::Yes
     }
 
     pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &mut Context<impl LogStore>) {
         let mut entries = Vec::new();
-        self.local.resume(journaled, &mut entries, &mut cx.effects);
+        with_effects(&mut cx.outputs, |effects| {
+            self.local.resume(journaled, &mut entries, effects)
+        });
         cx.propose_all(entries);
     }
 
@@ -129,7 +134,9 @@ impl Execution {
         cx: &mut Context<impl LogStore>,
     ) {
         let mut entries = Vec::new();
-        self.local.ended(cx.now, run, outcome, &mut entries, &mut cx.effects);
+        with_effects(&mut cx.outputs, |effects| {
+            self.local.ended(cx.now, run, outcome, &mut entries, effects)
+        });
         cx.propose_all(entries);
     }
 
@@ -139,7 +146,9 @@ impl Execution {
         cx: &mut Context<impl LogStore>,
     ) -> Option<RunId> {
         let mut entries = Vec::new();
-        let run = self.local.take_alone(cx.now, op, &mut entries, &mut cx.effects);
+        let run = with_effects(&mut cx.outputs, |effects| {
+            self.local.take_alone(cx.now, op, &mut entries, effects)
+        });
         cx.propose_all(entries);
         run
     }
@@ -155,11 +164,11 @@ impl Execution {
     }
 
     pub fn monitor_now(&mut self, instance: &Text, cx: &mut Context<impl LogStore>) {
-        self.local.look_now(cx.now, instance, &mut cx.effects);
+        with_effects(&mut cx.outputs, |effects| self.local.look_now(cx.now, instance, effects));
     }
 
     pub fn wake(&mut self, cx: &mut Context<impl LogStore>) {
-        self.local.wake(cx.now, &mut cx.effects);
+        with_effects(&mut cx.outputs, |effects| self.local.wake(cx.now, effects));
     }
 
     pub fn close(&mut self, id: ActionRequestId) {

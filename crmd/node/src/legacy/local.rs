@@ -18,7 +18,8 @@ mod recurring;
 mod running;
 mod watch;
 
-use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
+use crate::compat::events::Effect;
+use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
 use crate::legacy::book;
 use crate::limits::REMEMBERED_REQUESTS;
 use crate::protocol::entry::{Entry, OperationResult};

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
-use rota_executor::remote::GatewayNotice;
 use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
 use rota_membership::Reachability;
 use rota_replica::{LogStore, Members, Position, Replica};
@@ -20,8 +19,6 @@ use crate::protocol::disk::DiskReport;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
 use crate::protocol::pending_actions::PendingActions;
-use crate::protocol::quorum_device::Exchange;
-use crate::protocol::stream::StreamId;
 use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
@@ -167,10 +164,6 @@ impl<S: LogStore> Node<S> {
         self.remotes.observations(&self.cx)
     }
 
-    pub(crate) fn take_remote_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
-        self.remotes.take_notices()
-    }
-
     /// Sets the time zone for rules while this node leads. The default is UTC.
     pub fn set_zone(&mut self, zone: Zone) {
         self.cx.zone = zone;
@@ -217,7 +210,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Sets what this node reports about its disk.
-    pub fn set_disk_report(&mut self, report: DiskReport) {
+    pub(crate) fn update_disk_report(&mut self, report: DiskReport) {
         if self.health.own_status().disk != report {
             self.health.update_status(|own| own.disk = report);
         }
@@ -271,10 +264,6 @@ impl<S: LogStore> Node<S> {
     /// Why no tie-breaker can be added now.
     pub fn pair_for_quorum_device(&self) -> Result<[NodeId; 2], Text> {
         request_checks::check_quorum_device(&self.cx).map_err(|error| error.to_string().into())
-    }
-
-    pub(crate) const fn take_tie_breaker_exchange(&mut self) -> Option<Exchange> {
-        self.voting.take_exchange()
     }
 
     /// The newest fencing token that this node has seen. It refuses requests with an older one.

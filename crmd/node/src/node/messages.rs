@@ -8,7 +8,7 @@ use super::Node;
 use crate::context::Context;
 use crate::controller::Input as ToController;
 use crate::event::observer::ObserverEvent;
-use crate::event::{Effect, RequestId};
+use crate::event::{Output, RequestId};
 use crate::execution::Disposition;
 use crate::fencing::Input as ToFencing;
 use crate::membership::Input as ToMembership;
@@ -70,7 +70,9 @@ impl<S: LogStore> Node<S> {
             Message::Doings(report) => self.activity.receive(*report, cx.now),
             Message::Planned(plan) => {
                 let dc = cx.state.name_of(from).cloned();
-                cx.effects.extend(dc.map(|dc| Effect::Log(ObserverEvent::Planned { dc, plan })));
+                cx.outputs.extend(
+                    dc.map(|dc| Output::Observe(ObserverEvent::Planned { dc, plan }, None)),
+                );
             }
             Message::ReplicaStatus { status, wants_reply } => {
                 self.health.receive_status(from, *status, wants_reply)

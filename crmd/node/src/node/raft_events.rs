@@ -12,7 +12,7 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::controller::{Controller, Input as ToController};
 use crate::controller_inputs;
 use crate::event::observer::ObserverEvent;
-use crate::event::{ClientReply, Effect};
+use crate::event::{ClientReply, Output};
 use crate::fencing::Input as ToFencing;
 use crate::log_event::LogEvent;
 use crate::membership::Input as ToMembership;
@@ -30,7 +30,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
         match event {
             replica::Effect::Send { to, message } => {
-                self.cx.effects.push(Effect::Raft { to, message })
+                self.cx.outputs.push(Output::Raft { to, message })
             }
             replica::Effect::Restore { at, snapshot } => {
                 self.restore_snapshot(at.index, &snapshot)?
@@ -42,11 +42,12 @@ impl<S: LogStore> Node<S> {
                 self.step_fencing(ToFencing::Applied(previous));
                 self.apply(&proposal);
                 self.check_feature_level()?;
-                self.applied_extensions.extend(proposal.extension.map(|it| (at.index, it)));
+                let extension = proposal.extension.map(Box::new);
                 let proposal = Box::new(proposal.base);
-                self.cx
-                    .effects
-                    .push(Effect::Log(ObserverEvent::Applied { at: at.index, proposal }));
+                self.cx.outputs.push(Output::Observe(
+                    ObserverEvent::Applied { at: at.index, proposal },
+                    extension,
+                ));
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
             replica::Effect::Members(_) => self.step_voting(ToVoting::ReconcileVoters),
@@ -125,7 +126,9 @@ impl<S: LogStore> Node<S> {
         let before = std::mem::replace(&mut self.cx.state, state.clone());
         self.health.snapshot_restored(at);
         self.execution.snapshot_restored(before, &self.cx);
-        self.cx.effects.push(Effect::Log(ObserverEvent::Restored { at, state: Box::new(state) }));
+        self.cx
+            .outputs
+            .push(Output::Observe(ObserverEvent::Restored { at, state: Box::new(state) }, None));
         self.step_remotes(ToRemotes::Restored);
         self.step_voting(ToVoting::RosterChanged);
         self.step_fencing(ToFencing::Restored(at));

@@ -4,7 +4,7 @@ use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
 use super::Node;
-use crate::event::{ClientRequest, ExtendedRequest, Now, RequestId};
+use crate::event::{ClientRequest, ExtendedRequest, RequestId};
 use crate::fencing::Fencing;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
@@ -16,10 +16,8 @@ use crate::request_error::RequestError;
 use crate::{fencing, tickets, upgrade};
 
 impl<S: LogStore> Node<S> {
-    /// Handles a local client's request. A later flush returns the reply.
-    pub fn submit(&mut self, now: Now, id: RequestId, request: ExtendedRequest) {
-        self.cx.now = now;
-        self.detect_loop_stall();
+    /// Handles a local client's request. A later output has the reply.
+    pub(super) fn route_client_request(&mut self, id: RequestId, request: ExtendedRequest) {
         let result = match request {
             ExtendedRequest::Base(request) => self.route_request(id, *request, None),
             ExtendedRequest::Attributed(request, user) => {

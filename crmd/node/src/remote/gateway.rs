@@ -22,7 +22,7 @@ use super::network_checks::NetworkChecks;
 use super::report_validation::{self, ReportValidity};
 use super::settings::RemoteSettings;
 use crate::cib;
-use crate::event::{Effect, Now};
+use crate::event::{Now, Output};
 use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::protocol::remote::RemoteEvent;
@@ -48,7 +48,7 @@ pub struct GatewayContext<'a> {
     pub is_fencing_enabled: &'a dyn Fn() -> bool,
     /// Whether the members are shutting down together. Evaluated only when needed.
     pub is_cluster_stopping: &'a dyn Fn() -> bool,
-    pub effects: &'a mut Vec<Effect>,
+    pub outputs: &'a mut Vec<Output>,
     pub entries: &'a mut Vec<Entry>,
 }
 
@@ -85,7 +85,6 @@ pub struct Gateway {
     streams: BTreeMap<NodeId, Stream>,
     nodes: BTreeMap<StreamId, NodeId>,
     has_queued: bool,
-    notices: Vec<(StreamId, GatewayNotice)>,
 }
 
 impl Gateway {
@@ -139,7 +138,12 @@ impl Gateway {
     }
 
     /// Tells the connected nodes of changes to what they must stop or keep if they lose the cluster.
-    pub fn send_notices(&mut self, state: &ClusterState, settings: &RemoteSettings) {
+    pub fn send_notices(
+        &mut self,
+        state: &ClusterState,
+        settings: &RemoteSettings,
+        outputs: &mut Vec<Output>,
+    ) {
         if self.streams.is_empty() {
             return;
         }
@@ -150,19 +154,17 @@ impl Gateway {
             let unmanaged = by_node.remove(node).unwrap_or_default();
             if session.unmanaged != unmanaged {
                 session.unmanaged = unmanaged.clone();
-                self.notices.push((stream.id, GatewayNotice::Unmanaged(unmanaged)));
+                outputs.push(Output::NotifyRemote(stream.id, GatewayNotice::Unmanaged(unmanaged)));
             }
             if session.ticket_deadlines != deadlines {
                 session.ticket_deadlines.clone_from(&deadlines);
-                self.notices.extend(
-                    deadlines.clone().map(|it| (stream.id, GatewayNotice::TicketDeadlines(it))),
+                outputs.extend(
+                    deadlines.clone().map(|it| {
+                        Output::NotifyRemote(stream.id, GatewayNotice::TicketDeadlines(it))
+                    }),
                 );
             }
         }
-    }
-
-    pub fn take_notices(&mut self) -> Vec<(StreamId, GatewayNotice)> {
-        std::mem::take(&mut self.notices)
     }
 
     /// The remote nodes that the Raft log records as connected to this member, but that have no stream.
@@ -227,7 +229,7 @@ impl Gateway {
             send_directory((stream.id, &mut session), remote, context);
             stream.stage = Stage::Attached(session);
         }
-        self.send_notices(context.state, context.settings);
+        self.send_notices(context.state, context.settings, context.outputs);
     }
 
     /// Closes a node's stream if the log has ended its session.
@@ -371,13 +373,13 @@ impl Gateway {
         context: &mut GatewayContext<'_>,
     ) {
         let story = LogEvent::RemoteRefused { node: remote.node.name.clone(), why: reason.into() };
-        context.effects.push(Effect::Tale(story));
+        context.outputs.push(Output::Log(story));
         self.close(remote.node.id, DownstreamMessage::Refused(reason.into()), context);
     }
 }
 
 fn send(stream: StreamId, message: DownstreamMessage, context: &mut GatewayContext<'_>) {
-    context.effects.push(Effect::Remote { stream, message });
+    context.outputs.push(Output::Remote { stream, message });
 }
 
 fn send_directory(

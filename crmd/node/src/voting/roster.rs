@@ -9,7 +9,7 @@ use rota_ids::NodeId;
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::protocol::entry::Member;
 use crate::protocol::level::INSTANCE_TABLE;
 use crate::protocol::message::Message;
@@ -32,8 +32,8 @@ impl Introductions {
     pub fn publish_roster(&mut self, cx: &mut Context<impl LogStore>) {
         self.0.retain(|node, _| node.0 > cx.state.highest_id);
         // Publish only the latest roster: an old one from a log replay would disconnect newer nodes.
-        cx.effects.retain(|effect| !matches!(effect, Effect::Roster(_)));
-        cx.effects.push(Effect::Roster(
+        cx.outputs.retain(|output| !matches!(output, Output::Roster(_)));
+        cx.outputs.push(Output::Roster(
             cx.state.roster.values().chain(self.0.values()).cloned().collect(),
         ));
     }
@@ -54,7 +54,7 @@ pub(super) fn introduce_self(cx: &mut Context<impl LogStore>, health: &ReplicaHe
     for to in absent {
         let mut status = Box::new(health.own_status().clone());
         status.introduction = Some(own.clone());
-        cx.effects.push(Effect::Peer {
+        cx.outputs.push(Output::Peer {
             to,
             message: Message::ReplicaStatus { status, wants_reply: false },
         });

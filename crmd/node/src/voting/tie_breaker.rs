@@ -8,6 +8,7 @@ use rota_replica::{LogStore, Position};
 
 use super::WaitReason;
 use crate::context::Context;
+use crate::event::Output;
 use crate::protocol::extension::{ExtendedProposal, Extension};
 use crate::protocol::quorum_device::{
     DeviceHealth, DeviceKey, Exchange, ExchangeResult, QuorumDevice,
@@ -27,8 +28,6 @@ const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Default)]
 pub(super) struct TieBreaker {
     session: Option<Session>,
-    /// The exchange that the daemon has yet to take.
-    due: Option<Exchange>,
 }
 
 /// The state that belongs to one configured tie-breaker.
@@ -102,7 +101,8 @@ impl TieBreaker {
                 }
                 None if session.is_due(demand, now) => {
                     let write = session.claimant.begin_exchange(demand);
-                    self.due = Some(Exchange::new(session.device.clone(), session.slot, write));
+                    let exchange = Exchange::new(session.device.clone(), session.slot, write);
+                    cx.outputs.push(Output::AccessTieBreaker(Box::new(exchange)));
                     session.running_since = Some(now);
                 }
                 Some(_) | None => {}
@@ -126,10 +126,6 @@ impl TieBreaker {
             status.is_some_and(|it| matches!(it.quorum_device, Some(DeviceHealth::Failed(_))))
         };
         cx.without_tie_breaker = nodes.filter(has_failed).collect();
-    }
-
-    pub const fn take_exchange(&mut self) -> Option<Exchange> {
-        self.due.take()
     }
 
     pub fn exchange_ended(&mut self, key: DeviceKey, result: ExchangeResult, now: Moment) {

@@ -11,7 +11,7 @@ use rota_replica::{ConfChangeError, LogStore, MemberRole, Members, StoreId};
 use super::Dependencies;
 use crate::cib;
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::protocol::level::DYNAMIC_VOTES;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
@@ -162,10 +162,10 @@ pub(crate) fn removal_must_wait(node: NodeId, cx: &Context<impl LogStore>) -> bo
 pub(super) fn request_raft_membership(cx: &mut Context<impl LogStore>) {
     if cx.replica.members().voters.is_empty() && cx.claim_retry(Retry::JoinRaft) {
         let store = cx.replica.store_id().0;
-        cx.effects.extend(
+        cx.outputs.extend(
             cx.peers
                 .reachable_peers()
-                .map(|to| Effect::Peer { to, message: Message::StoreIsNew { store } }),
+                .map(|to| Output::Peer { to, message: Message::StoreIsNew { store } }),
         );
     }
 }
@@ -211,7 +211,7 @@ pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context<im
             "could not give this node's empty Raft log store the ID {}: {error}",
             minimum.0
         );
-        cx.effects.push(Effect::Die(message.into()));
+        cx.outputs.push(Output::Exit(message.into()));
     }
     cx.retries.make_due(Retry::JoinRaft);
 }

@@ -1,7 +1,8 @@
 //! Starts, cancels and completes agent runs.
 
 use rota_ids::BootId;
-use rota_node::{AgentOutcome, Event, RunId};
+use rota_node::internal::Input;
+use rota_node::{AgentOutcome, RunId};
 use rota_transition::ResourceOp;
 
 use crate::agents::{RunState, StartedRun};
@@ -167,7 +168,7 @@ impl World {
         outcome: AgentOutcome,
     ) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::AgentEnded { run, outcome });
+            self.push_input(host_index, Input::AgentEnded { run, outcome });
         }
     }
 }

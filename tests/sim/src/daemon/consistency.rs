@@ -1,7 +1,7 @@
 //! The host's side of feature levels and divergence detection.
 
-use rota_node::Event;
 use rota_node::consistency::{DigestJob, StateDigest};
+use rota_node::internal::Input;
 
 use crate::clock::MS;
 use crate::world::{SimEvent, World};
@@ -26,7 +26,7 @@ impl World {
 
     pub(crate) fn on_digest(&mut self, host_index: usize, daemon_serial: u64, digest: StateDigest) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::Digested(digest));
+            self.push_input(host_index, Input::Digested(digest));
         }
     }
 

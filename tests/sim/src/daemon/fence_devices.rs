@@ -3,8 +3,9 @@
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::NodeId;
+use rota_node::internal::Input;
 use rota_node::message::FenceDeviceRequest;
-use rota_node::{AgentOutcome, Event, RunId};
+use rota_node::{AgentOutcome, RunId};
 use rota_transition::ResourceOp;
 
 use crate::bmc::BmcBehaviour;
@@ -120,7 +121,7 @@ impl World {
         isolated: IsolatedHost,
     ) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::CutOff { race, who: isolated });
+            self.push_input(host_index, Input::ArpChecked { race, isolated });
         }
     }
 
@@ -210,7 +211,7 @@ impl World {
         reply: Reply,
     ) {
         if self.is_current_daemon(host_index, daemon_serial) {
-            self.push_event(host_index, Event::DeviceEnded { attempt, reply });
+            self.push_input(host_index, Input::DeviceEnded { attempt, reply });
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Key rotation, link changes and upgrades. A message is dropped unless the receiver accepts the sender's keys.
 
+use rota_node::internal::Input;
 use rota_node::keys::{KeyRing, KeyRotation, RotationStep};
 use rota_node::links::LinkTrial;
-use rota_node::{Event, HostAcknowledgement, ObserverEvent};
+use rota_node::{HostAcknowledgement, ObserverEvent};
 
 use crate::world::World;
 
@@ -20,7 +21,10 @@ impl World {
             ));
         }
         let (number, step) = (change.number, change.step);
-        self.push_event(host_index, Event::Followed(HostAcknowledgement::Keys { number, step }));
+        self.push_input(
+            host_index,
+            Input::HostAcknowledged(HostAcknowledgement::Keys { number, step }),
+        );
     }
 
     /// An older release would exit on an entry that it cannot decode.
@@ -39,9 +43,9 @@ impl World {
     /// A link test always succeeds in the simulation.
     pub(crate) fn try_links(&mut self, host_index: usize, trial: &LinkTrial) {
         let (number, refused) = (trial.number, None);
-        self.push_event(
+        self.push_input(
             host_index,
-            Event::Followed(HostAcknowledgement::Links { number, refused }),
+            Input::HostAcknowledged(HostAcknowledgement::Links { number, refused }),
         );
     }
 

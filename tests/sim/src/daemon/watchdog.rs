@@ -1,7 +1,8 @@
 //! The hardware watchdog of each host, which keeps counting while software stalls.
 
 use rota_ids::{BootId, Moment};
-use rota_node::{Event, HostAcknowledgement};
+use rota_node::HostAcknowledgement;
+use rota_node::internal::Input;
 
 use crate::clock::{SECOND, Time};
 use crate::injected_bugs::InjectedBug;
@@ -40,9 +41,9 @@ impl World {
         if before
             .is_none_or(|before| (before.owner_serial, before.timeout) != (daemon_serial, timeout))
         {
-            self.push_event(
+            self.push_input(
                 host_index,
-                Event::Followed(HostAcknowledgement::Watchdog(Ok(timeout_s))),
+                Input::HostAcknowledged(HostAcknowledgement::Watchdog(Ok(timeout_s))),
             );
         }
         self.schedule(late + timeout, SimEvent::Bite(host_index, boot));

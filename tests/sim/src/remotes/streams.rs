@@ -7,7 +7,8 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::{BootId, NodeId};
-use rota_node::{CheckTarget, Event, StreamEvent, StreamId};
+use rota_node::internal::Input;
+use rota_node::{CheckTarget, StreamEvent, StreamId};
 
 use super::RemoteEvent;
 use crate::clock::{MS, Time};
@@ -180,7 +181,7 @@ impl World {
             stream.to_remote.push_back(DownstreamEvent::Connected);
         }
         for event in stream.to_gateway.drain(..) {
-            self.push_event(host_index, Event::Remote { stream: id, event });
+            self.push_input(host_index, Input::Remote { stream: id, event });
         }
     }
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use rota_ids::NodeId;
-use rota_node::Event;
+use rota_node::internal::Input;
 use rota_settings::ConfigDir;
 use rota_wire::peer::Envelope;
 use rota_wire::peer::peer_client::PeerClient;
@@ -166,7 +166,7 @@ impl Connector {
             }
             failover.record_failure();
             if role == StreamRole::Main {
-                self.inputs.send(LoopInput::Event(Event::Unreachable(self.peer)));
+                self.inputs.send(LoopInput::Node(Input::PeerUnreachable(self.peer)));
             }
             // Discard the queued messages, which would be stale after reconnecting.
             while outbox.try_recv().is_ok() {}

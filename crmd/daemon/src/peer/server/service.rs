@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rota_ids::NodeId;
-use rota_node::Event;
+use rota_node::internal::Input;
 use rota_node::message::Message;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_server::Peer;
@@ -101,14 +101,14 @@ impl Peer for PeerService {
                 ));
             }
             let event = match envelope.body {
-                Some(Body::Raft(message)) => Event::Raft { from, message },
+                Some(Body::Raft(message)) => Input::Raft { from, message },
                 Some(Body::Node(bytes) | Body::OptionalNode(bytes)) => {
                     match Message::decode(&bytes) {
                         Ok(message) => {
                             if matches!(message, Message::StoreIsNew { .. }) {
                                 self.handlers.exclusion.record_missing_log(from);
                             }
-                            Event::Peer { from, message }
+                            Input::Peer { from, message }
                         }
                         Err(error) => {
                             tracing::warn!(%from, %error, "ignored a message from another node, because the message could \

@@ -47,7 +47,7 @@ fn begun(owed: &mut PendingPowerOns, seconds: u64) -> Option<AttemptId> {
     let mut todo = Vec::new();
     owed.start_due(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
     match todo.pop() {
-        Some(Effect::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
+        Some(Output::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
         _ => None,
     }
 }
@@ -251,7 +251,7 @@ fn power_on_of_a_supply_is_retried_after_the_host_returns_on_the_other() {
     let begun = |owed: &mut PendingPowerOns, seconds| {
         let mut todo = Vec::new();
         owed.start_due(at(seconds), true, |_| SUPPLY, AttemptId(0), &mut todo);
-        let Some(Effect::RunDevice(order)) = todo.pop() else { return None };
+        let Some(Output::RunDevice(order)) = todo.pop() else { return None };
         Some(order.attempt)
     };
     let mut owed = PendingPowerOns::default();
@@ -317,10 +317,10 @@ fn an_old_saved_power_on_is_ignored() {
 }
 
 /// The devices of these power-on requests.
-fn devices(todo: &[Effect]) -> Vec<&str> {
+fn devices(todo: &[Output]) -> Vec<&str> {
     todo.iter()
-        .map(|effect| match effect {
-            Effect::RunDevice(order) if order.action == Action::On => order.device.as_str(),
+        .map(|output| match output {
+            Output::RunDevice(order) if order.action == Action::On => order.device.as_str(),
             other => panic!("{other:?}"),
         })
         .collect()

@@ -9,7 +9,7 @@ use rota_ids::{NodeId, NodeName};
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::event::Effect;
+use crate::event::Output;
 use crate::fencing::configured;
 use crate::protocol::level::INSTANCE_TABLE;
 
@@ -79,6 +79,6 @@ pub(super) fn start_arp_check(race: AttemptId, peer: NodeId, cx: &mut Context<im
         && !devices.iter().any(|device| delays(device) || device.acts_asynchronously())
         && let Some(devices) = arp_check::device_addresses(&devices)
     {
-        cx.effects.push(Effect::RollCall { race, rival: peer, devices });
+        cx.outputs.push(Output::CheckArp { race, peer, devices });
     }
 }

@@ -4,7 +4,8 @@ use rota_cib::Cib;
 use rota_ids::Text;
 use rota_transition::ResourceOp;
 
-use crate::event::{AgentOutcome, Effect, Now, RunId};
+use crate::compat::events::Effect;
+use crate::event::{AgentOutcome, Now, RunId};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
 use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};

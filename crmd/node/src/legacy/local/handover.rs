@@ -6,7 +6,8 @@ use rota_executor::{Definition, PersistentState};
 
 use super::Local;
 use super::begun::Begun;
-use crate::event::{Effect, RunId};
+use crate::compat::events::Effect;
+use crate::event::RunId;
 
 impl Local {
     /// Cancels the monitors. When nothing else is in flight, empties itself and returns its state and

@@ -2,7 +2,8 @@
 
 use rota_transition::ResourceOp;
 
-use crate::event::{AgentOutcome, Effect, ExecStatus, RunId};
+use crate::compat::events::Effect;
+use crate::event::{AgentOutcome, ExecStatus, RunId};
 
 use super::{Local, Run};
 

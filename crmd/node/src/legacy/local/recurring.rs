@@ -1,6 +1,7 @@
 //! Monitors that come back.
 
-use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
+use crate::compat::events::Effect;
+use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
 use crate::hash::fnv;
 use crate::legacy::book;
 use crate::limits::MEMBER_LAG_MAX;

@@ -12,7 +12,8 @@ use rota_ids::{NodeName, Text};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
+use crate::compat::events::Effect;
+use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
 use crate::legacy::book::{self, Sign};
 use crate::protocol::entry::Entry;
 use rota_executor::action_request::RequestedAction;

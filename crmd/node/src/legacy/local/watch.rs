@@ -9,7 +9,8 @@ use std::time::Duration;
 use rota_ids::{Moment, Text};
 use rota_transition::ResourceOp;
 
-use crate::event::{Effect, Now};
+use crate::compat::events::Effect;
+use crate::event::Now;
 use crate::protocol::entry::Entry;
 use rota_executor::action_request::ActionRequestId;
 

@@ -8,6 +8,7 @@ use rota_cib::resource::Primitive;
 use rota_ids::{Text, strip_instance_suffix};
 use rota_replica::LogStore;
 
+use crate::compat::events::with_effects;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::legacy::book;
@@ -145,7 +146,9 @@ impl Execution {
         }
         let mut entries = Vec::new();
         for look in self.local.strays(&cx.state.cib) {
-            self.local.take_alone(cx.now, look, &mut entries, &mut cx.effects);
+            with_effects(&mut cx.outputs, |effects| {
+                self.local.take_alone(cx.now, look, &mut entries, effects)
+            });
         }
         cx.propose_all(entries);
     }

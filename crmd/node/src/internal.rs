@@ -1,0 +1,4 @@
+//! The engine's interface to the daemon and the simulator. It is not public API, and changes between releases.
+
+pub use crate::event::{Input, Output};
+pub use crate::event_loop::driver::{Driver, run_iteration};
