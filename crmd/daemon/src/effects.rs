@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::Duration;
 
 use rota_membership::Report;
 use rota_membership_net::Handle;
@@ -15,6 +14,7 @@ use rota_node::keys::KeyRotation;
 use rota_node::state::ClusterState;
 use rota_node::{HostAcknowledgement, Node, ObserverEvent, RequestId};
 use rota_protocol::extension::Extension;
+use rota_protocol::internal::Timers;
 use rota_settings::{ConfigDir, Settings};
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -150,7 +150,7 @@ impl EffectDispatcher {
             Output::RecordLevel(level) => {
                 self.write_state(move |dir| versions::record_level(dir, level))
             }
-            Output::SetDetectionTime(time) => self.set_detection_time(time),
+            Output::SetTimers(timers) => self.set_timers(timers),
             Output::SetLinkPriorities(priorities) => {
                 heartbeat::set_link_priorities(&self.heartbeat, priorities)
             }
@@ -178,6 +178,7 @@ impl EffectDispatcher {
                 return Some(ExitCode::from(FATAL));
             }
             Output::Log(event) => self.event_log.log_event(&event, state),
+            Output::LogSuspicion(node, step) => tracing::info!("{node} {step}"),
             Output::Observe(event, extension) => {
                 self.observe(event, extension.map(|it| *it), state)
             }
@@ -229,10 +230,10 @@ impl EffectDispatcher {
         });
     }
 
-    fn set_detection_time(&self, lost_after: Option<Duration>) {
-        heartbeat::set_detection_time(&self.heartbeat, lost_after, &self.settings);
-        self.peers.set_detection_time(lost_after);
-        systemd::reset_watchdog_timeout(config::timing::extra_detection_time(lost_after));
+    fn set_timers(&self, timers: Timers) {
+        heartbeat::set_timers(&self.heartbeat, timers, &self.settings);
+        self.peers.set_timers(timers);
+        systemd::reset_watchdog_timeout(timers.grace());
     }
 
     fn acknowledge(&self, ack: HostAcknowledgement) {

@@ -15,7 +15,6 @@ use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
-use crate::config::timing;
 use crate::effects::EffectDispatcher;
 use crate::inputs::{LoopInput, NodeReply};
 use rota_host::clock::now;
@@ -47,10 +46,7 @@ impl EventLoop {
     ) -> Self {
         let pending_replies = BTreeMap::new();
         let next_tick = now().moment;
-        let watchdog = systemd::Watchdog::start(
-            next_tick,
-            timing::extra_detection_time(node.state().lost_after),
-        );
+        let watchdog = systemd::Watchdog::start(next_tick, node.timers().grace());
         Self {
             node,
             effects,

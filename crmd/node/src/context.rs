@@ -1,6 +1,7 @@
 //! What all components of a node share: the facts that they read, and the queues for their output.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
@@ -14,6 +15,7 @@ use crate::log_event::LogEvent;
 use crate::peers::Peers;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::ExtendedEntry;
+use crate::protocol::internal::{SUSPICION, Timers};
 use crate::protocol::message::Message;
 use crate::request_error::RequestError;
 use crate::retries::{Retry, RetryTimers};
@@ -41,6 +43,8 @@ pub(crate) struct Context<S: LogStore> {
     pub config: Config,
     /// The time zone for rules.
     pub zone: Zone,
+    /// The failure detection time of this host's settings, if they have one.
+    pub host_detection_time: Option<Duration>,
     /// The replicated cluster state, which changes only by applying the Raft log.
     pub state: ClusterState,
     pub peers: Peers,
@@ -57,6 +61,7 @@ impl<S: LogStore> Context<S> {
         Self {
             now,
             zone: Zone::default(),
+            host_detection_time: None,
             state: ClusterState::default(),
             peers: Peers::new(config.me, config.life),
             without_tie_breaker: BTreeSet::new(),
@@ -66,6 +71,20 @@ impl<S: LogStore> Context<S> {
             outputs: Vec::new(),
             config,
         }
+    }
+
+    /// The timeouts that follow from the cluster's detection time, or else from this host's.
+    pub fn timers(&self) -> Timers {
+        // Without a log the level is unknown, and a short time would only lose healthy peers.
+        let level = if self.state.roster.is_empty() { SUSPICION } else { self.state.reached };
+        Timers::configured(self.state.lost_after.or(self.host_detection_time), level)
+    }
+
+    /// Whether the heartbeats of a Raft majority arrive here.
+    pub fn hears_majority(&self) -> bool {
+        self.replica
+            .members()
+            .is_quorum(|node| node == self.config.me || self.peers.sends_heartbeats(node))
     }
 
     /// Whether this incarnation is in the committed membership.

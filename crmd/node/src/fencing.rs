@@ -8,6 +8,7 @@ pub mod configured;
 mod confirmation;
 mod device_requests;
 mod devices;
+mod evidence;
 mod jobs;
 mod manual;
 mod node_names;
@@ -29,6 +30,7 @@ use rota_replica::{LogIndex, LogStore};
 use rota_status::PendingFencing;
 use rota_transition::FenceAction;
 
+use crate::cib;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::ObservedPowerStatus;
@@ -39,6 +41,7 @@ use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::{ClusterState, RemoteChange, StateChange};
 use devices::DeviceRunner;
+use evidence::PowerEvidence;
 use jobs::{JobContext, Jobs};
 use manual::ManualQueue;
 use power_status::PowerQueries;
@@ -56,6 +59,8 @@ pub(crate) use two_node::RaceTarget;
 pub(crate) enum Input<'a> {
     /// Keeps querying the power status of these absent nodes.
     QueryPower(&'a BTreeSet<NodeId>),
+    /// Asks the devices of suspect nodes whether those have lost power.
+    QuerySuspects,
     /// Begins or advances the two-node fence race against this peer, or cancels it.
     AdvanceRace(Option<RaceTarget>),
     /// Performs all due fencing work other than power status queries and the two-node race.
@@ -114,6 +119,7 @@ pub(crate) struct Fencing {
     unfencing: Unfencing,
     two_node: TwoNode,
     power: PowerQueries,
+    evidence: PowerEvidence,
 }
 
 /// The parts of [`Fencing`] that act only on the DC.
@@ -132,6 +138,7 @@ impl Fencing {
             unfencing: Unfencing::default(),
             two_node: TwoNode::default(),
             power: PowerQueries::new(cx),
+            evidence: PowerEvidence::new(cx),
         }
     }
 
@@ -145,6 +152,7 @@ impl Fencing {
         let (devices, two_node) = (&mut self.devices, &mut self.two_node);
         match input {
             Input::QueryPower(nodes) => self.power.advance(nodes, cx, devices, two_node),
+            Input::QuerySuspects => self.query_suspects(cx, deps),
             Input::AdvanceRace(target) => two_node.advance(target, cx, devices, deps.health),
             Input::Advance => self.advance(cx, deps),
             Input::Retry => self.retry_failed(cx, deps),
@@ -180,20 +188,13 @@ impl Fencing {
             Input::RunDevice(requester, request) => devices.run_here(requester, request, cx),
             Input::CancelDevice(attempt) => devices.cancel(cx.config.me, attempt, cx),
             Input::LocalReply(attempt, reply) => {
-                if devices.run_ended(attempt, &reply, cx) {
-                    self.power.device_replied(attempt, &reply, cx.now.moment);
-                    self.device_replied(attempt, reply, cx, deps);
-                }
+                self.local_device_replied(attempt, reply, cx, deps)
             }
             Input::PeerReply(attempt, reply) => {
                 devices.peer_replied(attempt);
                 self.device_replied(attempt, reply, cx, deps);
             }
-            Input::PowerStatus(reports) => {
-                for event in two_node.record_power_status(reports, cx) {
-                    self.step_jobs(event, cx, deps);
-                }
-            }
+            Input::PowerStatus(reports) => self.record_power_status(reports, cx, deps),
             Input::ArpChecked(race, result) => two_node.arp_checked(cx.now.moment, race, result),
         }
         debug_assert_eq!(
@@ -274,6 +275,16 @@ impl Fencing {
     /// Whether this node has powered off this incarnation of its only peer. The log may not have that yet.
     pub fn has_powered_off(&self, peer: NodeId, incarnation: Incarnation) -> bool {
         self.two_node.has_powered_off(peer, incarnation)
+    }
+
+    /// The suspects that their fence devices report as off.
+    pub fn powered_off_suspects(&self) -> BTreeSet<NodeId> {
+        self.evidence.powered_off().clone()
+    }
+
+    /// The nodes that may not rejoin, because they are being fenced.
+    pub fn barred_from_joining(&self) -> BTreeSet<NodeName> {
+        self.dc_jobs().map(Jobs::barred_from_joining).unwrap_or_default()
     }
 
     /// The latest result of [`Input::QueryPower`] for a node.
@@ -384,6 +395,10 @@ impl Fencing {
         {
             jobs.mark_outdated();
         }
+        if matches!(change, StateChange::Configuration | StateChange::View(_) | StateChange::Doubt)
+        {
+            self.evidence.configuration_changed(&cx.state);
+        }
         match change {
             StateChange::Configuration | StateChange::Roster => self.devices.update_power_ons(cx),
             StateChange::View(change) => {
@@ -415,6 +430,49 @@ impl Fencing {
         }
     }
 
+    /// One node asks about each suspect: the DC while it hears a majority, or the other node of a pair.
+    fn query_suspects(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
+        let mut suspects = cx.peers.suspect_members(&cx.state);
+        suspects.extend(deps.remotes.suspects());
+        if !suspects.is_empty() {
+            let is_dc = deps.controller.is_some() && cx.hears_majority();
+            let schedules_fencing = cib::schedules_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
+            suspects.retain(|node| schedules_fencing && (is_dc || is_other_voter(*node, cx)));
+        }
+        self.evidence.query_suspects(&suspects, cx, &mut self.devices, &self.two_node);
+        if deps.controller.as_ref().is_some_and(|it| it.is_idle()) && self.is_idle() {
+            self.evidence.read_members(cx, &mut self.devices);
+        }
+    }
+
+    fn record_power_status(
+        &mut self,
+        reports: Vec<ObservedPowerStatus>,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        if deps.controller.is_some() {
+            evidence::record_checks(&reports, cx);
+        }
+        for event in self.two_node.record_power_status(reports, cx) {
+            self.step_jobs(event, cx, deps);
+        }
+    }
+
+    fn local_device_replied(
+        &mut self,
+        attempt: AttemptId,
+        reply: Reply,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        if self.devices.run_ended(attempt, &reply, cx) {
+            self.power.device_replied(attempt, &reply, cx.now.moment);
+            self.evidence.device_replied(attempt, &reply, cx);
+            self.device_replied(attempt, reply, cx, deps);
+        }
+    }
+
     /// Passes a fence device's reply to unfencing, the two-node race and the DC's jobs; each ignores others' attempts.
     fn device_replied(
         &mut self,
@@ -430,4 +488,8 @@ impl Fencing {
             dc.jobs.step(Event::Replied { attempt, reply }, &mut dc.context);
         }
     }
+}
+
+fn is_other_voter(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+    cx.replica.members().voters == BTreeSet::from([cx.config.me, node])
 }

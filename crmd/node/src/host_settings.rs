@@ -1,7 +1,6 @@
 //! Applies cluster-wide changes, such as keys and links, to this host.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use rota_ids::{LinkId, Moment, NodeId, Text};
 use rota_replica::LogStore;
@@ -11,6 +10,7 @@ use crate::event::Output;
 use crate::limits::{NODE_REMOVAL_TIMEOUT, RESEND_KEYS, RESEND_LINK_TEST};
 use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::entry::Entry;
+use crate::protocol::internal::Timers;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
 use crate::protocol::level::KEY_ROTATION;
 use crate::protocol::links::LinkTrial;
@@ -22,7 +22,7 @@ pub(crate) struct HostSettings {
     completed_key_step: Option<(u64, RotationStep)>,
     requested_link_trial: Option<(u64, Moment)>,
     feature_level: u32,
-    detection_time: Option<Duration>,
+    timers: Option<Timers>,
     link_priorities: BTreeMap<LinkId, u8>,
     link_mode: LinkMode,
     cluster_name: Text,
@@ -35,9 +35,9 @@ impl HostSettings {
     pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
         self.propose_due_keys(cx);
         let (state, now) = (&cx.state, cx.now.moment);
-        if self.detection_time != state.lost_after {
-            self.detection_time = state.lost_after;
-            cx.outputs.push(Output::SetDetectionTime(state.lost_after));
+        let timers = cx.timers();
+        if self.timers.replace(timers) != Some(timers) {
+            cx.outputs.push(Output::SetTimers(timers));
         }
         if self.link_priorities != state.link_priorities {
             self.link_priorities.clone_from(&state.link_priorities);

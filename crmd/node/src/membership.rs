@@ -2,9 +2,9 @@
 //! acknowledges the leader's messages.
 
 pub mod follower_progress;
+mod interruptions;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use rota_fencing::Phase as JobPhase;
 use rota_ids::{Moment, NodeId};
@@ -18,12 +18,13 @@ use crate::event::Output;
 use crate::fencing::Fencing;
 use crate::limits::NEW_LEADER_GRACE;
 use crate::log_event::LogEvent;
-use crate::peers::MembershipDecision;
+use crate::peers::{MembershipDecision, Suspicion};
 use crate::protocol::entry::Entry;
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
 use crate::voting::Voting;
 use follower_progress::{FollowerProgress, LeaderLog};
+use interruptions::Interruptions;
 
 /// An event for [`Membership::step`].
 pub(crate) enum Input<'a> {
@@ -32,7 +33,8 @@ pub(crate) enum Input<'a> {
     Received(NodeId, &'a Message),
     /// The queued messages are about to be sent, so their reply deadlines start.
     Sending,
-    ScaleTimeouts,
+    /// Suspicions have begun or ended.
+    SuspicionChanged(&'a [(NodeId, Suspicion)]),
     CheckFollowers,
     ProposeMembership,
 }
@@ -61,6 +63,7 @@ pub(crate) struct Membership {
     removal_delayed_since: Option<Moment>,
     /// When stalled disks last kept this node's proposed membership from being committed.
     proposal_stalled_at: Option<Moment>,
+    interruptions: Interruptions,
 }
 
 impl Membership {
@@ -72,6 +75,9 @@ impl Membership {
         deps: &Dependencies<'_>,
     ) {
         let is_dc = deps.controller.is_some();
+        if matches!(input, Input::ProposeMembership) {
+            self.interruptions.propose(cx);
+        }
         match input {
             Input::RoleChanged(Role::Leader) if is_dc => {}
             Input::RoleChanged(role) => {
@@ -85,7 +91,7 @@ impl Membership {
             }
             Input::Sending if is_dc => self.start_reply_deadlines(cx),
             Input::Sending => {}
-            Input::ScaleTimeouts => scale_raft_timeouts(cx),
+            Input::SuspicionChanged(changes) => self.suspicion_changed(changes, cx),
             Input::CheckFollowers if deps.health.is_cluster_stalled() => {
                 if let Phase::Leader(followers) = &mut self.phase {
                     followers.end_probations();
@@ -98,6 +104,20 @@ impl Membership {
             Input::ProposeMembership
                 if deps.health.is_cluster_stalled() || deps.voting.delays_membership() => {}
             Input::ProposeMembership => self.propose_membership(cx, deps),
+        }
+    }
+
+    fn suspicion_changed(
+        &mut self,
+        changes: &[(NodeId, Suspicion)],
+        cx: &mut Context<impl LogStore>,
+    ) {
+        for &(node, change) in changes {
+            if let Suspicion::Ended(silence) = change {
+                self.interruptions.record(node, silence, cx);
+            }
+            let name = cx.state.name_of(node).cloned();
+            cx.outputs.extend(name.map(|name| Output::LogSuspicion(name, change)));
         }
     }
 
@@ -175,7 +195,8 @@ impl Membership {
                 .has
                 .max(replica.follower_received_index(follower.node).unwrap_or_default());
         }
-        let log = LeaderLog { last, committed, more_patience: cx.state.extra_detection_time() };
+        let log =
+            LeaderLog { last, committed, more_patience: cx.timers().sign_of_life_extension() };
         let newly_behind = tracker.observe(
             cx.now,
             cx.peers.reachable_incarnations(),
@@ -217,11 +238,7 @@ impl Membership {
             let view = state.view.next(BTreeMap::new(), &state.view.members);
             return cx.propose_for(ProposalPurpose::View, Entry::View(view));
         }
-        // A node whose fencing has failed may rejoin. Otherwise, without a working device, a short outage would exclude
-        // it permanently.
-        let running =
-            deps.fencing.jobs().filter(|job| !matches!(job.phase, JobPhase::Exhausted { .. }));
-        let being_fenced = running.map(|job| job.target.clone()).collect();
+        let being_fenced = deps.fencing.barred_from_joining();
         let keeps_up = |node, is_member| matches!(&self.phase, Phase::Leader(it) if it.is_eligible(node, is_member));
         let delay = &mut self.removal_delayed_since;
         match peers.next_membership(delay, state, &cx.replica.members(), &being_fenced, &keeps_up) {
@@ -262,12 +279,11 @@ pub(crate) fn receive_raft_message(
     }
 }
 
-/// Takes a report of the failure detector, and starts an election at once if the leader is gone.
-pub(crate) fn receive_heartbeat_report(
+/// Starts an election at once if a report of the failure detector shows that the leader is gone or suspect.
+pub(crate) fn replace_absent_leader(
     report: &Report,
     cx: &mut Context<impl LogStore>,
 ) -> Result<(), replica::Error> {
-    cx.peers.apply_report(cx.now.moment, report);
     let leader = cx.replica.leader();
     let (lost, excluded) = match *report {
         Report::PeerLost { peer, .. }
@@ -283,23 +299,16 @@ pub(crate) fn receive_heartbeat_report(
             birth: JoinKind::DaemonRestarted | JoinKind::HostRestarted,
             ..
         } if leader == Some(peer) => (peer, peer),
+        // An isolated node could not win, and would only ignore its leader once the network is back.
+        Report::Quiet(ref suspects) if cx.hears_majority() => match leader {
+            Some(leader) if suspects.contains(&leader) => (leader, leader),
+            Some(_) => return Ok(()),
+            None => (NodeId(0), cx.config.me),
+        },
         // After a cold start, start the election without waiting for a timeout.
         Report::HearingChanged(_) if leader.is_none() => (NodeId(0), cx.config.me),
         _ => return Ok(()),
     };
     let rank = cx.peers.election_rank(excluded, &cx.replica.members());
     cx.replica.step(replica::Input::LeaderLost { leader: lost, rank })
-}
-
-/// Extends Raft's timeouts along with the detection time, so that a slow node causes no election.
-fn scale_raft_timeouts(cx: &mut Context<impl LogStore>) {
-    let extra = cx.state.extra_detection_time();
-    // Extend the quorum timeout only if this node reaches a majority and fencing is enabled.
-    let keeps_quorum = !extra.is_zero()
-        && cx
-            .replica
-            .members()
-            .is_quorum(|node| node == cx.config.me || cx.peers.sends_heartbeats(node))
-        && cx.is_fencing_enabled();
-    cx.replica.extend_timeouts(extra, if keeps_quorum { extra } else { Duration::ZERO });
 }

@@ -116,7 +116,15 @@ impl<S: LogStore> Node<S> {
             }
             Input::DeferCampaign if cx.is_member() => {}
             Input::DeferCampaign => cx.replica.suspend_campaigns(),
-            Input::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
+            Input::Membership(report) => {
+                let changes = cx.peers.apply_report(now.moment, &report);
+                membership::replace_absent_leader(&report, cx)?;
+                self.step_membership(membership::Input::SuspicionChanged(&changes));
+            }
+            Input::LastMessage { node, boot } => {
+                cx.peers.receive_last_message(now.moment, node, boot)
+            }
+            Input::HostDetectionTime(time) => cx.host_detection_time = Some(time),
             Input::AgentEnded { run, outcome } => {
                 self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
                 self.tickets.agent_ended(now, run, &outcome, &self.execution);
@@ -141,15 +149,7 @@ impl<S: LogStore> Node<S> {
                 self.step_voting(voting::Input::Exchanged(key, result))
             }
             Input::Disk(report) => self.update_disk_report(report),
-            Input::HostAcknowledged(HostAcknowledgement::Keys { number, step }) => {
-                self.host_settings.key_step_completed(number, step, cx)
-            }
-            Input::HostAcknowledged(HostAcknowledgement::Links { number, refused }) => {
-                HostSettings::link_trial_completed(number, refused, cx)
-            }
-            Input::HostAcknowledged(HostAcknowledgement::Watchdog(result)) => {
-                self.watchdog.device_replied(result, cx)
-            }
+            Input::HostAcknowledged(acknowledgement) => self.route_acknowledgement(acknowledgement),
             Input::TakeSnapshot => self.is_snapshot_requested |= cx.replica.applied_index().0 > 0,
             Input::Digested(digest) => self.health.update_status(|own| own.digest = Some(digest)),
             Input::ForkedStores(paths) => {
@@ -217,6 +217,19 @@ impl<S: LogStore> Node<S> {
         let mut outputs = std::mem::take(&mut self.cx.outputs);
         upgrade::fit_messages_to_level(&mut outputs, &self.cx, &self.health);
         Ok(outputs)
+    }
+
+    fn route_acknowledgement(&mut self, acknowledgement: HostAcknowledgement) {
+        let cx = &mut self.cx;
+        match acknowledgement {
+            HostAcknowledgement::Keys { number, step } => {
+                self.host_settings.key_step_completed(number, step, cx)
+            }
+            HostAcknowledgement::Links { number, refused } => {
+                HostSettings::link_trial_completed(number, refused, cx)
+            }
+            HostAcknowledgement::Watchdog(result) => self.watchdog.device_replied(result, cx),
+        }
     }
 
     /// Expires Raft's peer contacts after a long event loop stall. Raft counts ticks, so it would otherwise rely on a

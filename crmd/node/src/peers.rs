@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId};
-use rota_membership::{JoinKind, Reachability, ReachabilityRow, Report};
+use rota_membership::{JoinKind, LostReason, Reachability, ReachabilityRow, Report};
 use rota_replica::Members;
 
 use crate::limits::{
@@ -13,11 +13,14 @@ use crate::limits::{
 use crate::state::ClusterState;
 use eligibility::is_being_fenced;
 pub(crate) use selection::MembershipDecision;
+use suspicion::Silences;
+pub use suspicion::{Evidence, Suspicion};
 
 mod eligibility;
 mod grace_period;
 mod leader_isolation;
 mod selection;
+mod suspicion;
 #[cfg(test)]
 mod tests;
 
@@ -33,14 +36,16 @@ enum PeerStatus {
 /// The peers, as the membership layer reports them.
 pub struct Peers {
     own_id: NodeId,
+    /// The failure detector's last matrix.
+    reported_matrix: Reachability,
+    /// The same without the peers for whose death there is evidence.
     matrix: Reachability,
     statuses: BTreeMap<NodeId, PeerStatus>,
     /// Peers that count as lost although their heartbeats arrive.
     lost_with_heartbeats: BTreeMap<NodeId, Incarnation>,
     /// When each peer last became reachable.
     reachable_since: BTreeMap<NodeId, Moment>,
-    /// Peers that are not lost yet and whose heartbeats do not arrive.
-    missing_heartbeats: BTreeSet<NodeId>,
+    silences: Silences,
     /// When the first of the recently lost peers returned in the same incarnation.
     first_return_at: Option<Moment>,
     /// When this node last lost a peer. `isolated_at` is when it last lost all peers, which indicates a local fault.
@@ -60,11 +65,12 @@ impl Peers {
         let matrix = Reachability { rows: BTreeMap::from([(own_id, own)]) };
         Self {
             own_id,
+            reported_matrix: matrix.clone(),
             matrix,
             statuses: BTreeMap::new(),
             lost_with_heartbeats: BTreeMap::new(),
             reachable_since: BTreeMap::new(),
-            missing_heartbeats: BTreeSet::new(),
+            silences: Silences::default(),
             first_return_at: None,
             last_loss_at: None,
             isolated_at: None,
@@ -92,8 +98,9 @@ impl Peers {
         self.long_stall_ended_at.is_some_and(|at| now.since(at) < BACKLOG_GRACE)
     }
 
-    /// Updates the peers' statuses from a report of the failure detector.
-    pub fn apply_report(&mut self, now: Moment, report: &Report) {
+    /// Updates the peers' statuses from a report of the failure detector. Returns the changes of suspicion.
+    pub fn apply_report(&mut self, now: Moment, report: &Report) -> Vec<(NodeId, Suspicion)> {
+        let (mut changes, dead_before) = (Vec::new(), self.silences.dead().len());
         match report {
             Report::PeerHeard { peer, incarnation, birth } => {
                 let is_first =
@@ -103,29 +110,58 @@ impl Peers {
                 }
                 self.reachable_since.insert(*peer, now);
                 self.statuses.insert(*peer, PeerStatus::Reachable(*incarnation));
+                self.silences.peer_heard(*peer, *birth == JoinKind::HostRestarted, now);
             }
-            Report::PeerLost { peer, .. } => {
-                self.last_loss_at = Some(now);
-                self.statuses.insert(*peer, PeerStatus::Lost);
-                let reaches_any_peer = self.statuses.keys().any(|peer| self.is_reachable(*peer));
-                if !reaches_any_peer && self.statuses.len() > 1 {
-                    self.isolated_at = Some(now);
-                }
+            Report::PeerLost { peer, reason, .. } => {
+                self.silences.peer_lost(*peer, *reason == LostReason::Silent);
+                self.mark_lost(now, *peer);
             }
             Report::PeerLeft { peer, incarnation } => {
+                self.silences.peer_lost(*peer, false);
                 self.statuses.insert(*peer, PeerStatus::Left(*incarnation));
             }
             Report::PeerAbsent { peer } => {
                 self.statuses.insert(*peer, PeerStatus::Absent);
             }
-            Report::StillTalking(senders) => self.lost_with_heartbeats = senders.clone(),
-            Report::Quiet(quiet) => self.missing_heartbeats = quiet.clone(),
-            Report::HearingChanged(matrix) => self.matrix = matrix.clone(),
+            Report::StillTalking(senders) => {
+                senders.keys().for_each(|peer| self.silences.heartbeats_resumed(*peer, now));
+                self.lost_with_heartbeats = senders.clone();
+            }
+            Report::Quiet(suspects) => changes = self.set_suspects(now, suspects),
+            Report::HearingChanged(matrix) => self.reported_matrix = matrix.clone(),
             Report::LinkChanged { .. }
             | Report::BestLinkChanged { .. }
             | Report::Overslept { .. }
             | Report::Departed => {}
         }
+        if matches!(report, Report::HearingChanged(_)) || self.silences.dead().len() != dead_before
+        {
+            self.update_matrix();
+        }
+        changes
+    }
+
+    fn mark_lost(&mut self, now: Moment, peer: NodeId) {
+        if self.statuses.insert(peer, PeerStatus::Lost) == Some(PeerStatus::Lost) {
+            return;
+        }
+        self.last_loss_at = Some(now);
+        let reaches_any_peer = self.statuses.keys().any(|peer| self.is_reachable(*peer));
+        if !reaches_any_peer && self.statuses.len() > 1 {
+            self.isolated_at = Some(now);
+        }
+    }
+
+    fn update_matrix(&mut self) {
+        let is_dead = |node: &NodeId, incarnation: &Incarnation| {
+            self.silences.dead().get(node) == Some(incarnation)
+        };
+        let mut matrix = self.reported_matrix.clone();
+        matrix.rows.retain(|node, row| !is_dead(node, &row.incarnation));
+        for row in matrix.rows.values_mut() {
+            row.hears.retain(|node, incarnation| !is_dead(node, incarnation));
+        }
+        self.matrix = matrix;
     }
 
     /// The reachability matrix.
@@ -146,6 +182,11 @@ impl Peers {
         matches!(self.statuses.get(&peer), Some(PeerStatus::Reachable(_)))
     }
 
+    /// Whether the peer counts as lost.
+    pub fn is_lost(&self, peer: NodeId) -> bool {
+        self.statuses.get(&peer) == Some(&PeerStatus::Lost)
+    }
+
     /// Whether this daemon has ever received the peer's heartbeats.
     pub fn has_been_seen(&self, peer: NodeId) -> bool {
         self.statuses.get(&peer).is_some_and(|it| *it != PeerStatus::Absent)
@@ -159,7 +200,7 @@ impl Peers {
 
     /// Whether the peer's heartbeats have stopped but the failure detection time has not expired. The peer may be off.
     pub fn has_missed_heartbeats(&self, peer: NodeId) -> bool {
-        self.missing_heartbeats.contains(&peer)
+        self.silences.is_suspect(peer)
     }
 
     /// Whether the peer counts as reachable and its heartbeats arrive.
@@ -180,8 +221,7 @@ impl Peers {
 
     /// The current members that this node considers lost.
     pub fn lost_members(&self, state: &ClusterState) -> BTreeSet<NodeId> {
-        let is_lost = |id: &NodeId| self.statuses.get(id) == Some(&PeerStatus::Lost);
-        state.view.members.keys().copied().filter(is_lost).collect()
+        state.view.members.keys().copied().filter(|id| self.is_lost(*id)).collect()
     }
 
     /// The peer's incarnation, if it is reachable.
@@ -239,7 +279,9 @@ impl Peers {
         let before = members
             .voters
             .iter()
-            .filter(|&&voter| voter != excluded && voter < self.own_id && self.is_reachable(voter))
+            .filter(|&&voter| {
+                voter != excluded && voter < self.own_id && self.sends_heartbeats(voter)
+            })
             .count();
         u32::try_from(before).unwrap_or(u32::MAX)
     }

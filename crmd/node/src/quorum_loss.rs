@@ -197,11 +197,18 @@ fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
     if is_leaving {
         return QUORUM_GRACE;
     }
-    // A reachable majority would fence this node before recovering its resources, so waiting is safe.
-    let reaches_majority =
-        cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.is_reachable(node));
-    let base =
-        if reaches_majority && cx.is_fencing_enabled() { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
-    // Add the extra detection time, since neither the other nodes nor a two-node race react sooner.
-    base + cx.state.extra_detection_time()
+    let is_reachable = |node| node == cx.config.me || cx.peers.is_reachable(node);
+    let timers = cx.timers();
+    match cx.is_fencing_enabled() {
+        // A reachable majority would fence this node before recovering its resources, so waiting is safe.
+        true if cx.replica.members().is_quorum(is_reachable) => {
+            SLOW_DISKS_GRACE + timers.sign_of_life_extension()
+        }
+        // The DC waits as long for a member whose heartbeats arrive.
+        false if cx.state.view.members.keys().copied().all(is_reachable) => {
+            QUORUM_GRACE + timers.sign_of_life_extension()
+        }
+        // Neither the other nodes nor a two-node race react before the detection time has passed.
+        _ => QUORUM_GRACE + timers.grace(),
+    }
 }

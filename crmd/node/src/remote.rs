@@ -11,6 +11,7 @@ mod report_validation;
 mod settings;
 mod supervisor;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rota_cib::remote::MANAGEMENT_NETWORK;
@@ -22,6 +23,7 @@ use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::Output;
+use crate::peers::{Evidence, Suspicion};
 use crate::protocol::entry::{Entry, ExecutorEvent};
 use crate::protocol::message::Message;
 use crate::protocol::remote::{RemoteEvent, RemoteReachability};
@@ -148,6 +150,17 @@ impl Remotes {
         self.needs_enrolment || self.awaits_hosts
     }
 
+    /// The remote hosts that have stopped answering, but are not being recovered yet; none unless this node is the DC.
+    pub fn suspects(&self) -> impl Iterator<Item = NodeId> {
+        self.supervisor.silent_hosts().filter(|_| self.phase == Phase::Supervising)
+    }
+
+    /// Ends the wait for the suspects that their fence devices report as off, and returns them.
+    pub fn weigh_evidence(&mut self, powered_off: &BTreeSet<NodeId>) -> Vec<(NodeId, Suspicion)> {
+        let dead = powered_off.iter().filter(|node| self.supervisor.confirm_death(**node));
+        dead.map(|node| (*node, Suspicion::Confirmed(Evidence::PoweredOff))).collect()
+    }
+
     pub fn observations(&self, cx: &Context<impl LogStore>) -> RemoteObservations {
         let kept_out = cx.state.remotes().filter(|remote| {
             remote.loss.is_some()
@@ -233,6 +246,7 @@ impl Remotes {
     }
 
     fn read_configuration(&mut self, cx: &mut Context<impl LogStore>) {
+        self.configuration.set_timers(cx.timers());
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
             self.checks.mark_outdated();

@@ -12,12 +12,15 @@ use crate::context::Context;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::ExtendedEntry;
+use crate::protocol::internal::Timers;
 use crate::protocol::level::DYNAMIC_VOTES;
 use crate::protocol::level::TICKET_LIFECYCLE;
 use crate::protocol::ticket::requested_grant;
+use crate::protocol::timing::LOST_AFTER_MAX;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::ApplyError;
+use crate::state::settings::detection_time_max;
 
 /// Fails with the given error from a cluster state check, if there is one.
 pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), RequestError> {
@@ -88,9 +91,13 @@ pub(crate) fn check_detection_time(
     cx: &Context<impl LogStore>,
 ) -> Result<(), RequestError> {
     let state = &cx.state;
+    if time > Some(detection_time_max(state.reached)) && time <= Some(LOST_AFTER_MAX) {
+        return Err(RequestError::NotFinalized);
+    }
+    let new = Timers::configured(time.or(cx.host_detection_time), state.reached);
     match cx.peers.members_without_heartbeats(state).first().and_then(|node| state.name_of(*node)) {
         Some(name)
-            if time < state.lost_after
+            if new.detection() < cx.timers().detection()
                 && !cib::schedules_fencing(&state.cib, cx.now.wall, &cx.zone) =>
         {
             Err(RequestError::UnsafeDetectionTime(name.clone()))

@@ -15,6 +15,9 @@ use crate::limits::{
 /// How often the voters and the peers' rosters are checked without a cause.
 const RECONCILE_INTERVAL: Duration = Duration::from_millis(500);
 
+/// The least time between two records of interruptions, so that a flapping link cannot fill the log.
+const INTERRUPTIONS_INTERVAL: Duration = Duration::from_secs(5);
+
 /// A periodic task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
@@ -38,6 +41,10 @@ pub enum Retry {
     AnnounceLevel,
     /// Record the devices that control the wrong host.
     RecordWrongTargets,
+    /// Record the silences that have ended.
+    RecordInterruptions,
+    /// Look for members whose fence devices have not reported their power yet.
+    ReadPower,
 }
 
 impl Retry {
@@ -50,6 +57,8 @@ impl Retry {
             Self::ProbeOrphans => ORPHAN_SCAN_INTERVAL,
             Self::AnnounceLevel => RESEND_LEVEL,
             Self::RecordWrongTargets => RESEND_MISWIRED_DEVICES,
+            Self::RecordInterruptions => INTERRUPTIONS_INTERVAL,
+            Self::ReadPower => RECONCILE_INTERVAL,
         }
     }
 }

@@ -35,6 +35,7 @@ pub(crate) mod lifecycle;
 pub(crate) mod links;
 mod node_records;
 pub(crate) mod notifications;
+pub(crate) mod observations;
 mod preconditions;
 mod queries;
 mod recovery;
@@ -177,6 +178,9 @@ pub struct ClusterState {
     /// The tie-breaker of a pair.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     quorum_device: Option<Arc<QuorumDevice>>,
+    /// What the failure detection has recorded.
+    #[serde(default, skip_serializing_if = "observations::Observations::is_empty")]
+    observations: observations::Observations,
     /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,

@@ -196,7 +196,8 @@ impl Watchdog {
             && !cx.state.is_witness(cx.config.me)
             && !cib::is_in_maintenance(&cx.state.cib, &cx.config.name)
             && quorum_survives_shutdowns(cx);
-        is_useful.then(|| watchdog::timeout_for_wait(timeout))
+        is_useful
+            .then(|| watchdog::timeout_for_wait(timeout).max(cx.timers().watchdog_timeout_min_s()))
     }
 
     /// Whether no node relies, or has relied, on this node's watchdog.

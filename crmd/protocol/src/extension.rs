@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::api_token::ApiTokenChange;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
+use crate::internal::{Interruption, PowerReading};
 use crate::limits::PROPOSAL_HEAD_BYTES;
 use crate::quorum_device::QuorumDevice;
 use crate::ticket::TicketUpdate;
@@ -35,6 +36,12 @@ pub enum Extension {
     AbsentAtColdStart(Vec<NodeId>, Incarnation),
     /// Adds the tie-breaker of a pair, or removes it. The text names the user.
     QuorumDevice(Option<Box<QuorumDevice>>, Text),
+    /// Members were silent, and were heard again before they were lost.
+    #[doc(hidden)]
+    Interruptions(Vec<Interruption>),
+    /// Fence devices have reported another power status for running nodes than the log records.
+    #[doc(hidden)]
+    PowerReadings(Vec<PowerReading>),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

@@ -9,12 +9,13 @@ use rota_fencing::Proof;
 use crate::cluster_settings::ClusterSetting;
 use crate::entry::Entry;
 use crate::extension::Extension;
+use crate::internal::SUSPICION;
 
 pub use crate::compat::level_aliases::*;
 
 /// The highest feature level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever
 /// an existing kind is applied differently.
-pub const LATEST: u32 = EXTENSIBLE_ENTRIES;
+pub const LATEST: u32 = SUSPICION;
 
 /// From this feature level on, the cluster's keys can be rotated.
 pub const KEY_ROTATION: u32 = 1;
@@ -168,6 +169,7 @@ impl Extension {
             | Self::ConfirmStopped(_)
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
             Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
+            Self::Interruptions(_) | Self::PowerReadings(_) => SUSPICION,
         }
     }
 }

@@ -9,6 +9,8 @@ pub mod disk;
 pub mod entry;
 pub mod extension;
 mod intent;
+#[doc(hidden)]
+pub mod internal;
 pub mod keys;
 pub mod level;
 pub mod limits;

@@ -4,13 +4,12 @@
 //! therefore interoperate, and each can adopt a new time whenever it applies the entry.
 //!
 //! Safety does not depend on the detection time: a fence device confirms a power-off whenever it is asked, and a
-//! watchdog timeout counts from the membership that excludes its node. Other timeouts that would declare a silent node
-//! lost, or make it stop its resources, grow by as much as the detection time.
+//! watchdog timeout counts from the membership that excludes its node.
 
 use std::time::Duration;
 
 /// The shortest detection time: four heartbeats.
 pub const LOST_AFTER_MIN: Duration = Duration::from_millis(200);
 
-/// The longest detection time. Action requests are abandoned a minute after their timeout.
-pub const LOST_AFTER_MAX: Duration = Duration::from_secs(30);
+/// The longest detection time. Below feature level 34, the limit is 30 s.
+pub const LOST_AFTER_MAX: Duration = Duration::from_secs(120);

@@ -151,13 +151,18 @@ impl Peer {
         (now.since(liveness.timeout_start) < options.link_timeout()).then_some(liveness.incarnation)
     }
 
-    /// Whether the peer is silent and counts as reachable only because the detection time is long.
-    pub(crate) fn is_silent(&self, now: Moment, options: &Options) -> bool {
+    /// When the peer becomes suspect if no further heartbeat arrives; none if it would be lost by then.
+    pub(crate) fn suspicion_deadline(&self, options: &Options) -> Option<Moment> {
         let is_long = options.link_timeout() < options.timing().silence;
-        is_long
-            && self
-                .awaiting_heartbeat_since()
-                .is_some_and(|at| now.since(at) >= options.link_timeout())
+        Some(self.awaiting_heartbeat_since().filter(|_| is_long)? + options.link_timeout())
+    }
+
+    /// Returns whether the peer is silent, but not lost yet. Only a heartbeat ends that, never an extended timeout.
+    pub(crate) fn check_suspicion(&mut self, now: Moment, options: &Options) -> bool {
+        let is_overdue = self.suspicion_deadline(options).is_some_and(|at| now >= at);
+        let PeerState::Reachable(liveness) = &mut self.state else { return false };
+        liveness.is_suspect |= is_overdue;
+        liveness.is_suspect
     }
 
     /// Whether `incarnation` has been superseded, so that its heartbeats can only be replays.
@@ -214,7 +219,7 @@ impl Peer {
     fn is_duplicate_boot(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
         let is_sending = match &self.state {
             PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
-                now.since(liveness.timeout_start) < options.timing().silence
+                now.since(liveness.timeout_start) < options.link_timeout()
             }
             PeerState::NeverSeen { .. } | PeerState::Left(_) => false,
         };

@@ -93,7 +93,7 @@ pub enum Report {
     /// All peers that are lost or on probation but still send heartbeats, reported on every change. They are certainly
     /// not powered off.
     StillTalking(BTreeMap<NodeId, Incarnation>),
-    /// The peers that are silent but not yet lost, because the detection time is long. They may be powered off.
+    /// The suspects: peers that have been silent for 0.4 s, but not yet for the detection time. They may be powered off.
     Quiet(BTreeSet<NodeId>),
     /// A peer left gracefully.
     PeerLeft {

@@ -26,6 +26,8 @@ mod detector;
 mod duplicate_boots;
 mod events;
 mod heartbeat_gaps;
+#[doc(hidden)]
+pub mod internal;
 mod limits;
 mod links;
 mod liveness;

@@ -72,6 +72,6 @@ pub(crate) const ECHO_AGE_INTERVALS_MAX: u32 = 30;
 /// links before the leader's lease expires.
 pub(crate) const LINK_TIMEOUT: Duration = Duration::from_millis(400);
 /// The maximum failure detection time. Beyond it, an operator would react sooner.
-pub(crate) const DETECTION_TIME_MAX: Duration = Duration::from_secs(60);
+pub(crate) const DETECTION_TIME_MAX: Duration = Duration::from_secs(120);
 /// The maximum of the `steady`, `stall`, `starting` and `absent` timeouts.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(600);

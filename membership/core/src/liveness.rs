@@ -29,6 +29,8 @@ pub(crate) struct Liveness {
     pub(crate) probation_peers: Arc<[(NodeId, Incarnation)]>,
     /// Whether the peer's daemon is re-executing.
     pub(crate) is_reexecuting: bool,
+    /// Whether the peer has been reported as silent since its last heartbeat.
+    pub(crate) is_suspect: bool,
     pub(crate) gaps: HeartbeatGaps,
 }
 
@@ -46,6 +48,7 @@ impl Liveness {
             reachable_peers: heartbeat.hears.clone(),
             probation_peers: heartbeat.wary.clone(),
             is_reexecuting: heartbeat.back_soon,
+            is_suspect: false,
             gaps: HeartbeatGaps::new(now),
         }
     }
@@ -57,6 +60,7 @@ impl Liveness {
         self.gaps.record(now, now.since(self.timeout_start));
         self.last_heartbeat_at = now;
         self.timeout_start = now;
+        self.is_suspect = false;
         self.is_reexecuting = heartbeat.back_soon;
         if heartbeat.progress > self.main_loop_iterations {
             self.main_loop_iterations = heartbeat.progress;

@@ -67,7 +67,7 @@ pub enum OptionsError {
     /// The detection time is too short or too long for the interval.
     #[error(
         "the failure detection time {silence:?} is out of range: the minimum is 4 times the heartbeat interval \
-         ({interval:?}), and the maximum is 60 s"
+         ({interval:?}), and the maximum is 120 s"
     )]
     Silence {
         /// The refused detection time.

@@ -54,12 +54,23 @@ pub fn select_members(
     current_members: &BTreeSet<NodeId>,
     leader: NodeId,
 ) -> Result<ProposedMembers, SelectionError> {
+    select_clique(reachability, voters, current_members, leader, &LossCosts::new())
+}
+
+fn select_clique(
+    reachability: &Reachability,
+    voters: &BTreeSet<NodeId>,
+    current_members: &BTreeSet<NodeId>,
+    leader: NodeId,
+    costs: &LossCosts,
+) -> Result<ProposedMembers, SelectionError> {
     if reachability.rows.len() > NODES_MAX {
         return Err(SelectionError::TooMany(reachability.rows.len()));
     }
     let nodes: Vec<NodeId> = reachability.rows.keys().copied().collect();
     let weight = |(rank, node): (usize, &NodeId)| {
         NodeWeight::for_node(rank, node, voters, current_members, leader)
+            + NodeWeight::LOSS_COST * u128::from(costs.get(node).copied().unwrap_or(0))
     };
     let search = CliqueSearch {
         weights: nodes.iter().enumerate().map(weight).collect(),
@@ -93,6 +104,23 @@ pub fn select_with_probation(
     view: &BTreeMap<NodeId, Incarnation>,
     leader: NodeId,
 ) -> Result<ProposedMembers, SelectionError> {
+    select_with_costs(reachability, voters, view, leader, &LossCosts::new())
+}
+
+/// What the loss of each node would cost. Nodes that are not listed cost nothing.
+pub type LossCosts = BTreeMap<NodeId, u16>;
+
+/// Like [`select_with_probation`]. Among equally large groups, it selects the one whose excluded nodes cost least.
+///
+/// # Errors
+/// See [`SelectionError`].
+pub fn select_with_costs(
+    reachability: &Reachability,
+    voters: &BTreeSet<NodeId>,
+    view: &BTreeMap<NodeId, Incarnation>,
+    leader: NodeId,
+    costs: &LossCosts,
+) -> Result<ProposedMembers, SelectionError> {
     let current_members = view.keys().copied().collect();
     let newcomers: BTreeSet<NodeId> = reachability
         .nodes_on_probation()
@@ -103,11 +131,11 @@ pub fn select_with_probation(
     if !newcomers.is_empty() {
         let mut without = lenient.clone();
         without.rows.retain(|node, _| !newcomers.contains(node));
-        if let Ok(group) = select_members(&without, voters, &current_members, leader) {
+        if let Ok(group) = select_clique(&without, voters, &current_members, leader, costs) {
             return Ok(group);
         }
     }
-    select_members(&lenient, voters, &current_members, leader)
+    select_clique(&lenient, voters, &current_members, leader, costs)
 }
 
 /// A set of nodes: bit i is the node with the i-th lowest id.
@@ -133,8 +161,9 @@ fn unreachable_sets(reachability: &Reachability, nodes: &[NodeId]) -> Vec<NodeBi
 struct NodeWeight;
 
 impl NodeWeight {
-    const VOTER: u128 = 1 << 88;
-    const MEMBER: u128 = 1 << 80;
+    const VOTER: u128 = 1 << 112;
+    const MEMBER: u128 = 1 << 104;
+    const LOSS_COST: u128 = 1 << 80;
     const LEADER: u128 = 1 << 72;
     const CURRENT_MEMBER: u128 = 1 << 64;
 

@@ -344,7 +344,9 @@ impl Membership {
             return;
         }
         let Some(timer) = &mut self.timer else { return };
-        let deadlines = self.peers.values().filter_map(|peer| peer.deadline(&self.options));
+        let deadlines =
+            |peer: &Peer| [peer.suspicion_deadline(&self.options), peer.deadline(&self.options)];
+        let deadlines = self.peers.values().flat_map(deadlines).flatten();
         let soonest = deadlines.filter(|&at| at > now).min();
         timer.wake_at =
             soonest.map_or(timer.next_heartbeat_at, |at| at.min(timer.next_heartbeat_at));

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership::{
-    Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks,
-    Report, Timing,
+    Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks, Report,
 };
 use rota_node::entry::Entry;
+use rota_node::internal::Timers;
 use rota_node::internal::{Input, Output};
 use rota_node::message::Message;
 use rota_node::state::ClusterState;
@@ -27,14 +27,8 @@ mod fence_devices;
 mod keys;
 pub mod watchdog;
 
-/// As the daemon's: how long a member is waited for after a cold start.
-const COLD_START_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(20);
-
-/// The heartbeat options for this detection time.
-fn heartbeat_options(detection_time: Option<std::time::Duration>) -> Options {
-    let usual = Timing { absent: COLD_START_TIMEOUT, ..Timing::default() };
-    Options::new(usual.with_detection_time(detection_time.unwrap_or(usual.silence)))
-        .unwrap_or_default()
+fn heartbeat_options(timers: Timers) -> Options {
+    Options::new(timers.heartbeat_timing()).unwrap_or_default()
 }
 
 impl World {
@@ -87,7 +81,11 @@ impl World {
                     serial: daemon_serial,
                     life: incarnation,
                     node: Node::new(config, replica, now),
-                    membership: Membership::new(host.id, incarnation, heartbeat_options(None)),
+                    membership: Membership::new(
+                        host.id,
+                        incarnation,
+                        heartbeat_options(Timers::DEFAULT),
+                    ),
                     progress: 0,
                     member_wake: 0,
                     node_wake: None,
@@ -419,8 +417,8 @@ impl World {
             Output::SetLinkPriorities(priorities) => {
                 self.step_membership(host_index, MemberInput::Prefer(priorities))
             }
-            Output::SetDetectionTime(time) => {
-                self.step_membership(host_index, MemberInput::Retime(heartbeat_options(time)))
+            Output::SetTimers(timers) => {
+                self.step_membership(host_index, MemberInput::Retime(heartbeat_options(timers)))
             }
             Output::SaveRuntimeState(memory) => self.hosts[host_index].run.memory = Some(memory),
             Output::FeedWatchdog { timeout_s, until } => {
@@ -440,6 +438,9 @@ impl World {
                 self.crash(host_index, 500 * MS);
             }
             Output::Observe(logged, _) => self.check_feature_level(host_index, &logged),
+            Output::LogSuspicion(node, step) => {
+                self.log(format!("{}: {node} {step}", self.name(host_index)))
+            }
             Output::Log(event) => self.on_log_event(host_index, event),
         }
     }

@@ -10,7 +10,6 @@ use rota_wire::admin::ChangeReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
-use crate::config::timing;
 use crate::inputs::{InputSender, NodeReply};
 use crate::rpc::shutting_down_error;
 
@@ -98,19 +97,14 @@ async fn await_commit_timeout(inputs: &InputSender, wait: CommitWait) -> (Durati
     while since.elapsed() < limit {
         tokio::time::sleep(POLL_INTERVAL).await;
         let query = inputs.query(|node| {
-            (
-                node.state().lost_after,
-                awaits_fencing(node),
-                node.commit_stall().map(ToString::to_string),
-            )
+            (node.timers(), awaits_fencing(node), node.commit_stall().map(ToString::to_string))
         });
         // Bound the query, so that the commit timeout expires even if the event loop has stalled.
         let remaining = limit.saturating_sub(since.elapsed());
-        if let Ok(Some((lost_after, is_fencing, stall))) =
-            tokio::time::timeout(remaining, query).await
+        if let Ok(Some((timers, is_fencing, stall))) = tokio::time::timeout(remaining, query).await
         {
             cause = stall;
-            limit = COMMIT_TIMEOUT + timing::extra_detection_time(lost_after);
+            limit = COMMIT_TIMEOUT + timers.grace();
             if is_fencing && wait == CommitWait::ThroughFencing {
                 since = Instant::now();
             }

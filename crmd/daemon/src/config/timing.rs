@@ -1,27 +1,27 @@
-//! Heartbeat timing, from the cluster-wide setting or else from `rotad.toml`.
+//! Heartbeat timing, from the failure detection time and `rotad.toml`.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use rota_membership::{Options, Timing};
-
-/// How long to wait for a former member after a cold start. Pacemaker's `dc-deadtime` is the same.
-const COLD_START_TIMEOUT: Duration = Duration::from_secs(20);
+use rota_protocol::internal::Timers;
 
 /// The longest local heartbeat interval. Local timing is bounded so that differing nodes stay compatible.
 const INTERVAL_MAX: Duration = Duration::from_millis(100);
-const LOST_AFTER_LOCAL_MIN: Duration = Duration::from_millis(400);
+const LOST_AFTER_LOCAL_MIN: Duration = Timers::SHORT.detection();
 
-/// The longest local failure detection time. An unresponsive node is considered lost after this time anyway.
+/// The longest local failure detection time. A peer with the shortest one waits no longer for an answer.
 const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::PEER_RESPONSE_TIMEOUT;
 
-/// Validates the local timing, and converts it to heartbeat options.
+/// The timers until the Raft log has been read.
+pub fn initial_timers(local: &rota_settings::Timing) -> Timers {
+    local.lost_after().map_or(Timers::DEFAULT, Timers::new)
+}
+
+/// Validates the local timing, and converts it to the heartbeat options that apply until the Raft log has been read.
 pub fn local_options(local: &rota_settings::Timing) -> Result<Options> {
-    let defaults = default_timing();
-    let interval = local.heartbeat().unwrap_or(defaults.interval);
-    let silence = local.lost_after().unwrap_or(defaults.silence);
-    if interval > INTERVAL_MAX || !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&silence)
-    {
+    let is_out_of_range = |time| !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&time);
+    if local.heartbeat() > Some(INTERVAL_MAX) || local.lost_after().is_some_and(is_out_of_range) {
         bail!(
             "[timing] in rotad.toml or rotad.toml.d: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
              between {} and {}, to stay compatible with the other nodes. To go beyond this range, change all \
@@ -31,29 +31,15 @@ pub fn local_options(local: &rota_settings::Timing) -> Result<Options> {
             LOST_AFTER_LOCAL_MAX.as_millis()
         );
     }
-    Options::new(Timing { interval, silence, ..defaults })
+    effective_options(initial_timers(local), local)
         .context("invalid value in the section [timing] in rotad.toml or rotad.toml.d")
 }
 
-/// Like [`local_options`], but a cluster-wide detection time takes precedence.
-pub fn effective_options(
-    lost_after: Option<Duration>,
-    local: &rota_settings::Timing,
-) -> Result<Options> {
-    match lost_after {
-        Some(silence) => Ok(Options::new(default_timing().with_detection_time(silence))?),
-        None => local_options(local),
-    }
-}
-
-/// The amount by which the cluster-wide failure detection time exceeds the default. Timeouts that wait for a slow node
-/// are extended by this amount.
-pub fn extra_detection_time(lost_after: Option<Duration>) -> Duration {
-    lost_after.unwrap_or_default().saturating_sub(default_timing().silence)
-}
-
-fn default_timing() -> Timing {
-    Timing { absent: COLD_START_TIMEOUT, ..Timing::default() }
+/// The heartbeat options for these timers. The local interval applies unless the detection time is too short for it.
+pub fn effective_options(timers: Timers, local: &rota_settings::Timing) -> Result<Options> {
+    let timing = timers.heartbeat_timing();
+    let interval = local.heartbeat().filter(|_| timers.detection() >= LOST_AFTER_LOCAL_MIN);
+    Ok(Options::new(Timing { interval: interval.unwrap_or(timing.interval), ..timing })?)
 }
 
 #[cfg(test)]
@@ -66,8 +52,8 @@ mod tests {
     fn every_valid_cluster_setting_gives_valid_options() {
         let slow = rota_settings::Timing { heartbeat_ms: Some(100), lost_after_ms: Some(3_000) };
         for time in [LOST_AFTER_MIN, LOST_AFTER_MAX] {
-            assert_eq!(effective_options(Some(time), &slow).unwrap().timing().silence, time);
+            assert_eq!(effective_options(Timers::new(time), &slow).unwrap().timing().silence, time);
         }
-        assert_eq!(effective_options(None, &slow).unwrap().timing().silence, LOST_AFTER_LOCAL_MAX);
+        assert_eq!(local_options(&slow).unwrap().timing().silence, LOST_AFTER_LOCAL_MAX);
     }
 }

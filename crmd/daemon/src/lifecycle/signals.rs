@@ -16,7 +16,6 @@ use rota_monitoring::LogObserver;
 use rota_node::ClientRequest;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::config::timing;
 use crate::file_queue::FileQueue;
 use crate::inputs::InputSender;
 use crate::lifecycle::reload::{HAD_QUORUM_ENV, ReloadCoordinator};
@@ -194,8 +193,7 @@ async fn re_execute(
     tracing::info!("re-executing rotad; resources keep running");
     let state = inputs.query(|node| (node.is_leaving(), node.state().feature_level()));
     let (is_leaving, level_now) = state.await.unwrap_or((true, level));
-    let extra_time =
-        timing::extra_detection_time(inputs.query(|node| node.state().lost_after).await.flatten());
+    let extra_time = inputs.query(|node| node.timers().grace()).await.unwrap_or_default();
     daemon.announce_reload(true);
     tokio::time::sleep(ANNOUNCE_TIME).await;
     let reason = if is_leaving || is_stopping.load(Ordering::SeqCst) {

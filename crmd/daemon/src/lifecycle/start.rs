@@ -236,6 +236,9 @@ fn build_node(
     if settings.run_dir.join(rota_settings::markers::SHUTDOWN_MARKER).exists() {
         node.started_after_shutdown();
     }
+    if let Some(time) = settings.timing.lost_after() {
+        node.handle(now(), rota_node::internal::Input::HostDetectionTime(time))?;
+    }
     node.set_zone(rota_settings::system_zone());
     Ok(node)
 }

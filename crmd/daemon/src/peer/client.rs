@@ -129,8 +129,14 @@ mod tests {
             // A plaintext `unknown_ca` alert.
             stream.write_all(&[0x15, 3, 3, 0, 2, 2, 48]).await.unwrap();
         };
-        let (result, ()) =
-            tokio::join!(credentials.connect(NodeId(2), route, PeerTimeouts::new(None)), impostor);
+        let (result, ()) = tokio::join!(
+            credentials.connect(
+                NodeId(2),
+                route,
+                PeerTimeouts::new(rota_protocol::internal::Timers::SHORT)
+            ),
+            impostor
+        );
         let error = result.unwrap_err();
         assert!(!tls_errors::is_certificate_rejected(&error), "{error:?}");
     }

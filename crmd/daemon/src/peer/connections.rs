@@ -7,7 +7,6 @@ mod stream;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use anyhow::Result;
 use rota_ids::{LinkId, NodeId};
@@ -16,6 +15,7 @@ use rota_node::cluster_settings::LinkMode;
 use rota_node::entry::Member;
 use rota_node::links::address_on_link;
 use rota_node::message::Message;
+use rota_protocol::internal::Timers;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::peer::Envelope;
 use rota_wire::peer::envelope::Body;
@@ -75,7 +75,9 @@ impl PeerConnections {
             local_addresses: Mutex::new(settings.links.clone()),
             inputs,
             mode: Mutex::default(),
-            timeouts: watch::Sender::new(PeerTimeouts::new(None)),
+            timeouts: watch::Sender::new(PeerTimeouts::new(crate::config::timing::initial_timers(
+                &settings.timing,
+            ))),
             connections: Mutex::default(),
         };
         let known: Vec<Member> = directory
@@ -144,8 +146,8 @@ impl PeerConnections {
     }
 
     /// Adapts the peer timeouts to the failure detection time. Open streams reconnect without losing messages.
-    pub fn set_detection_time(&self, lost_after: Option<Duration>) {
-        let new = PeerTimeouts::new(lost_after);
+    pub fn set_timers(&self, timers: Timers) {
+        let new = PeerTimeouts::new(timers);
         self.timeouts.send_if_modified(|old| std::mem::replace(old, new) != new);
     }
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
 use rota_ids::{Incarnation, LinkId, NodeId};
 use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses, PrivilegeOutcome};
 use rota_node::internal::Input;
 use rota_node::links::address_on_link;
+use rota_protocol::internal::Timers;
 use rota_settings::{Roster, Settings};
 
 use crate::config::timing;
@@ -73,9 +73,9 @@ pub fn status(handle: &Weak<Handle>) -> Option<NetStatus> {
     handle.upgrade()?.status().ok()
 }
 
-/// Applies the cluster-wide detection time, or the local one if there is none.
-pub fn set_detection_time(handle: &Handle, lost_after: Option<Duration>, settings: &Settings) {
-    let result = timing::effective_options(lost_after, &settings.timing).and_then(|options| {
+/// Applies the failure detection time.
+pub fn set_timers(handle: &Handle, timers: Timers, settings: &Settings) {
+    let result = timing::effective_options(timers, &settings.timing).and_then(|options| {
         handle.set_timing(options)?;
         Ok(options.timing().silence)
     });

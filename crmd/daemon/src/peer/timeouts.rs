@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::config::timing;
+use rota_protocol::internal::Timers;
 
 /// The timeouts of peer connections, derived from the failure detection time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,11 +18,11 @@ pub struct PeerTimeouts {
 }
 
 impl PeerTimeouts {
-    /// Computes the timeouts for the cluster-wide failure detection time `lost_after`.
-    pub fn new(lost_after: Option<Duration>) -> Self {
+    /// Computes the timeouts that follow from the failure detection time.
+    pub fn new(timers: Timers) -> Self {
         // If TCP stalls while heartbeats still work, a keepalive and then one reconnect time out. Both must expire
-        // before the unresponsive peer is declared lost, so each gets half of the extra detection time.
-        let share = timing::extra_detection_time(lost_after) / 2;
+        // before the unresponsive peer is declared lost, so each gets half of the grace period.
+        let share = timers.grace() / 2;
         Self {
             connect: Duration::from_millis(500) + share,
             handshake: Duration::from_secs(1) + share,
@@ -40,12 +40,14 @@ mod tests {
 
     #[test]
     fn a_stalled_link_is_abandoned_before_its_peer_is_lost() {
-        for lost_after in [None, Some(LOST_AFTER_MIN), Some(LOST_AFTER_MAX)] {
-            let limits = PeerTimeouts::new(lost_after);
-            let options = timing::effective_options(lost_after, &Default::default()).unwrap();
+        for time in
+            [LOST_AFTER_MIN, Timers::SHORT.detection(), Timers::DEFAULT.detection(), LOST_AFTER_MAX]
+        {
+            let (limits, timing) =
+                (PeerTimeouts::new(Timers::new(time)), Timers::new(time).heartbeat_timing());
             let failover = limits.keepalive_interval + limits.keepalive + limits.handshake;
-            assert!(failover < options.timing().stall, "{limits:?}");
-            assert!(limits.keepalive > options.timing().silence / 2, "{limits:?}");
+            assert!(failover < timing.stall, "{limits:?}");
+            assert!(limits.keepalive > timing.silence / 2, "{limits:?}");
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::event::{
 use crate::log_event::LogEvent;
 use crate::planner::{SchedulerJob, SchedulerResult};
 use crate::protocol::entry::Member;
+use crate::protocol::internal::Timers;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::message::{FenceDeviceRequest, Message, StateDigest};
@@ -253,7 +254,7 @@ impl From<Effect> for Output {
             Effect::TryLinks(it) => Self::TryLinks(it),
             Effect::Remember(it) => Self::SaveRuntimeState(it),
             Effect::KeepLevel(it) => Self::RecordLevel(it),
-            Effect::LostAfter(it) => Self::SetDetectionTime(it),
+            Effect::LostAfter(it) => Self::SetTimers(it.map_or(Timers::SHORT, Timers::new)),
             Effect::Prefer(it) => Self::SetLinkPriorities(it),
             Effect::LinkMode(it) => Self::SetLinkMode(it),
             Effect::Named(it) => Self::SaveClusterName(it),
@@ -295,7 +296,7 @@ pub(super) fn to_effect(output: Output) -> Option<Effect> {
         Output::TryLinks(it) => Effect::TryLinks(it),
         Output::SaveRuntimeState(it) => Effect::Remember(it),
         Output::RecordLevel(it) => Effect::KeepLevel(it),
-        Output::SetDetectionTime(it) => Effect::LostAfter(it),
+        Output::SetTimers(it) => Effect::LostAfter((it != Timers::SHORT).then_some(it.detection())),
         Output::SetLinkPriorities(it) => Effect::Prefer(it),
         Output::SetLinkMode(it) => Effect::LinkMode(it),
         Output::SaveClusterName(it) => Effect::Named(it),
@@ -306,7 +307,9 @@ pub(super) fn to_effect(output: Output) -> Option<Effect> {
         Output::Exit(it) => Effect::Die(it),
         Output::Log(it) => Effect::Tale(it),
         Output::Observe(it, _) => Effect::Log(it),
-        Output::NotifyRemote(..) | Output::AccessTieBreaker(_) => return None,
+        Output::NotifyRemote(..) | Output::AccessTieBreaker(_) | Output::LogSuspicion(..) => {
+            return None;
+        }
     })
 }
 

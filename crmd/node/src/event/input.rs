@@ -1,7 +1,9 @@
 //! The inputs of a node.
 
+use std::time::Duration;
+
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{NodeId, Text};
+use rota_ids::{BootId, NodeId, Text};
 use rota_membership::Report;
 
 #[cfg(doc)]
@@ -95,4 +97,13 @@ pub enum Input {
     TieBreakerReplied(DeviceKey, ExchangeResult),
     /// What this node reports to its peers about its disk.
     Disk(DiskReport),
+    /// The failure detection time of this host's settings, which applies unless the cluster has one.
+    HostDetectionTime(Duration),
+    /// A host has announced that the daemon of this boot is dead, and will not return.
+    LastMessage {
+        /// The node.
+        node: NodeId,
+        /// The boot.
+        boot: BootId,
+    },
 }

@@ -2,7 +2,7 @@
 
 use rota_executor::remote::GatewayNotice;
 use rota_fencing::AttemptId;
-use rota_ids::{Moment, NodeId, Text};
+use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_transition::ResourceOp;
 
 #[cfg(doc)]
@@ -10,9 +10,11 @@ use super::Input;
 use super::observer::ObserverEvent;
 use super::{ClientReply, RequestId, RunId};
 use crate::log_event::LogEvent;
+use crate::peers::Suspicion;
 use crate::planner::SchedulerJob;
 use crate::protocol::entry::Member;
 use crate::protocol::extension::Extension;
+use crate::protocol::internal::Timers;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::message::{FenceDeviceRequest, Message};
@@ -98,8 +100,8 @@ pub enum Output {
     SaveRuntimeState(Vec<u8>),
     /// Record the cluster's feature level, so that an older daemon refuses to start.
     RecordLevel(u32),
-    /// Set the failure detection time; none selects the host's setting.
-    SetDetectionTime(Option<std::time::Duration>),
+    /// Set the timeouts that follow from the failure detection time.
+    SetTimers(Timers),
     /// Set the link priorities.
     SetLinkPriorities(std::collections::BTreeMap<rota_ids::LinkId, u8>),
     /// Set the link mode.
@@ -123,6 +125,8 @@ pub enum Output {
     Exit(Text),
     /// Write an event to the daemon log.
     Log(LogEvent),
+    /// Write a step of the failure detection to the daemon log.
+    LogSuspicion(NodeName, Suspicion),
     /// Notify the observers of the Raft log, without waiting for them. An applied entry may have an extension.
     Observe(ObserverEvent, Option<Box<Extension>>),
 }

@@ -187,7 +187,7 @@ impl DeviceRunner {
 
     /// The recent power-offs for manual requests, if they cannot be committed.
     pub fn uncommitted_power_offs(&mut self, cx: &Context<impl LogStore>) -> Vec<PowerOff> {
-        let validity = POWER_OFF_VALIDITY + cx.state.lost_after.unwrap_or_default();
+        let validity = POWER_OFF_VALIDITY + cx.timers().detection();
         self.power_offs.retain(|(at, _)| cx.now.moment.since(*at) < validity);
         let recent = self.power_offs.iter().map(|(_, it)| it);
         recent

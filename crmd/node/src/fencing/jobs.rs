@@ -42,16 +42,24 @@ pub(super) struct Jobs {
     fencer: Fencer,
     /// Whether the cluster state has changed since the fencer last read it.
     is_outdated: bool,
-    /// Power-offs that wait for quorum.
+    /// Power-offs that wait for quorum, or for their target to rejoin.
     deferred_power_offs: Vec<Effect>,
     /// The cause of the request that began each job.
     causes: BTreeMap<NodeName, FenceCause>,
+    /// The targets that are fenced only because they are lost, and for which no power-off has been sent yet.
+    revocable: BTreeSet<NodeName>,
 }
 
 impl Jobs {
     pub fn new(own_id: NodeId, term: Term) -> Self {
         let fencer = Fencer::new(own_id, AttemptId(term.0 << 32)).with_gated_retries();
-        Self { fencer, is_outdated: true, deferred_power_offs: Vec::new(), causes: BTreeMap::new() }
+        Self {
+            fencer,
+            is_outdated: true,
+            deferred_power_offs: Vec::new(),
+            causes: BTreeMap::new(),
+            revocable: BTreeSet::new(),
+        }
     }
 
     pub const fn fencer(&self) -> &Fencer {
@@ -72,12 +80,25 @@ impl Jobs {
     pub fn retry(&mut self, target: &NodeName, dc: &mut JobContext<'_, impl LogStore>) {
         let mut effects = Vec::new();
         dc.controller.fencing_admitted(target);
+        if self.cause(target) == Some(&FenceCause::NodeLost)
+            && dc.cx.state.fence_request(target).is_none()
+        {
+            self.revocable.insert(target.clone());
+        }
         self.fencer.retry(dc.cx.now.moment, target, &mut effects);
         effects.into_iter().for_each(|effect| self.execute(effect, dc));
     }
 
     pub fn cause(&self, target: &NodeName) -> Option<&FenceCause> {
         self.causes.get(target)
+    }
+
+    /// The targets that may lose power at any moment. One whose fencing has failed may rejoin: without a working device,
+    /// a short outage would otherwise exclude it permanently.
+    pub fn barred_from_joining(&self) -> BTreeSet<NodeName> {
+        let running =
+            self.fencer.jobs().filter(|job| !matches!(job.phase, Phase::Exhausted { .. }));
+        running.map(|job| job.target).filter(|it| !self.revocable.contains(*it)).cloned().collect()
     }
 
     /// Whether all devices have failed for a target, and its job waits for a retry.
@@ -138,6 +159,11 @@ impl Jobs {
         }
         self.refresh(dc);
         self.update_alive_nodes(dc);
+        if cause != FenceCause::NodeLost {
+            self.revocable.remove(&request.target);
+        } else if !self.is_powering_off(&request.target) {
+            self.revocable.insert(request.target.clone());
+        }
         if !self.is_powering_off(&request.target) {
             self.causes.insert(request.target.clone(), cause);
         }
@@ -235,14 +261,13 @@ impl Jobs {
         }
     }
 
-    /// Releases deferred power-offs once the DC has quorum. A DC that resumes after a stall could otherwise fence a
+    /// Releases the deferred power-offs that may be sent now. They need quorum: a DC that resumes after a stall could otherwise fence a
     /// host that another DC has long since recovered.
     pub fn release_deferred(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
         if dc.cx.replica.is_quorate() {
             for power_off in std::mem::take(&mut self.deferred_power_offs) {
                 self.execute(power_off, dc);
             }
-            debug_assert!(self.deferred_power_offs.is_empty());
         }
     }
 
@@ -323,10 +348,17 @@ impl Jobs {
     fn execute(&mut self, effect: Effect, dc: &mut JobContext<'_, impl LogStore>) {
         let cx = &mut *dc.cx;
         match effect {
-            Effect::Run { action: Action::Off, .. } if !cx.replica.is_quorate() => {
+            Effect::Run { action: Action::Off, ref target, .. }
+                if !cx.replica.is_quorate()
+                    || self.revocable.contains(target)
+                        && is_rejoining(target, cx, dc.controller) =>
+            {
                 self.deferred_power_offs.push(effect);
             }
-            Effect::Run { ref target, .. } => {
+            Effect::Run { ref target, action, .. } => {
+                if action == Action::Off {
+                    self.revocable.remove(target);
+                }
                 let is_reboot = self.is_rebooting(target);
                 dc.devices.run_effect(
                     effect,
@@ -363,6 +395,14 @@ impl Jobs {
         let mut jobs = self.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
         jobs.any(|job| job.requests.iter().any(|request| request.wish == FenceGoal::Reboot))
     }
+}
+
+/// Whether a lost node is heard again and may yet rejoin, or has rejoined and the next transition will cancel its fencing.
+fn is_rejoining(target: &NodeName, cx: &Context<impl LogStore>, controller: &Controller) -> bool {
+    cx.state.node_named(target).is_some_and(|node| match cx.state.is_online(node.id) {
+        true => !controller.is_transition_current(),
+        false => cx.peers.is_returning(node.id, cx.now.moment),
+    })
 }
 
 fn has_only_watchdog(target: &NodeName, cx: &Context<impl LogStore>) -> bool {

@@ -28,6 +28,9 @@ pub(crate) enum PowerStatus {
     NoDevice,
 }
 
+/// The devices that were asked about one node, and their replies so far.
+pub(super) type Replies = BTreeMap<AttemptId, (DeviceId, Option<Reply>)>;
+
 /// The running queries and their latest results.
 pub(super) struct PowerQueries {
     nodes: BTreeMap<NodeId, NodeQuery>,
@@ -36,7 +39,7 @@ pub(super) struct PowerQueries {
 
 #[derive(Default)]
 struct NodeQuery {
-    replies: BTreeMap<AttemptId, (DeviceId, Option<Reply>)>,
+    replies: Replies,
     next_query_at: Moment,
     status: Option<PowerStatus>,
 }
@@ -92,42 +95,52 @@ impl PowerQueries {
         for query in self.nodes.values_mut() {
             let Some((_, slot)) = query.replies.get_mut(&attempt) else { continue };
             *slot = Some(reply.clone());
-            let pause = match reply {
-                Reply::On | Reply::Off | Reply::Unreachable { .. } | Reply::TimedOut { .. } => {
-                    QUERY_INTERVAL
-                }
-                _ => QUERY_INTERVAL_AFTER_ERROR,
-            };
-            query.next_query_at = query.next_query_at.max(now + pause);
+            query.next_query_at = query.next_query_at.max(now + pause_after(reply));
         }
     }
 }
 
 impl NodeQuery {
-    /// Sets the status once a whole level reports the node as off, or all devices have replied.
     fn conclude(&mut self, name: &NodeName, cx: &Context<impl LogStore>) {
-        let replies = || self.replies.values().filter_map(|(_, reply)| reply.as_ref());
-        let configured = configured_devices(cx);
-        let switches_power =
-            |id: &&DeviceId| configured.iter().all(|it| it.id != **id || it.reports_power_state());
-        let is_off =
-            |id: &DeviceId| self.replies.values().any(|it| it.0 == *id && it.1 == Some(Reply::Off));
-        let is_level_off = |level: &Vec<DeviceId>| {
-            level.iter().filter(switches_power).all(is_off) && level.iter().any(is_off)
-        };
-        let levels = configured::topology(&cx.state).levels_of(name);
-        self.status = Some(if levels.is_some_and(|levels| levels.iter().any(is_level_off)) {
-            PowerStatus::Off
-        } else if replies().count() < self.replies.len() {
-            return;
-        } else {
-            // Without levels, the devices may be those of two power supplies, so all must agree.
-            match replies().find(|reply| **reply != Reply::Off) {
-                None => PowerStatus::Off,
-                Some(Reply::On) => PowerStatus::On,
-                Some(reply) => PowerStatus::Unknown(reply.clone()),
-            }
-        });
-        self.replies.clear();
+        if let Some(status) = combine_replies(name, &self.replies, cx) {
+            self.status = Some(status);
+            self.replies.clear();
+        }
     }
+}
+
+/// When to query again after this reply.
+pub(super) const fn pause_after(reply: &Reply) -> Duration {
+    match reply {
+        Reply::On | Reply::Off | Reply::Unreachable { .. } | Reply::TimedOut { .. } => {
+            QUERY_INTERVAL
+        }
+        _ => QUERY_INTERVAL_AFTER_ERROR,
+    }
+}
+
+/// A node's power status, once a whole level reports it as off or all devices have replied.
+pub(super) fn combine_replies(
+    name: &NodeName,
+    all: &Replies,
+    cx: &Context<impl LogStore>,
+) -> Option<PowerStatus> {
+    let replies = || all.values().filter_map(|(_, reply)| reply.as_ref());
+    let configured = configured_devices(cx);
+    let switches_power =
+        |id: &&DeviceId| configured.iter().all(|it| it.id != **id || it.reports_power_state());
+    let is_off = |id: &DeviceId| all.values().any(|it| it.0 == *id && it.1 == Some(Reply::Off));
+    let is_level_off = |level: &Vec<DeviceId>| {
+        level.iter().filter(switches_power).all(is_off) && level.iter().any(is_off)
+    };
+    let levels = configured::topology(&cx.state).levels_of(name);
+    if levels.is_some_and(|levels| levels.iter().any(is_level_off)) {
+        return Some(PowerStatus::Off);
+    }
+    // Without levels, the devices may be those of two power supplies, so all must agree.
+    (replies().count() == all.len()).then(|| match replies().find(|reply| **reply != Reply::Off) {
+        None => PowerStatus::Off,
+        Some(Reply::On) => PowerStatus::On,
+        Some(reply) => PowerStatus::Unknown(reply.clone()),
+    })
 }

@@ -81,6 +81,8 @@ pub(crate) struct RaceTarget {
     pub incarnation: Incarnation,
     /// When heartbeats stopped in at least one direction; none if that happened while this node's daemon was down.
     pub split_since: Option<Moment>,
+    /// Whether its host has announced that its daemon is dead, so that it cannot fence this node.
+    pub is_dead: bool,
 }
 
 impl TwoNode {
@@ -192,7 +194,7 @@ impl TwoNode {
     ) {
         debug_assert!(self.race.is_none() || self.lost_peer.is_some());
         let now = cx.now.moment;
-        let Some(RaceTarget { node, incarnation, split_since }) = target else {
+        let Some(RaceTarget { node, incarnation, split_since, is_dead }) = target else {
             self.lost_peer = None;
             return self.cancel_race(cx, devices);
         };
@@ -224,9 +226,10 @@ impl TwoNode {
                 cx.log(LogEvent::Fencing { target: name.clone(), why: cause.to_string().into() });
             }
         }
-        let split = SplitTimes { began: split_since, peer_lost };
+        let split = SplitTimes { began: split_since, peer_lost, is_peer_dead: is_dead };
         // Do not fence with a stalled disk: this node could not recover any resource after winning.
-        let may_fence = has_device && !cx.replica.is_disk_stalled();
+        let may_fence =
+            has_device && !cx.replica.is_disk_stalled() && !cx.peers.is_returning(node, now);
         let effects = self.advance_race(&name, split, may_fence, cx);
         self.execute(effects, cx, devices);
     }

@@ -75,7 +75,7 @@ pub fn recorded_devices(
 }
 
 /// A fingerprint of a device's configuration. It omits secrets, because unprivileged users can read it.
-fn device_fingerprint(target: &NodeName, device: &Device) -> u64 {
+pub(super) fn device_fingerprint(target: &NodeName, device: &Device) -> u64 {
     let plug = device.targets.plug(target).unwrap_or_default();
     let mut parts = vec![&device.agent, &plug];
     let open = device.params.iter().filter(|(name, _)| !is_secret(name));

@@ -72,6 +72,18 @@ impl<S: LogStore> Node<S> {
         self.cx.peers.has_missed_heartbeats(node)
     }
 
+    /// The timeouts that follow from the failure detection time.
+    #[doc(hidden)]
+    pub fn timers(&self) -> crate::protocol::internal::Timers {
+        self.cx.timers()
+    }
+
+    /// The members that are silent, but not lost yet.
+    #[doc(hidden)]
+    pub fn suspects(&self) -> BTreeSet<NodeId> {
+        self.cx.peers.suspect_members(&self.cx.state)
+    }
+
     /// The incarnations of peers that have announced their shutdown.
     pub fn departed_peers(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
         self.cx.peers.departed_peers()

@@ -19,7 +19,7 @@ impl<S: LogStore> Node<S> {
         self.detect_loop_stall();
         let quorate = self.is_quorate();
         self.execution.select_backend(&mut self.cx);
-        self.step_membership(membership::Input::ScaleTimeouts);
+        self.advance_suspicion();
         self.advance_health();
         self.step_membership(membership::Input::CheckFollowers);
         self.advance_voting();
@@ -74,6 +74,15 @@ impl<S: LogStore> Node<S> {
         if self.watchdog.accept_lease(lease, &mut self.cx, &self.shutdown) {
             self.route_held_requests();
         }
+    }
+
+    /// Asks the fence devices about suspects, and ends the wait for those that are evidently dead.
+    fn advance_suspicion(&mut self) {
+        self.step_fencing(fencing::Input::QuerySuspects);
+        let (powered_off, cx) = (self.fencing.powered_off_suspects(), &mut self.cx);
+        let mut changes = cx.peers.weigh_evidence(cx.now.moment, &powered_off, &cx.state);
+        changes.extend(self.remotes.weigh_evidence(&powered_off));
+        self.step_membership(membership::Input::SuspicionChanged(&changes));
     }
 
     fn advance_health(&mut self) {

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_membership::{ProposedMembers, Reachability, View, select_with_probation};
+use rota_membership::internal::{LossCosts, select_with_costs};
+use rota_membership::{ProposedMembers, Reachability, View};
 use rota_replica::Members;
 
 use super::{Peers, is_being_fenced};
@@ -25,10 +26,11 @@ impl Peers {
         matrix: &Reachability,
         state: &ClusterState,
         members: &Members,
+        costs: &LossCosts,
     ) -> Option<ProposedMembers> {
         let choose = |matrix: &Reachability| {
             let choose_from = |matrix| {
-                select_with_probation(matrix, &members.voters, &state.view.members, self.own_id)
+                select_with_costs(matrix, &members.voters, &state.view.members, self.own_id, costs)
             };
             // If a witness and a full node cannot reach each other, the witness is excluded.
             let serving = |group: &ProposedMembers| {
@@ -92,15 +94,25 @@ impl Peers {
                 && !state.is_on_other_hardware(*node, row.incarnation)
                 && !is_being_fenced(state, *node, row.incarnation, being_fenced)
         });
-        let mut group = self.best_group(&matrix, state, members)?;
+        let mut group = self.best_group(&matrix, state, members, &LossCosts::new())?;
         if present.iter().any(|node| !group.members.contains_key(node)) {
             let all = self.with_indirect_peers(&matrix, state, being_fenced);
-            let better = self.best_group(&all, state, members);
-            let is_larger = |other: &ProposedMembers| {
-                other.members.len() > group.members.len()
-                    && !other.members.contains_key(&self.own_id)
+            // Costs matter only in a partial partition, and are slow to compute.
+            let costs = if all.rows.len() > group.members.len() {
+                state.loss_costs()
+            } else {
+                LossCosts::new()
             };
-            group = better.filter(is_larger).unwrap_or(group);
+            group = self.best_group(&matrix, state, members, &costs)?;
+            let value = |group: &ProposedMembers| {
+                let costs = group.members.keys().filter_map(|node| costs.get(node));
+                (group.members.len(), costs.map(|it| u32::from(*it)).sum::<u32>())
+            };
+            let is_better = |other: &ProposedMembers| {
+                value(other) > value(&group) && !other.members.contains_key(&self.own_id)
+            };
+            group =
+                self.best_group(&all, state, members, &costs).filter(is_better).unwrap_or(group);
         }
         if !group.members.contains_key(&self.own_id) {
             // A learner cannot lead, and Raft silently ignores a transfer to one.

@@ -31,7 +31,9 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
     };
     let matrix = Reachability { rows: incarnations.into_iter().map(row).collect() };
     let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
-    Peers::new(NodeId(1), first).best_group(&matrix, &state, &members).is_some()
+    Peers::new(NodeId(1), first)
+        .best_group(&matrix, &state, &members, &Default::default())
+        .is_some()
 }
 
 /// How long the leader n1 delays the removal of n3, which reaches these nodes.

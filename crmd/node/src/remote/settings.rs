@@ -13,8 +13,12 @@ use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
 
 use super::maintenance::Maintenance;
 use crate::cib;
+use crate::protocol::internal::Timers;
 use crate::protocol::level::{REMOTES, TICKET_LIFECYCLE};
 use crate::state::{ClusterState, RemoteNode};
+
+/// The shortest default of `remote-timeout`, in which a node can notice the loss of its gateway and reach another.
+const DEFAULT_TIMEOUT_MIN_S: u32 = 5;
 
 #[derive(Default)]
 pub struct RemoteSettings {
@@ -23,8 +27,10 @@ pub struct RemoteSettings {
     pub definitions: BTreeMap<NodeName, Definition>,
     /// For each remote node, the version in which its definition last changed, or was first read.
     defined_in: BTreeMap<NodeName, (u64, u64)>,
-    /// The `remote-timeout` property, in seconds (one round of network checks each).
-    timeout: u32,
+    /// The `remote-timeout` property, in seconds (one round of network checks each), if it is set.
+    timeout: Option<u32>,
+    /// What `remote-timeout` defaults to, which follows from the failure detection time.
+    default_timeout: u32,
     /// The `remote-max-lost` property: the percentage of lost remote nodes above which fencing pauses.
     pub max_lost_percent: usize,
     /// The `remote-fencing-rate` property: how many remote nodes may be fenced per minute.
@@ -53,8 +59,11 @@ impl RemoteSettings {
         self.defined_in = defined_in.collect();
         let property = |name| Property { cib: &state.cib, name, now, zone };
         let number = |value: &str| usize::try_from(lenient_integer(value)?).ok();
-        let timeout = property("remote-timeout").parse(parse_duration).as_secs();
-        self.timeout = u32::try_from(timeout.max(remote::TIMEOUT_MIN_S)).unwrap_or(u32::MAX);
+        let timeout = cib::property_by_aliases(&state.cib, &["remote-timeout"], now, zone);
+        let timeout = timeout
+            .and_then(|it| parse_duration(&it))
+            .map(|it| it.as_secs().max(remote::TIMEOUT_MIN_S));
+        self.timeout = timeout.map(|it| u32::try_from(it).unwrap_or(u32::MAX));
         self.max_lost_percent = property("remote-max-lost").parse(number);
         self.fencings_per_minute = property("remote-fencing-rate").parse(number);
         if !self.definitions.is_empty() || state.remotes().len() > 0 {
@@ -62,6 +71,10 @@ impl RemoteSettings {
             self.ticket_dependents = ticket_dependents(&state.cib, now, zone);
         }
         true
+    }
+
+    pub fn set_timers(&mut self, timers: Timers) {
+        self.default_timeout = timers.remote_checks().max(DEFAULT_TIMEOUT_MIN_S);
     }
 
     /// When the resources that depend on tickets must stop; none at a feature level at which tickets do not expire.
@@ -77,7 +90,7 @@ impl RemoteSettings {
     /// How many seconds a node may be unreachable: `remote-timeout`, or its monitor's timeout if that is longer.
     pub fn timeout_of(&self, remote: &RemoteNode) -> u32 {
         let own = self.definition_of(remote).map_or(0, |it| it.monitor_timeout.as_secs());
-        self.timeout.max(u32::try_from(own).unwrap_or(u32::MAX))
+        self.timeout.unwrap_or(self.default_timeout).max(u32::try_from(own).unwrap_or(u32::MAX))
     }
 
     /// Whether a node has the same definition now as in an earlier version of the configuration.

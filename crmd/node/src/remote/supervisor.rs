@@ -66,6 +66,8 @@ pub struct Supervisor {
     pause: Option<(u64, usize)>,
     /// The one-second round in which the network checks of each node's current boot began.
     checked_since: BTreeMap<NodeId, u64>,
+    /// The hosts that answer no member on the management network, and whether there is evidence of their death.
+    silent_hosts: BTreeMap<NodeId, bool>,
     /// Whether this DC is the first since the cluster was stopped.
     is_cold_start: bool,
 }
@@ -112,6 +114,36 @@ impl Supervisor {
     pub fn suspend(&mut self) {
         self.observations.clear();
         self.disconnected.clear();
+        self.silent_hosts.clear();
+    }
+
+    /// The silent hosts for whose death there is no evidence yet.
+    pub fn silent_hosts(&self) -> impl Iterator<Item = NodeId> {
+        self.silent_hosts.iter().filter(|(_, is_dead)| !**is_dead).map(|(node, _)| *node)
+    }
+
+    /// Records that a silent host is evidently dead. Returns whether that is new.
+    pub fn confirm_death(&mut self, node: NodeId) -> bool {
+        self.silent_hosts.get_mut(&node).is_some_and(|is_dead| !std::mem::replace(is_dead, true))
+    }
+
+    fn update_silent_hosts(&mut self, input: &SupervisorInput<'_>) {
+        let before = std::mem::take(&mut self.silent_hosts);
+        // Only nodes with failed checks are listed, which spares a pass over thousands of healthy ones.
+        let failing = self.observations.values().flat_map(|(_, it)| it.unanswered.keys());
+        for node in failing.copied().collect::<BTreeSet<NodeId>>() {
+            let Some(remote) = input.state.remote(node) else { continue };
+            let checks = self.failing_checks_by_member(remote, input.settings);
+            let has_worked = checks
+                .iter()
+                .flatten()
+                .filter_map(|it| it.get(MANAGEMENT_NETWORK))
+                .any(|it| it.was_answered);
+            let is_silent = has_worked && !is_answered(&checks, MANAGEMENT_NETWORK);
+            if is_silent && remote.kind == Kind::Host && !remote.is_being_recovered() {
+                self.silent_hosts.insert(node, before.get(&node) == Some(&true));
+            }
+        }
     }
 
     /// Whether a node still responds. If so, a device that reports it as off controls another host.
@@ -137,6 +169,7 @@ impl Supervisor {
             round - *at <= OBSERVATION_ROUNDS && state.is_online(*member)
         });
         self.count_disconnected(state);
+        self.update_silent_hosts(input);
         self.checked_since.retain(|node, _| state.node_state(*node).live().is_some());
         let (mut events, mut suspects) = (Vec::new(), Vec::new());
         for remote in state.remotes().filter(|it| state.node_state(it.node.id).live().is_some()) {
@@ -206,6 +239,9 @@ impl Supervisor {
         // A host that has never connected cannot be checked, so only an administrator fences it.
         if state.is_unknown(node) && (remote.epoch == 0 || is_awaited) {
             return None;
+        }
+        if self.silent_hosts.get(&node) == Some(&true) {
+            return Some(SuspectNode { remote, is_unreachable: true, needs_fencing: true });
         }
         let (has_stream, timeout) = (silent_for.is_none(), settings.timeout_of(remote));
         // Reports lag, so wait a few rounds before treating the absence of a failure as an answer.

@@ -1,13 +1,12 @@
 //! Queries on the cluster state.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use rota_cib::remote::Kind;
 use rota_fencing::HistoryEntry;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeState, PowerState};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text};
-use rota_membership::Timing;
+use rota_membership::internal::LossCosts;
 use rota_transition::AbortReason;
 
 use super::fencing_cost::failed_to_stop;
@@ -389,8 +388,18 @@ impl ClusterState {
         links::link_numbers(&self.roster)
     }
 
-    /// How much the configured failure detection time exceeds the default, on which all fixed timeouts are based.
-    pub(crate) fn extra_detection_time(&self) -> Duration {
-        self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
+    /// What the loss of each member would cost: the number of its services that are promoted or run nowhere else.
+    pub(crate) fn loss_costs(&self) -> LossCosts {
+        let Some(table) = self.instance_table() else { return LossCosts::new() };
+        let cost = |node: NodeId| {
+            let recovered = table.services_on(node).filter(|(key, row)| {
+                row.possible_roles().contains(rota_instance::Role::Promoted)
+                    || !table
+                        .rows_of(&key.name)
+                        .any(|(other, row)| other.node != node && row.may_be_active())
+            });
+            u16::try_from(recovered.count()).unwrap_or(u16::MAX)
+        };
+        self.view.members.keys().map(|node| (*node, cost(*node))).collect()
     }
 }

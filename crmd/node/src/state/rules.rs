@@ -125,6 +125,14 @@ pub(crate) fn apply_extension(
         Extension::QuorumDevice(device, _) => {
             node_list::set_quorum_device(state, device.as_deref())
         }
+        Extension::Interruptions(interruptions) => {
+            state.record_interruptions(interruptions, at);
+            Ok(())
+        }
+        Extension::PowerReadings(readings) => {
+            state.record_power_readings(readings);
+            Ok(())
+        }
         _ => Err(ApplyError::UnsupportedEntry),
     }
 }

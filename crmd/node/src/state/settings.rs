@@ -8,6 +8,7 @@ use rota_ids::{NodeName, Text};
 
 use super::{ApplyError, ClusterState};
 use crate::protocol::cluster_settings::LinkMode;
+use crate::protocol::internal::SUSPICION;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
 /// The property by which rules and agents know the cluster's name.
@@ -47,12 +48,19 @@ impl<'a> Settings<'a> {
 
     /// Sets the failure detection time; none selects each host's setting.
     pub fn set_detection_time(&mut self, time: Option<Duration>) -> Result<(), ApplyError> {
-        if time.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
+        if time.is_some_and(|time| {
+            !(LOST_AFTER_MIN..=detection_time_max(*self.feature_level)).contains(&time)
+        }) {
             return Err(ApplyError::DetectionTimeOutOfRange);
         }
         *self.detection_time = time;
         Ok(())
     }
+}
+
+/// The longest failure detection time at a feature level.
+pub(crate) const fn detection_time_max(level: u32) -> Duration {
+    if level >= SUSPICION { LOST_AFTER_MAX } else { Duration::from_secs(30) }
 }
 
 /// Checks a new cluster name, and returns the change that writes it into the CIB.

@@ -17,6 +17,7 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::fencing::PowerStatus;
 use crate::protocol::extension::Extension;
+use crate::protocol::internal::Timers;
 use crate::protocol::level::DYNAMIC_VOTES;
 use crate::state::unseen_incarnation;
 
@@ -68,7 +69,7 @@ impl ColdStart {
 
         let deadtime = cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
         let waited = cx.now.moment.since(*self.since.get_or_insert(cx.now.moment));
-        if waited < deadtime.max(Timing::default().absent) + cx.state.extra_detection_time() {
+        if waited < deadtime.max(Timing::default().absent + cx.timers().grace()) {
             self.awaited.extend(members);
         } else if deps.is_dc_idle.is_some() {
             for peer in members {
@@ -91,7 +92,7 @@ impl ColdStart {
             self.majority_regained_at = Some(now);
         }
         self.minority_size = (!has_majority).then_some(rows.len());
-        let detection_time = Timing::default().silence + cx.state.extra_detection_time();
+        let detection_time = Timers::SHORT.detection() + cx.timers().grace();
         self.is_regrouping =
             self.majority_regained_at.is_some_and(|at| now.since(at) < detection_time)
                 && cx.state.view.members.keys().any(|node| !rows.contains_key(node));

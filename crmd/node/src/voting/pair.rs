@@ -16,6 +16,8 @@ use crate::execution::SavedTakeover;
 use crate::fencing::RaceTarget;
 use crate::limits::RESEND_RAFT_JOIN;
 use crate::log_event::LogEvent;
+use crate::peers::Evidence as Death;
+use crate::protocol::internal::Timers;
 
 /// How long a new daemon listens for its peer. It is less than the wait before `no-quorum-policy` applies.
 const STARTUP_WAIT: Duration = Duration::from_secs(1);
@@ -148,6 +150,10 @@ impl Pair {
                     node: peer,
                     incarnation,
                     split_since: self.race_start(),
+                    is_dead: matches!(
+                        cx.peers.suspicion_of(peer),
+                        Some((_, Some(Death::LastMessage)))
+                    ),
                 })
             }
             _ if self.wiped_store(now).is_some() => {
@@ -168,7 +174,9 @@ impl Pair {
         self.split = match (peer.is_some_and(|it| !cx.peers.is_mutually_reachable(it)), self.split)
         {
             (false, _) => Split::None,
-            (true, Split::None) => Split::Since(cx.now.moment),
+            (true, Split::None) => {
+                Split::Since(peer.map_or(cx.now.moment, |it| split_time(it, cx)))
+            }
             (true, known) => known,
         };
         self.takeover = peer
@@ -266,6 +274,16 @@ impl Pair {
         }
         (self.wiped, self.takeover) = (None, None);
         Progress::Continued
+    }
+}
+
+/// When the cluster's detection time ends for a split that this node has just noticed. Both nodes count their turns from
+/// then, even if evidence or its host's own detection time has made one of them notice sooner.
+fn split_time(peer: NodeId, cx: &Context<impl LogStore>) -> Moment {
+    let common = Timers::configured(cx.state.lost_after, cx.state.reached);
+    match cx.peers.suspicion_of(peer) {
+        Some((since, _)) => cx.now.moment.max(since + common.grace()),
+        None => cx.now.moment + common.detection().saturating_sub(cx.timers().detection()),
     }
 }
 

@@ -48,8 +48,10 @@ impl Membership {
             self.lost_but_sending = sending;
             effects.push(Effect::Report(Report::StillTalking(self.lost_but_sending.clone())));
         }
-        let quiet = self.peers.iter().filter(|(_, peer)| peer.is_silent(now, &self.options));
-        let quiet = quiet.map(|(id, _)| *id).collect();
+        let suspect = |(id, peer): (&NodeId, &mut Peer)| {
+            peer.check_suspicion(now, &self.options).then_some(*id)
+        };
+        let quiet = self.peers.iter_mut().filter_map(suspect).collect();
         if quiet != self.silent_peers {
             self.silent_peers = quiet;
             effects.push(Effect::Report(Report::Quiet(self.silent_peers.clone())));

@@ -26,6 +26,8 @@ pub struct SplitTimes {
     pub began: Option<Moment>,
     /// When this node lost its peer, which is later if the split began in one direction.
     pub peer_lost: Moment,
+    /// Whether the peer's host has announced that its daemon is dead.
+    pub is_peer_dead: bool,
 }
 
 /// One node's side of a race.
@@ -125,7 +127,7 @@ impl FenceRace {
             !self.queries.is_empty() && self.queries.values().all(|it| *it == Some(Reply::Off));
         let is_cut_off = self.arp_result == Some(IsolatedHost::Rival)
             && now.since(self.started_at) < ARP_CHECK_VALIDITY;
-        if !is_alive && (is_off || is_cut_off) {
+        if !is_alive && (is_off || is_cut_off || split.is_peer_dead) {
             return true;
         }
         let responded =

@@ -1,0 +1,267 @@
+//! Asks the fence devices of a suspect node whether it has lost power.
+//!
+//! "Off" counts only from a device that last reported the running node as on, which the Raft log records. The DC reads
+//! each member's devices once for that; the periodic device checks keep the record current, and cover remote nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use rota_fencing::{AttemptId, Device, Reply};
+use rota_ids::{Moment, NodeId, NodeName};
+use rota_replica::LogStore;
+
+use super::devices::{DeviceRunner, configured_devices};
+use super::power_status::{PowerStatus, Replies, combine_replies, pause_after};
+use super::two_node::TwoNode;
+use super::wrong_target::device_fingerprint;
+use crate::context::Context;
+use crate::event::ObservedPowerStatus;
+use crate::protocol::extension::Extension;
+use crate::protocol::internal::{PowerReading, SUSPICION};
+use crate::retries::Retry;
+use crate::state::ClusterState;
+
+/// How many nodes are queried at once, so that a network failure does not start a fence agent for every remote node.
+const CONCURRENT_NODES_MAX: usize = 8;
+
+/// How long a node is not queried again because of a new suspicion. It bounds the load from a flapping link.
+const SUSPICION_PAUSE: Duration = Duration::from_secs(5);
+
+/// The queries of this node, and their results.
+pub(super) struct PowerEvidence {
+    queries: BTreeMap<NodeId, Query>,
+    /// When each node may be queried again.
+    paused_until: BTreeMap<NodeId, Moment>,
+    /// The current suspects that their devices have reported as off.
+    powered_off: BTreeSet<NodeId>,
+    /// The device configurations that were read for each member in its current membership, whatever the result.
+    read_with: BTreeMap<NodeId, Vec<u64>>,
+    /// Whether a member may have a device that was not read yet.
+    may_lack_readings: bool,
+    next_attempt: u64,
+}
+
+struct Query {
+    purpose: Purpose,
+    target: NodeName,
+    devices: Vec<Device>,
+    replies: Replies,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// Whether the devices report a running member as on.
+    Reading,
+    Suspicion,
+    /// The suspect was heard again. The query runs on, because a cancelled one can leave a session open on the BMC.
+    Obsolete,
+}
+
+impl PowerEvidence {
+    pub fn new(cx: &Context<impl LogStore>) -> Self {
+        Self {
+            queries: BTreeMap::new(),
+            paused_until: BTreeMap::new(),
+            powered_off: BTreeSet::new(),
+            read_with: BTreeMap::new(),
+            may_lack_readings: true,
+            next_attempt: (1 << 59) | (u64::from(cx.config.life.start.0) << 32),
+        }
+    }
+
+    pub const fn powered_off(&self) -> &BTreeSet<NodeId> {
+        &self.powered_off
+    }
+
+    /// The devices or the members may have changed.
+    pub fn configuration_changed(&mut self, state: &ClusterState) {
+        self.may_lack_readings = true;
+        self.read_with.retain(|node, _| state.is_online(*node));
+    }
+
+    /// Queries the devices of these suspects as often as the rate limit allows.
+    pub fn query_suspects(
+        &mut self,
+        suspects: &BTreeSet<NodeId>,
+        cx: &mut Context<impl LogStore>,
+        runner: &mut DeviceRunner,
+        two_node: &TwoNode,
+    ) {
+        let now = cx.now.moment;
+        self.powered_off.retain(|node| suspects.contains(node));
+        self.paused_until.retain(|_, until| now < *until);
+        for (_, query) in self.queries.iter_mut().filter(|(node, _)| !suspects.contains(node)) {
+            if query.purpose == Purpose::Suspicion {
+                query.purpose = Purpose::Obsolete;
+            }
+        }
+        // Fencing needs the BMC's sessions.
+        let is_lost = |node: &NodeId| cx.state.is_lost(*node) || cx.peers.is_lost(*node);
+        let preempted: Vec<_> = self
+            .queries
+            .extract_if(.., |node, _| is_lost(node) && !suspects.contains(node))
+            .collect();
+        for (_, query) in preempted {
+            let running = query.replies.iter().filter(|(_, (_, reply))| reply.is_none());
+            running.for_each(|(attempt, _)| runner.cancel(cx.config.me, *attempt, cx));
+        }
+        for &node in suspects {
+            let target =
+                cx.state.name_of(node).filter(|it| cx.state.has_power_reading(it)).cloned();
+            if let Some(target) =
+                target.filter(|_| self.may_query(node) && !self.paused_until.contains_key(&node))
+            {
+                self.paused_until.insert(node, now + SUSPICION_PAUSE);
+                let devices = power_devices(&target, two_node, cx);
+                self.start(
+                    node,
+                    Query { purpose: Purpose::Suspicion, target, devices, replies: Replies::new() },
+                    cx,
+                    runner,
+                );
+            }
+        }
+    }
+
+    /// Reads the devices of the members for which the log records no "on". Only an idle DC calls this.
+    pub fn read_members(&mut self, cx: &mut Context<impl LogStore>, runner: &mut DeviceRunner) {
+        let is_useful = cx.state.reached >= SUSPICION && !cx.timers().grace().is_zero();
+        if !self.may_lack_readings || !is_useful || !cx.claim_retry(Retry::ReadPower) {
+            return;
+        }
+        self.may_lack_readings = false;
+        let all = configured_devices(cx);
+        for node in cx.state.view.members.keys().copied().collect::<Vec<_>>() {
+            let Some(target) = cx.state.name_of(node).cloned() else { continue };
+            let devices: Vec<Device> = all
+                .iter()
+                .filter(|it| switches_power_of(it, &target) && !was_on(it, &target, &cx.state))
+                .cloned()
+                .collect();
+            let fingerprints: Vec<u64> =
+                devices.iter().map(|it| device_fingerprint(&target, it)).collect();
+            if devices.is_empty() || self.read_with.get(&node) == Some(&fingerprints) {
+                continue;
+            }
+            if self.may_query(node) && is_heard(node, cx) {
+                self.read_with.insert(node, fingerprints);
+                self.start(
+                    node,
+                    Query { purpose: Purpose::Reading, target, devices, replies: Replies::new() },
+                    cx,
+                    runner,
+                );
+            } else {
+                self.may_lack_readings = true;
+            }
+        }
+    }
+
+    /// Records a fence device's reply, if it belongs to a running query.
+    pub fn device_replied(
+        &mut self,
+        attempt: AttemptId,
+        reply: &Reply,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        let Some((&node, query)) =
+            self.queries.iter_mut().find(|(_, it)| it.replies.contains_key(&attempt))
+        else {
+            return;
+        };
+        let Some((id, slot)) = query.replies.get_mut(&attempt) else { return };
+        let Some(device) = query.devices.iter().find(|it| it.id == *id) else { return };
+        let is_credible = *reply != Reply::Off || was_on(device, &query.target, &cx.state);
+        *slot = Some(if is_credible { reply.clone() } else { Reply::On });
+        match query.purpose {
+            Purpose::Reading if *reply == Reply::On => {
+                cx.propose(Extension::PowerReadings(vec![reading(device, &query.target, true)]))
+            }
+            Purpose::Reading => {}
+            Purpose::Suspicion | Purpose::Obsolete => {
+                let until = self.paused_until.entry(node).or_default();
+                *until = (*until).max(cx.now.moment + pause_after(reply));
+            }
+        }
+        if query.purpose == Purpose::Suspicion
+            && combine_replies(&query.target, &query.replies, cx) == Some(PowerStatus::Off)
+        {
+            self.powered_off.insert(node);
+        }
+        if query.replies.values().all(|(_, reply)| reply.is_some()) {
+            self.queries.remove(&node);
+        }
+    }
+
+    fn may_query(&self, node: NodeId) -> bool {
+        self.queries.len() < CONCURRENT_NODES_MAX
+            && !self.queries.contains_key(&node)
+            && !self.powered_off.contains(&node)
+    }
+
+    fn start(
+        &mut self,
+        node: NodeId,
+        mut query: Query,
+        cx: &mut Context<impl LogStore>,
+        runner: &mut DeviceRunner,
+    ) {
+        for device in &query.devices {
+            let Some(plug) = device.targets.plug(&query.target) else { continue };
+            let attempt = AttemptId(self.next_attempt);
+            self.next_attempt += 1;
+            query.replies.insert(attempt, (device.id.clone(), None));
+            runner.query_power(attempt, device.clone(), (query.target.clone(), plug), cx);
+        }
+        if !query.replies.is_empty() {
+            self.queries.insert(node, query);
+        }
+    }
+}
+
+/// Proposes the results of the periodic device checks that differ from the log's record.
+pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context<impl LogStore>) {
+    if cx.state.reached < SUSPICION || checks.is_empty() {
+        return;
+    }
+    let devices = configured_devices(cx);
+    let devices: BTreeMap<_, _> = devices.iter().map(|it| (&it.id, it)).collect();
+    let changed = checks.iter().filter_map(|check| {
+        let new = reading(devices.get(&check.device)?, &check.target, !check.misleads);
+        (cx.state.reported_on_with(&check.target, &check.device) != new.on_with).then_some(new)
+    });
+    let changed: Vec<PowerReading> = changed.collect();
+    if !changed.is_empty() {
+        cx.propose(Extension::PowerReadings(changed));
+    }
+}
+
+fn reading(device: &Device, target: &NodeName, is_on: bool) -> PowerReading {
+    let on_with = is_on.then(|| device_fingerprint(target, device));
+    PowerReading { target: target.clone(), device: device.id.clone(), on_with }
+}
+
+/// Whether the device, as it is configured now, last reported the running node as on.
+fn was_on(device: &Device, target: &NodeName, state: &ClusterState) -> bool {
+    state.reported_on_with(target, &device.id) == Some(device_fingerprint(target, device))
+}
+
+fn switches_power_of(device: &Device, target: &NodeName) -> bool {
+    device.reports_power_state() && !device.unfences && device.targets.plug(target).is_some()
+}
+
+/// The devices to ask about a suspect; none if no reply could count.
+fn power_devices(
+    target: &NodeName,
+    two_node: &TwoNode,
+    cx: &Context<impl LogStore>,
+) -> Vec<Device> {
+    let mut devices = two_node.trusted_devices(target, cx);
+    devices.retain(|it| switches_power_of(it, target));
+    let is_useful = devices.iter().any(|it| was_on(it, target, &cx.state));
+    if is_useful { devices } else { Vec::new() }
+}
+
+fn is_heard(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+    node == cx.config.me || cx.peers.sends_heartbeats(node)
+}

@@ -1,0 +1,29 @@
+//! What the failure detection records in the Raft log.
+
+use std::time::Duration;
+
+use rota_fencing::DeviceId;
+use rota_ids::{NodeId, NodeName};
+use serde::{Deserialize, Serialize};
+
+/// Silences of one member that ended before it was lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Interruption {
+    /// The member that was silent.
+    pub node: NodeId,
+    /// How often it was silent since the previous entry.
+    pub count: u32,
+    /// The longest of these silences.
+    pub longest: Duration,
+}
+
+/// What a fence device has reported about a running node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerReading {
+    /// The node.
+    pub target: NodeName,
+    /// The device.
+    pub device: DeviceId,
+    /// The fingerprint of the device's configuration if it reported "on"; none if it reported "off".
+    pub on_with: Option<u64>,
+}
