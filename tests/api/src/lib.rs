@@ -3,3 +3,7 @@
 #[rustfmt::skip]
 #[allow(warnings, clippy::all)]
 mod v0_2_0;
+
+#[rustfmt::skip]
+#[allow(warnings, clippy::all)]
+mod v0_3_0;
