@@ -1,10 +1,12 @@
-//! New exported types can gain fields and variants without breaking their users.
+//! New exported types can gain fields and variants without breaking their users. Types that only a hidden `internal`
+//! module exports are no part of the API, and stay exhaustive so that the compiler finds every match.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use syn::{Attribute, Fields, Item, UseTree, Visibility};
+use syn::{Attribute, Fields, Item, UseTree};
 
+use crate::source::modules::{file_items, is_internal, is_pub, module_items};
 use crate::source::{Alias, compat_sources, repo_root, rust_files};
 
 /// A `pub` type that its users could construct or match exhaustively.
@@ -27,10 +29,6 @@ struct Reexport {
 struct Library {
     exhaustive: Vec<ExhaustiveType>,
     reexports: Vec<Reexport>,
-}
-
-fn is_pub(visibility: &Visibility) -> bool {
-    matches!(visibility, Visibility::Public(_))
 }
 
 fn is_non_exhaustive(attributes: &[Attribute]) -> bool {
@@ -62,10 +60,6 @@ fn exhaustive_pattern(item: &Item) -> Option<(String, String)> {
     }
 }
 
-fn items_of(file: &Path) -> Option<Vec<Item>> {
-    Some(syn::parse_file(&fs::read_to_string(file).ok()?).unwrap().items)
-}
-
 impl Library {
     /// Reads a module whose submodules are in `dir`.
     fn read(&mut self, mut items: Vec<Item>, dir: &Path, is_public: bool) {
@@ -84,16 +78,12 @@ impl Library {
             match item {
                 Item::Use(it) if is_public && is_pub(&it.vis) => self.reexport(&module, &it.tree),
                 // `compat` holds only released types, also of releases without generated code.
-                Item::Mod(it) if it.ident != "compat" => {
+                Item::Mod(it) if it.ident != "compat" && !is_internal(&it) => {
                     let name = it.ident.to_string();
                     let is_public =
                         is_pub(&it.vis) && (is_public || self.is_reexported(dir, &name));
                     let dir = dir.join(name);
-                    let items = it.content.map(|(_, items)| items);
-                    let items = items
-                        .or_else(|| items_of(&dir.with_extension("rs")))
-                        .or_else(|| items_of(&dir.join("mod.rs")));
-                    self.read(items.unwrap_or_default(), &dir, is_public);
+                    self.read(module_items(it, &dir), &dir, is_public);
                 }
                 _ => {}
             }
@@ -151,14 +141,14 @@ fn new_exported_types_are_extensible() {
     let mut found = Vec::new();
     for root in rust_files(&repo_root()).iter().filter(|file| file.ends_with("src/lib.rs")) {
         let mut library = Library::default();
-        library.read(items_of(root).unwrap(), root.parent().unwrap(), true);
+        library.read(file_items(root).unwrap(), root.parent().unwrap(), true);
         let names = library.violations(&released, &aliases).into_iter();
         found.extend(names.map(|name| format!("{}: {name}", root.display())));
     }
     assert!(
         found.is_empty(),
-        "make these pub(crate), or add a private field or #[non_exhaustive], which variants with \
-         named fields need too: {found:#?}"
+        "make these pub(crate) or internal, or add a private field or #[non_exhaustive], which \
+         variants with named fields need too: {found:#?}"
     );
 }
 
@@ -175,6 +165,11 @@ fn the_rule_reports_only_types_that_are_new_exported_and_exhaustive() {
             pub struct Reexported { pub a: u8 }
             pub struct Renamed { pub a: u8 }
             pub mod inner { pub struct Nested(pub u8); }
+        }
+        #[doc(hidden)] pub mod internal {
+            pub enum Input { A }
+            pub mod deep { pub struct Output(pub u8); }
+            pub use crate::private::Internal;
         }
         pub use private::{Reexported, Renamed as Old, inner};";
     let mut library = Library::default();

@@ -9,6 +9,7 @@ mod frozen_rules;
 mod layers;
 mod markdown_links;
 mod old_names;
+mod public_paths;
 mod source;
 mod source_rules;
 mod test_layout;

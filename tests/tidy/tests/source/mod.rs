@@ -1,5 +1,6 @@
 //! Source files, without their own tests.
 
+pub mod modules;
 mod serde_formats;
 
 use std::fs;
