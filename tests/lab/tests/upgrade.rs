@@ -234,6 +234,16 @@ fn rolling_upgrade(commit: &str, level: u32, method: UpgradeMethod, dc_first: bo
 }
 
 #[test]
+fn rolling_upgrade_from_44cc0599_succeeds_with_the_dc_first() {
+    rolling_upgrade("44cc0599", 33, UpgradeMethod::Reload, true);
+}
+
+#[test]
+fn rolling_upgrade_from_44cc0599_succeeds_with_the_dc_last() {
+    rolling_upgrade("44cc0599", 33, UpgradeMethod::Reload, false);
+}
+
+#[test]
 fn rolling_upgrade_from_f44fe766_succeeds_with_the_dc_first() {
     rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, true);
 }
@@ -384,8 +394,8 @@ fn four_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
 }
 
 /// Runs a service on a remote node of another release than the members, through the loss of its gateway and its power.
-fn assert_mixed_remote_works(is_remote_old: bool) {
-    let Some(old) = release_dir("f44fe766").map(|it| it.join("bin")) else { return };
+fn assert_mixed_remote_works(commit: &str, version: &str, is_remote_old: bool) {
+    let Some(old) = release_dir(commit).map(|it| it.join("bin")) else { return };
     let (lab, old_daemon) = (Lab::start(4).unwrap(), old.join("rotad"));
     let daemon = (!is_remote_old).then_some(&*old_daemon);
     let members = Cluster::bootstrap_with(
@@ -405,7 +415,7 @@ fn assert_mixed_remote_works(is_remote_old: bool) {
     members.configure().unwrap();
     run("property set remote-timeout=10s");
     programs.add_remote(remote, "10.10.0.14").unwrap();
-    assert_eq!(status()["version"].as_str().unwrap().starts_with("0.2.0"), is_remote_old);
+    assert_eq!(status()["version"].as_str().unwrap().starts_with(version), is_remote_old);
     run("constraint location front prefers node4=200");
     let service = || remote.sh("pgrep -f '[r]ota-lab-tool names 7778'").ok();
     let assert_serves = |step: &str| {
@@ -445,10 +455,20 @@ fn assert_mixed_remote_works(is_remote_old: bool) {
 
 #[test]
 fn a_remote_node_of_f44fe766_works_with_new_members() {
-    assert_mixed_remote_works(true);
+    assert_mixed_remote_works("f44fe766", "0.2.0", true);
 }
 
 #[test]
 fn a_new_remote_node_works_with_members_of_f44fe766() {
-    assert_mixed_remote_works(false);
+    assert_mixed_remote_works("f44fe766", "0.2.0", false);
+}
+
+#[test]
+fn a_remote_node_of_44cc0599_works_with_new_members() {
+    assert_mixed_remote_works("44cc0599", "0.3.0", true);
+}
+
+#[test]
+fn a_new_remote_node_works_with_members_of_44cc0599() {
+    assert_mixed_remote_works("44cc0599", "0.3.0", false);
 }

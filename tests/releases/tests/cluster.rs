@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::process::{Child, Command};
@@ -22,6 +22,8 @@ pub const MANIFEST_DIR: &str = env!("CARGO_MANIFEST_DIR");
 pub const THREE_NODES: [&str; 3] = ["n1", "n2", "n3"];
 /// The name of the remote node, in the clusters that have one.
 pub const REMOTE_NODE: &str = "r1";
+/// The directory of the arbiter, in the clusters that have one.
+pub const ARBITER: &str = "arbiter";
 
 pub struct Cluster {
     /// The programs that commands and newly started daemons use.
@@ -29,6 +31,7 @@ pub struct Cluster {
     /// Gives node `nN` the address `PREFIX.N`; without it, each gets a free port.
     pub address_prefix: Option<String>,
     daemons: BTreeMap<String, Child>,
+    arbiter: Option<Child>,
     root: tempfile::TempDir,
 }
 
@@ -59,10 +62,12 @@ impl Cluster {
         let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned();
         let bin_dir = std::env::var_os("ROTA_BIN_DIR").map_or_else(built, PathBuf::from);
         let root = tempfile::tempdir().unwrap();
-        let cluster = Self { bin_dir, address_prefix: None, daemons: BTreeMap::new(), root };
+        let cluster =
+            Self { bin_dir, address_prefix: None, daemons: BTreeMap::new(), arbiter: None, root };
         cluster.sh(&format!(
             "mkdir -p services ocf/resource.d/t && cp '{MANIFEST_DIR}/agent' ocf/resource.d/t/service"
         ));
+        cluster.sh(&format!("cp '{MANIFEST_DIR}/strict-agent' ocf/resource.d/t/strict"));
         cluster
     }
 
@@ -167,6 +172,14 @@ impl Cluster {
         }
     }
 
+    /// Starts an arbiter, which ends with the cluster.
+    pub fn start_arbiter(&mut self, address: &str) {
+        let mut rota = Command::new(self.bin_dir.join("rota"));
+        rota.args(["arbiter", "serve", address, "--directory"]).arg(self.path(ARBITER));
+        self.arbiter = Some(rota.spawn().unwrap());
+        wait_until("the arbiter listens", || TcpStream::connect(address).is_ok());
+    }
+
     pub fn signal(&self, node: &str, signal: nix::sys::signal::Signal) {
         let pid = nix::unistd::Pid::from_raw(self.daemons[node].id().try_into().unwrap());
         nix::sys::signal::kill(pid, signal).unwrap();
@@ -267,7 +280,7 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for daemon in self.daemons.values_mut() {
+        for daemon in self.daemons.values_mut().chain(&mut self.arbiter) {
             let _ = daemon.kill().and_then(|()| daemon.wait());
         }
         for node in

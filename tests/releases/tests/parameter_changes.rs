@@ -6,13 +6,7 @@ use crate::cluster::{Cluster, wait_until};
 
 /// Resource `x` holds address `a` on n1.
 fn cluster_with_service() -> Cluster {
-    let cluster = Cluster::empty();
-    cluster.sh(concat!(
-        "cp '",
-        env!("CARGO_MANIFEST_DIR"),
-        "/strict-agent' ocf/resource.d/t/strict"
-    ));
-    let cluster = cluster.with_nodes(&["n1", "n2"]);
+    let cluster = Cluster::empty().with_nodes(&["n1", "n2"]);
     cluster.run_and_settle("resource create x ocf:t:strict address=a op stop timeout=5min");
     cluster.run_and_settle("constraint location x prefers n1");
     cluster

@@ -6,20 +6,26 @@ use std::path::PathBuf;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue};
 use rota_cib::change::{OperationFilter, TicketAction};
 
-use crate::cluster::{Cluster, MANIFEST_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until};
-use crate::fixtures::hosts;
+use crate::cluster::{
+    ARBITER, Cluster, MANIFEST_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until,
+};
+use crate::fixtures::{PAIR, hosts};
 
 #[test]
 #[ignore = "not a test: writes the fixture named by ROTA_RECORD"]
 fn record() {
     let name = std::env::var("ROTA_RECORD").expect("ROTA_RECORD");
     let releases = PathBuf::from(std::env::var_os("ROTA_RELEASES").expect("ROTA_RELEASES"));
-    let mut programs = name.split("-then-").map(|commit| releases.join(commit).join("bin"));
+    let commits = name.trim_end_matches("-pair");
+    let mut programs = commits.split("-then-").map(|commit| releases.join(commit).join("bin"));
     let mut cluster = Cluster::empty();
     cluster.bin_dir = programs.next().unwrap();
     // Addresses are part of the state, so each fixture needs its own.
     let unique = name.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
     cluster.address_prefix = Some(format!("127.76.{unique}"));
+    if commits != name {
+        return record_pair(cluster, &name);
+    }
     let mut cluster = cluster.with_nodes(&THREE_NODES);
     run_resource_operations(&cluster);
     propose_edge_case_changes(&cluster);
@@ -32,8 +38,52 @@ fn record() {
     if cluster.bin_dir.join("rota-remoted").exists() {
         run_remote_operations(&mut cluster);
     }
+    if cluster.try_rota("n1", "api token list").is_ok() {
+        run_level_33_operations(&cluster);
+    }
     replace_n3(&mut cluster);
-    save_fixture(&mut cluster, &name);
+    save_outputs(&cluster, &name);
+    save_nodes(&mut cluster, &name, "n4", &[]);
+}
+
+/// A pair with an arbiter. n1 has continued alone once, so the arbiter holds a claim.
+fn record_pair(cluster: Cluster, name: &str) {
+    let address = format!("{}.200:7611", cluster.address_prefix.as_ref().unwrap());
+    let mut cluster = cluster.with_nodes(&PAIR);
+    cluster.start_arbiter(&address);
+    let command = cluster.run_rota("n1", &format!("arbiter token {address} --directory {ARBITER}"));
+    cluster.run_and_settle(command.strip_prefix("rota ").unwrap());
+    cluster.run_and_settle("resource create web ocf:t:service");
+    cluster.run_and_settle("constraint location web prefers n1");
+    cluster.kill(&["n2"]);
+    wait_until("n1 continues alone", || {
+        cluster.try_rota("n1", "node attribute n1 alone=1").is_ok()
+    });
+    cluster.start(&["n2"]);
+    cluster.run_and_settle("node attribute n2 returned=1");
+    fs::write(cluster.path(ARBITER).with_extension("address"), address).unwrap();
+    save_nodes(&mut cluster, name, "n2", &[ARBITER, "arbiter.address"]);
+}
+
+/// API tokens, a resource that depends on a ticket, and definitions that the agent rejects.
+fn run_level_33_operations(cluster: &Cluster) {
+    cluster.run_rota("n1", "api token create revoked");
+    cluster.run_rota("n1", "api token revoke revoked");
+    cluster.run_rota("n1", "api token create kept --read-only --valid 366d");
+    cluster.sh("echo validate-all >services/checked-actions");
+    for line in [
+        "resource create ticketed ocf:t:service --disabled",
+        "constraint ticket add site-a ticketed loss-policy=stop",
+        "resource enable ticketed",
+        "resource create changed ocf:t:strict address=a --disabled",
+        "constraint location changed prefers n1",
+        "resource enable changed",
+        "resource update changed reject=6 --force",
+        "resource create unstartable ocf:t:strict address=b reject=6 --force",
+    ] {
+        cluster.run_and_settle(line);
+    }
+    assert!(cluster.has_warning("n1", "changed keeps running with its old parameters"));
 }
 
 fn run_resource_operations(cluster: &Cluster) {
@@ -151,9 +201,15 @@ fn replace_n3(cluster: &mut Cluster) {
     cluster.run_rota("n1", "wait");
 }
 
-fn save_fixture(cluster: &mut Cluster, name: &str) {
+fn fixture_dir(name: &str) -> String {
     let fixture = format!("{MANIFEST_DIR}/fixtures/{name}");
     fs::create_dir_all(&fixture).unwrap();
+    fixture
+}
+
+/// Saves a backup and the history, if the release has them.
+fn save_outputs(cluster: &Cluster, name: &str) {
+    let fixture = fixture_dir(name);
     let write = |file: &str, text: String| fs::write(format!("{fixture}/{file}"), text).unwrap();
     if !name.starts_with("bbe5289") {
         cluster.sh("echo throwaway >passphrase");
@@ -163,12 +219,17 @@ fn save_fixture(cluster: &mut Cluster, name: &str) {
         std::thread::sleep(std::time::Duration::from_secs(12));
         write("history.json", cluster.run_rota("n2", "history --limit 10000 --output-format json"));
     }
-    write("cib.xml", cluster.run_rota("n4", "cluster cib"));
+}
+
+/// Saves the CIB as `via` shows it, then kills the daemons and packs their files together with `others`.
+fn save_nodes(cluster: &mut Cluster, name: &str, via: &str, others: &[&str]) {
+    let fixture = fixture_dir(name);
+    fs::write(format!("{fixture}/cib.xml"), cluster.run_rota(via, "cluster cib")).unwrap();
     let hosts = hosts(cluster);
     cluster.kill(&hosts);
     let root = cluster.path("").display().to_string();
     hosts.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace(&root, "@ROOT@/")));
     cluster.sh(&format!(
-        "rm -rf [nr]?/run n?/last-* [nr]?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' {}", hosts.join(" ")
+        "rm -rf [nr]?/run n?/last-* [nr]?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' {}", [&hosts, others].concat().join(" ")
     ));
 }
