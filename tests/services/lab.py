@@ -28,7 +28,10 @@ class Lab:
         said = self._holder.stdout.readline().split()
         if len(said) != 3:
             raise RuntimeError("the lab does not come up")
-        self.files, self._socket, client = said
+        self.files, power, client = said
+        # The whole path may be too long for a socket address.
+        self._directory = os.open(os.path.dirname(power), os.O_PATH)
+        self._socket = f"/proc/self/fd/{self._directory}/{os.path.basename(power)}"
         #: All hosts, those last whose power was cut last.
         self.by_age = list(NODES)
         self._be_the_client(client)

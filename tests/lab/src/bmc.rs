@@ -3,7 +3,9 @@
 //! OpenIPMI's `ipmi_sim` is used if installed, otherwise (or with ROTA_LAB_BMC=rota) `rota-bmc`. Both pass power
 //! requests through `rota-lab-tool` and a Unix socket to a thread of the lab.
 
+use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
+use std::os::fd::AsRawFd;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -18,6 +20,8 @@ use crate::host::Host;
 use crate::namespaces::NetNs;
 use crate::process::{ChildGuard, bin_dir, command_with_pdeathsig, is_installed, lab_tool_path};
 use crate::{BMC_PASSWORD, BMC_USER};
+
+const POWER_SOCKET: &str = "power";
 
 /// A BMC simulator.
 #[derive(Clone, Debug)]
@@ -55,7 +59,7 @@ impl BmcSimulator {
                 configure_rota_bmc(&mut command, program, host, &dir, socket)?
             }
         }
-        let log = std::fs::File::create(dir.join("log"))?;
+        let log = File::create(dir.join("log"))?;
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         Ok(ChildGuard(command.spawn()?))
     }
@@ -107,13 +111,16 @@ fn configure_rota_bmc(
 #[derive(Debug)]
 pub(crate) struct PowerServer {
     socket: PathBuf,
+    /// Gives the socket an address that is short enough, however long its path is.
+    directory: File,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl PowerServer {
-    pub(crate) fn open(socket: PathBuf, hosts: Vec<Arc<Host>>) -> Result<Self> {
-        let listener = UnixListener::bind(&socket)?;
+    pub(crate) fn open(lab: &Path, hosts: Vec<Arc<Host>>) -> Result<Self> {
+        let (socket, directory) = (lab.join(POWER_SOCKET), File::open(lab)?);
+        let listener = UnixListener::bind(short_address(&directory))?;
         let stop = Arc::new(AtomicBool::new(false));
         let stop_flag = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
@@ -129,7 +136,7 @@ impl PowerServer {
                 let _ = host.power_off();
             }
         });
-        Ok(Self { socket, stop, thread: Some(thread) })
+        Ok(Self { socket, directory, stop, thread: Some(thread) })
     }
 
     pub(crate) fn socket(&self) -> &Path {
@@ -141,11 +148,15 @@ impl Drop for PowerServer {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         // Wakes the thread; when that fails it has ended already.
-        let _ = UnixStream::connect(&self.socket);
+        let _ = UnixStream::connect(short_address(&self.directory));
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
     }
+}
+
+fn short_address(directory: &File) -> String {
+    format!("/proc/self/fd/{}/{POWER_SOCKET}", directory.as_raw_fd())
 }
 
 fn handle_request(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {

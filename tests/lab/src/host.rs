@@ -16,6 +16,7 @@ use crate::namespaces::{NetNs, command_in_netns};
 use crate::process::{
     ChildGuard, command_with_pdeathsig, lab_tool_path, run, run_with_input, wait_until,
 };
+use crate::shared::shared_directories;
 
 /// A host's init process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,7 +130,8 @@ impl Host {
         };
         let mut parent = parent
             .args(["--net", "--pid", "--mount", "--uts", "--ipc", "--fork", "--kill-child", "--"])
-            .args(["bash", "-c", INIT_SCRIPT])
+            .args(["bash", "-c", INIT_SCRIPT, "init"])
+            .args(shared_directories()?)
             .env_clear()
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .env("HOST", &self.name)

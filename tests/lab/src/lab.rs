@@ -83,7 +83,7 @@ impl Lab {
             hosts.push(Arc::new(Host::new(number, &dir.0, &switch, pid_1)?));
         }
         std::fs::write(dir.0.join("hosts"), names)?;
-        let power_server = PowerServer::open(dir.0.join("power"), hosts.clone())?;
+        let power_server = PowerServer::open(&dir.0, hosts.clone())?;
         let bmcs = hosts.iter().map(|_| Mutex::new(None)).collect();
         let faults = Mutex::new(Faults::default());
         let lab = Self { power_server, bmcs, hosts, client, bmc_net, faults, switch, dir };

@@ -26,6 +26,7 @@ mod lab;
 mod namespaces;
 mod probe;
 mod process;
+mod shared;
 
 pub use crate::compat::root_aliases::*;
 pub use cluster::{BootstrapOptions, Cluster};

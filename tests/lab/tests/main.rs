@@ -17,6 +17,7 @@ mod invalid_datagrams;
 mod journal;
 mod key_and_link_changes;
 mod link_modes;
+mod locations;
 mod many_remote_nodes;
 mod namespaces;
 mod nine_nodes;

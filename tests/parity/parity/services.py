@@ -10,6 +10,7 @@ events                   lines of TIME NODE SERVICE EVENT [DETAILS]
 
 import ctypes
 import fcntl
+import os
 import shutil
 import subprocess
 import time
@@ -46,11 +47,20 @@ class Event(NamedTuple):
 
 
 def mount() -> None:
-    """Gives the calling thread, and the labs that it starts, an empty and private SHARED."""
+    """Gives the calling thread, and the labs that it starts, a new and private SHARED."""
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
         raise OSError(ctypes.get_errno(), "failed to create a mount namespace")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    if (SHARED / "recorder.service").exists():
+        # That of the thread's previous cluster.
+        subprocess.run(["umount", "--lazy", SHARED], check=True)
+    # The source tree or the programs may be below it.
+    hidden = {path: os.open(path, os.O_PATH) for path in SHARED.iterdir() if path.is_dir()}
     subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "parity", SHARED], check=True)
+    for path, descriptor in hidden.items():
+        bind = ["mount", "--mkdir", "--no-canonicalize", "--rbind", f"/proc/self/fd/{descriptor}", str(path)]
+        subprocess.run(bind, check=True, pass_fds=[descriptor])
+        os.close(descriptor)
     for name in "state", "power", "control", "monitors", "bin":
         (SHARED / name).mkdir()
     for name in "agent", "machine", "recorder.service":

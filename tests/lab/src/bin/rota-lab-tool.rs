@@ -62,7 +62,10 @@ fn serve_hostname(port: u16) -> Result<()> {
 }
 
 fn send_power_request(socket: &str, request: &str) -> Result<()> {
-    let mut stream = UnixStream::connect(socket).context("the lab is gone")?;
+    // The whole path may be too long for a socket address.
+    let (directory, name) = socket.rsplit_once('/').unwrap_or((".", socket));
+    let connected = std::env::set_current_dir(directory).and_then(|()| UnixStream::connect(name));
+    let mut stream = connected.context("the lab is gone")?;
     writeln!(stream, "{request}")?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;
