@@ -1,4 +1,4 @@
-"""The modules of tests/soak/run. They use the benchmark's cluster set-up, and the lab client of tests/services."""
+"""The modules of tests/soak/run. They use the benchmark's cluster set-up, and `lab` and `switch` of tests/services."""
 
 import sys
 from pathlib import Path

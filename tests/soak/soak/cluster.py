@@ -78,6 +78,11 @@ class SoakCluster(Rota):
         files = {host: self.log_directory(host) / "boots" for host in HOSTS}
         return Counter({host: file.read_text().count("\n") for host, file in files.items() if file.exists()})
 
+    def stops(self) -> list[str]:
+        """The agent's record of each stop and demotion of a running service."""
+        file = self.locks / "stops"
+        return file.read_text().splitlines() if file.exists() else []
+
     def daemon_pid(self, host: str) -> int:
         """The daemon as seen from outside: the supervisor's child, and not one of the helpers that run agents."""
         parents, arguments = {}, {}

@@ -1,16 +1,24 @@
 """Faults of the network. Each function returns when its fault is over."""
 
 import time
+from itertools import product
 
-from . import switch
+import switch
+from switch import RINGS, Direction, at, between, both_ways, port_names, ports
+
 from .cluster import HOSTS, MEMBERS
 from .round import Round
-from .switch import RINGS, at, between, ports
 
 
 def _drop(round_: Round, matches: list[str]) -> None:
     with switch.dropping(round_.lab, matches):
         round_.hold()
+
+
+def _blip(round_: Round, directions: list[Direction]) -> None:
+    seconds = round_.blip_seconds()
+    with switch.blocking(round_.lab, dict.fromkeys(directions, seconds)):
+        time.sleep(seconds)
 
 
 def isolation(round_: Round) -> None:
@@ -21,8 +29,23 @@ def isolation(round_: Round) -> None:
 
 
 def brief_isolation(round_: Round) -> None:
-    with switch.dropping(round_.lab, at(ports([round_.pick(harmless=True)], RINGS))):
-        time.sleep(round_.detection_s / 4)
+    _blip(round_, both_ways(port_names([round_.pick(harmless=True)], RINGS), port_names(HOSTS, RINGS)))
+
+
+def brief_one_way_loss(round_: Round) -> None:
+    ends = [port_names([round_.pick(harmless=True)], RINGS), port_names(HOSTS, RINGS)]
+    senders, receivers = round_.rng.sample(ends, 2)
+    _blip(round_, list(product(senders, receivers)))
+
+
+def brief_disconnected_pair(round_: Round) -> None:
+    one, other = (port_names([round_.pick(MEMBERS, harmless=True)], RINGS) for _ in range(2))
+    _blip(round_, both_ways(one, other))
+
+
+def brief_switch_outage(round_: Round) -> None:
+    """All hosts lose each other, but not the BMCs."""
+    _blip(round_, both_ways(port_names(HOSTS, RINGS), port_names(HOSTS, RINGS)))
 
 
 def partition(round_: Round) -> None:

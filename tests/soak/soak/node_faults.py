@@ -5,11 +5,11 @@ import os
 import signal
 import time
 
+import switch
 from comparison.clusters import TIMEOUT_S
 from comparison.processes import daemon_processes
 from lab import wait_until
 
-from . import switch
 from .cluster import HOSTS, MEMBERS, service_of
 from .round import Round
 
@@ -54,7 +54,7 @@ def hung_daemon(round_: Round) -> None:
 def brief_pause(round_: Round) -> None:
     pid = round_.cluster.daemon_pid(round_.pick(harmless=True))
     os.kill(pid, signal.SIGSTOP)
-    time.sleep(round_.detection_s / 4)
+    time.sleep(round_.blip_seconds())
     os.kill(pid, signal.SIGCONT)
 
 

@@ -9,17 +9,22 @@ from lab import wait_until
 
 from .cluster import HOSTS, MEMBERS, SoakCluster
 
-DEFAULT_DETECTION_MS = 400
+#: The documented default. The cluster is not asked, so that a shorter one fails the run.
+DETECTION_S = 8
+#: The interruptions that must harm nothing.
+BLIP_SECONDS = (0.6, 1, 2, 3, 4, 5, 6)
 
 
 class Round:
     def __init__(self, cluster: SoakCluster, rng: random.Random, spared: list[str]) -> None:
         self.cluster, self.lab, self.rng = cluster, cluster.lab, rng
-        self.detection_s = (cluster.detection_ms or DEFAULT_DETECTION_MS) / 1000
         #: The hosts whose daemons must not be restarted.
         self.spared = spared
         #: The hosts that the faults have chosen so far.
         self.targets: list[str] = []
+        #: The length of the round's blip, if it has one.
+        self.blip_s = 0.0
+        self._stops = cluster.stops()
         self._dc = cluster.dc()
         self._boots = cluster.boots()
         self._daemons = {host: cluster.daemon_pid(host) for host in HOSTS}
@@ -41,7 +46,12 @@ class Round:
 
     def hold(self) -> None:
         """Lets a fault last until just after its detection, or until the cluster has had time to react."""
-        time.sleep(self.rng.choice([1.2 * self.detection_s, 2 * self.detection_s, self.detection_s + 10]))
+        time.sleep(self.rng.choice([DETECTION_S + 0.5, DETECTION_S + 2, DETECTION_S + 10]))
+
+    def blip_seconds(self) -> float:
+        """Chooses the length of an interruption that justifies neither fencing nor a stop."""
+        self.blip_s = self.rng.choice(BLIP_SECONDS)
+        return self.blip_s
 
     def allow_reboot(self, *hosts: str, count: int | None = None) -> None:
         """Each of the hosts may reboot once, but no more than `count` of them."""
@@ -62,6 +72,10 @@ class Round:
         if reboots - Counter(self._may_reboot) or reboots.total() > self._reboots_max:
             allowed = f"{self._reboots_max} of {sorted(self._may_reboot)}"
             raise AssertionError(f"needless fencing: the reboots were {dict(reboots)}; the faults justify {allowed}")
+
+    def check_stops(self) -> None:
+        if self.blip_s and (stops := self.cluster.stops()[len(self._stops) :]):
+            raise AssertionError(f"needless stops after a blip of {self.blip_s} s: {stops}")
 
     def check_daemons(self) -> None:
         for host in set(HOSTS) - self._may_restart - self.reboots().keys():
