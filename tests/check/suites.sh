@@ -48,7 +48,7 @@ openstack         full           Debian's OpenStack in each topology, under faul
 whole-cloud       -              servers, routers, Horizon, Ceph volumes and Swift through single failures; RabbitMQ 4
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 verbs             full           every editing verb, kind of element and malformed argument, compared with pcs
-parity            full           lab: operator actions and agent faults do no more harm than on Pacemaker
+parity            full           lab: operator actions, agent faults and disturbances do no more harm than on Pacemaker
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
@@ -121,7 +121,7 @@ parity() {
     /usr/bin/python3 tests/parity/test_parity.py
     require_root
     require_packages systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service openipmi:ipmi_sim \
-        iproute2:ip ipmitool:ipmitool util-linux:unshare resource-agents:/usr/lib/ocf/resource.d/heartbeat/IPaddr2
+        iproute2:ip nftables:nft ipmitool:ipmitool util-linux:unshare resource-agents:/usr/lib/ocf/resource.d/heartbeat/IPaddr2
     build
     ROTA_LAB_DIR=$ROTA_BIN_DIR tests/parity/run "$@"
 }

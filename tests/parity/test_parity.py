@@ -2,16 +2,17 @@
 
 import tempfile
 import unittest
+from collections.abc import Iterable
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from itertools import chain, combinations, product
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
-from parity import SOURCE_DIR, SUITE_DIR, catalog, generate, judge
+from parity import SOURCE_DIR, SUITE_DIR, catalog, disturbances, generate, judge
 from parity.judge import Harm
 from parity.outcome import Checkpoint, Outcome, Records
-from parity.scenario import Fault, Observe, Run, Scenario
+from parity.scenario import Disturbance, Effect, Fault, Observe, Role, Run, Scenario
 from parity.services import Event, Instance
 
 SCENARIOS = catalog.all_scenarios()
@@ -47,6 +48,27 @@ class Catalog(unittest.TestCase):
     def test_each_kind_of_node_is_paired_with_every_value(self) -> None:
         for cases in generate.cases_by_kind().values():
             self.assertEqual(set(chain(*cases)), set(chain(*generate.DIMENSIONS.values())))
+
+    def test_disturbances_cover_every_pair(self) -> None:
+        sites: dict[str, Iterable[object]] = {"members": (2, 3, 5), "links": (1, 2)}
+        targets = (Role.HOLDER, Role.DC, Role.IDLE, Role.REMOTE)
+        blips = (Effect.DROP, Effect.PAUSE, Effect.OUTBOUND_LOSS, Effect.INBOUND_LOSS, Effect.PARTIAL)
+        degradations = (Effect.UNEVEN_SPLIT, Effect.RANDOM_LOSS, Effect.DELAY, Effect.FLAPPING, Effect.MTU_BLACK_HOLE)
+        self.assert_covered(sites | {"effect": blips, "target": targets, "seconds": (0.6, 3, 6)})
+        self.assert_covered(sites | {"effect": degradations, "target": targets})
+        self.assert_covered(sites | {"effect": (Effect.SPLIT, Effect.ROLLING)})
+        self.assert_covered({"links": (1, 2), "effect": (Effect.HANG, Effect.ISOLATION)})
+
+    def assert_covered(self, dimensions: dict[str, Iterable[object]]) -> None:
+        cases = [
+            {"members": scenario.members, "links": scenario.links, **vars(step)}
+            for scenario in disturbances.scenarios()
+            for step in scenario.steps
+            if isinstance(step, Disturbance) and step.effect in dimensions["effect"]
+        ]
+        for one, other in combinations(dimensions, 2):
+            covered = {(case[one], case[other]) for case in cases}
+            self.assertEqual(set(product(dimensions[one], dimensions[other])) - covered, set())
 
     def test_names_are_unique(self) -> None:
         self.assertEqual(len({scenario.name for scenario in SCENARIOS}), len(SCENARIOS))
@@ -110,6 +132,19 @@ class Judge(unittest.TestCase):
     def test_a_scenario_can_forbid_fencing_that_pacemaker_does_too(self) -> None:
         fenced = outcome(replace(HEALTHY, fenced="node2"))
         self.assertEqual(harms(fenced, fenced, replace(EXAMPLE, forbids_fencing=True)), [Harm.FENCED])
+
+    def test_a_disturbance_justifies_no_fencing_and_no_stop_even_if_pacemaker_does_the_same(self) -> None:
+        calm = replace(HEALTHY, disturbance="drop")
+        fenced, stopped = outcome(replace(calm, fenced="node2")), outcome(replace(calm, stops="app@node3"))
+        for harm, worse in (Harm.FENCED, fenced), (Harm.STOPPED, stopped):
+            self.assertEqual(harms(worse, worse), [harm])
+            self.assertEqual(harms(worse, outcome(calm)), [harm])
+            self.assertEqual(harms(outcome(calm), worse), [])
+
+    def test_recovery_times_are_reported_and_not_judged(self) -> None:
+        slow, fast = (outcome(replace(HEALTHY, disturbance="hang", recovery_s=it)) for it in (9.5, 1.5))
+        self.assertEqual(harms(slow, fast), [])
+        self.assertEqual(list(judge.recovery_times(slow, fast)), ["hang: recovered in 9.5 s (Pacemaker: 1.5 s)"])
 
     def test_roles_matter_but_placement_does_not(self) -> None:
         self.assertEqual(harms(outcome(), outcome(Checkpoint("app@node1"))), [])

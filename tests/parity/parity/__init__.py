@@ -1,4 +1,4 @@
-"""The modules of tests/parity/run. They import `lab` and `stacks` from tests/services."""
+"""The modules of tests/parity/run. They import `lab`, `stacks` and `switch` from tests/services."""
 
 import sys
 from pathlib import Path

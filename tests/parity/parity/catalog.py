@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from . import generate, node_kinds
+from . import disturbances, generate, node_kinds
 from .judge import Difference, Harm
 from .scenario import (
     ADMIN,
@@ -256,4 +256,4 @@ DELIBERATE = (
 
 def all_scenarios() -> list[Scenario]:
     generated = [generate.build(case, kind) for kind, cases in generate.cases_by_kind().items() for case in cases]
-    return [*NAMED, *node_kinds.scenarios(), *generated]
+    return [*NAMED, *node_kinds.scenarios(), *disturbances.scenarios(), *generated]

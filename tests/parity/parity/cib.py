@@ -31,6 +31,7 @@ def make_baseline(initial: str, devices: list[Primitive], carrier: Primitive | N
     services = f"!^(fence-|{HOME}$|{carrier.id}$)" if carrier else "!^fence-"
     if carrier:
         SubElement(section(root, "nodes"), "node", id=HOME, uname=HOME, type="remote")
+    if carrier and root.find(f"nodes/node[@uname='{GATEWAY}']") is not None:
         locations.append(f"id=carrier node={GATEWAY} rsc={carrier.id} score=100")
         locations.append(f"id=reserved node={GATEWAY} rsc-pattern={services} score=-INFINITY resource-discovery=never")
     for node in section(root, "nodes"):

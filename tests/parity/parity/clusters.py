@@ -1,17 +1,18 @@
-"""A reusable three-member cluster of either stack, on lab hosts with systemd and IPMI fencing."""
+"""A reusable cluster of either stack, on lab hosts with systemd and IPMI fencing."""
 
 import shlex
 import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from dataclasses import replace
 from xml.etree.ElementTree import Element, fromstring
 
 import lab
 import stacks
 
 from . import cib, services
-from .scenario import ADMIN, GATEWAY, HOME, MACHINE, NODES, Kind, Primitive, Procedure
+from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Primitive, Procedure
 from .services import CONTROL, EVENTS, SHARED, STATE
 
 AGENT_PATH = "/usr/lib/ocf/resource.d/parity/recorder"
@@ -59,10 +60,10 @@ class Cluster(ABC):
     fence_agent: str
     properties = ""
 
-    def __init__(self, kind: Kind) -> None:
-        self.kind = kind
-        self.hosts = NODES if kind == Kind.MEMBER else (*NODES, GATEWAY)
-        self.voters = [node for node in self.hosts if kind == Kind.MEMBER or node != HOME]
+    def __init__(self, layout: Layout) -> None:
+        self.layout, self.kind = layout, layout.kind
+        self.hosts = [f"node{index + 1}" for index in range(layout.members + (self.kind != Kind.MEMBER))]
+        self.voters = [node for node in self.hosts if self.kind == Kind.MEMBER or node != HOME]
         services.mount()
         self.share_programs()
         self.lab = lab.Lab(lab.built()[1], "systemd", hosts=len(self.hosts))
@@ -83,6 +84,10 @@ class Cluster(ABC):
     @abstractmethod
     def join_remote(self) -> None:
         """Loads the baseline, and starts the daemon for remote nodes on HOME."""
+
+    @abstractmethod
+    def connection_operations(self) -> tuple[str, ...]:
+        """The operations of a remote node's connection, which decide how soon the node counts as lost."""
 
     @abstractmethod
     def carry_out(self, procedure: Procedure) -> None:
@@ -120,7 +125,8 @@ class Cluster(ABC):
 
     def is_operable(self) -> bool:
         """Whether ADMIN is part of a majority."""
-        return self.members() & set(self.voters) > {ADMIN}
+        present = self.members() & set(self.voters)
+        return ADMIN in present and 2 * len(present) > len(self.voters)
 
     def is_stopped(self) -> bool:
         """Whether the operator has stopped the whole cluster."""
@@ -140,7 +146,10 @@ class Cluster(ABC):
         hosts = [node for node in self.hosts if not self.is_guest(node)]
         params = {node: f"ip={bmc_address(node)} pcmk_host_list={node} {stacks.BMC} {options}" for node in hosts}
         devices = [Primitive(f"fence-{node}", params[node], operations=(), agent=f"stonith:{agent}") for node in hosts]
-        self.baseline = cib.make_baseline(self.configuration(), devices, CARRIERS.get(self.kind), self.properties)
+        carrier = CARRIERS.get(self.kind)
+        if carrier and self.kind == Kind.REMOTE:
+            carrier = replace(carrier, operations=self.connection_operations())
+        self.baseline = cib.make_baseline(self.configuration(), devices, carrier, self.properties)
         if self.kind != Kind.MEMBER:
             self.join_remote()
             self.wait_for_members()
@@ -151,6 +160,8 @@ class Cluster(ABC):
         self.started.discard(node)
         self.lab.power_on(node)
         require(f"{node} to boot", lambda: self.run("ls /run/dbus/system_bus_socket", node, check=False), 1)
+        # The switch then sees the frames that a wire would carry, instead of aggregates.
+        self.run("for link in ring0 ring1; do ip link set $link gso_max_segs 1; done", node)
         store, mount_point = f"{SHARED}/store/{node}", f"/var/lib/{self.name}"
         lock = f"{SHARED}/power/{node}"
         prepare = f"mkdir -p {store} {mount_point} /run/resource-agents; mount --bind {store} {mount_point}"
@@ -231,11 +242,8 @@ class Cluster(ABC):
             idle_samples = idle_samples + 1 if idle else 0
         return True
 
-    def reset(self, offline: tuple[str, ...]) -> None:
-        """Returns to the baseline, with these nodes offline. Raises LabError if the last scenario left a trace."""
-        services.remove("control/*")
-        (CONTROL / "resetting").touch()
-        self.set_bmc_blocked(False)
+    def rejoin(self, offline: tuple[str, ...] = ()) -> None:
+        """Boots the hosts that lost power, and starts the stack on all but the offline ones."""
         for node in self.hosts:
             if not services.has_power(node) and not self.is_guest(node):
                 self.prepare_host(node)
@@ -244,12 +252,19 @@ class Cluster(ABC):
             for node in sorted(absent):
                 self.start_node(node)
             require("the members to join", lambda: self.shown_members() >= self.started & set(self.voters), 1)
-        if HOME not in self.shown_members():
+        if HOME in self.hosts and HOME not in self.shown_members():
             # Pacemaker retries a failed connection only after a cleanup.
             self.settle(samples=1)
             self.start_node(HOME)
             self.run("crm_resource --cleanup")
             self.wait_for_members()
+
+    def reset(self, offline: tuple[str, ...]) -> None:
+        """Returns to the baseline, with these nodes offline. Raises LabError if the last scenario left a trace."""
+        services.remove("control/*")
+        (CONTROL / "resetting").touch()
+        self.set_bmc_blocked(False)
+        self.rejoin(offline)
         # A failed stop that was ignored or blocked would cause fencing once its resource is deleted.
         if self.status().find("failures/failure[@task='stop']") is not None:
             self.run("crm_resource --cleanup")
@@ -287,22 +302,17 @@ def is_in_baseline(resource: Element) -> bool:
     return resource.attrib["id"].startswith("fence-") or resource.attrib["id"] in (HOME, MACHINE)
 
 
-def address(node: str) -> str:
-    return f"10.10.0.1{node[-1]}"
+def address(node: str, link: int = 0) -> str:
+    return f"10.10.{link}.1{node[-1]}"
 
 
 def bmc_address(node: str) -> str:
     return f"10.10.9.1{node[-1]}"
 
 
-#: The resources that make HOME a node. Pacemaker tries to start a lost connection on each member in turn.
+#: The resources that make HOME a node.
 CARRIERS = {
-    Kind.REMOTE: Primitive(
-        HOME,
-        f"server={address(HOME)}",
-        operations=("monitor interval=2s timeout=8s", "start timeout=5s"),
-        agent="ocf:pacemaker:remote",
-    ),
+    Kind.REMOTE: Primitive(HOME, f"server={address(HOME)}", agent="ocf:pacemaker:remote"),
     Kind.GUEST: Primitive(
         MACHINE,
         f"service={MACHINE} host={HOME} bmc={bmc_address(HOME)}",

@@ -1,10 +1,11 @@
 """Runs one scenario on a cluster."""
 
 import time
+from dataclasses import replace
 from typing import assert_never
 from xml.etree.ElementTree import fromstring
 
-from . import cib, judge, services
+from . import cib, injection, judge, roles, services
 from . import scenario as steps
 from .clusters import MONITOR_S, Cluster, LabError, poll, require
 from .outcome import Checkpoint, Outcome
@@ -12,6 +13,8 @@ from .scenario import ADMIN, GATEWAY, HOME, MACHINE, VIRTUAL_IP, Scenario
 from .services import CONTROL, STATE, Instance
 
 COMMAND_S = 45
+#: The least time between two disturbances. A later reaction to the first shows at the second's checkpoint.
+AFTERMATH_S = 3
 
 
 class Execution:
@@ -27,6 +30,8 @@ class Execution:
         self.stopped_nodes: set[str] = set()
         #: The positions of the events that manual changes caused.
         self.manual_events: set[int] = set()
+        #: The positions of the stops that a disturbance's checkpoint lists, or that the runner caused around it.
+        self.known_stops: set[int] = set()
 
     def run(self, scenario: Scenario) -> Outcome:
         for position, step in enumerate(scenario.steps):
@@ -35,7 +40,8 @@ class Execution:
             self.perform(step)
             if isinstance(step, steps.Observe) and not (self.cluster.is_operable() or self.cluster.is_stopped()):
                 break
-        events = [event for number, event in enumerate(services.events()) if number not in self.manual_events]
+        ignored = self.manual_events | self.known_stops
+        events = [event for number, event in enumerate(services.events()) if number not in ignored]
         return Outcome(
             tuple(self.checkpoints), judge.count_restarts(events), judge.find_peaks(events), self.failed_steps
         )
@@ -83,6 +89,8 @@ class Execution:
                 for host in [node] + [HOME] * (Instance(MACHINE, node) in services.instances()):
                     self.powered_off.add(host)
                     self.cluster.lab.power_off(host)
+            case steps.Disturbance():
+                self.disturb(step)
             case steps.Sleep(seconds):
                 time.sleep(seconds)
             case steps.Observe(settle):
@@ -96,6 +104,47 @@ class Execution:
         except LabError as error:
             services.note(str(error))
             self.failed_steps.append(self.position)
+
+    def disturb(self, step: steps.Disturbance) -> None:
+        cluster, expected = self.cluster, {instance.service for instance in services.instances()}
+        stops = self.take_stops()
+        cast = roles.assign(cluster, step.target)
+        self.take_stops()
+        services.note(str(cast))
+        began, recovery_s = time.monotonic(), 0.0
+        if step.effect.is_lasting:
+            with injection.lasting(cluster, step.effect, cast.target):
+                if poll(lambda: services_outside(cast.target) >= expected, step.seconds, 0.1):
+                    recovery_s = round(time.monotonic() - began, 1)
+        elif not injection.transient(cluster, step, cast):
+            self.failed_steps.append(self.position)
+        services.note("the disturbance is over")
+        time.sleep(AFTERMATH_S)
+        if cluster.members() != cluster.started:
+            # The fence device must be done with a host before the runner boots it.
+            poll(lambda: all(map(cluster.lab.has_power, cluster.hosts)), 20, 1)
+        self.observe(settle=True)
+        excused = {cast.target} if step.effect.is_lasting else set()
+        fenced = " ".join(sorted(set(self.checkpoints[-1].fenced.split()) - excused))
+        stops += [instance for instance in self.take_stops() if instance.node not in excused]
+        self.checkpoints[-1] = replace(
+            self.checkpoints[-1],
+            fenced=fenced,
+            disturbance=str(step),
+            stops=" ".join(map(str, stops)),
+            recovery_s=recovery_s,
+        )
+        if fenced or excused or stops:
+            cluster.rejoin()
+            cluster.settle()
+            self.take_stops()
+
+    def take_stops(self) -> list[Instance]:
+        """The instances that were stopped since the last call."""
+        stops = {number: event for number, event in enumerate(services.events()) if event.kind == "stopped"}
+        new = sorted(stops.keys() - self.known_stops)
+        self.known_stops.update(new)
+        return [Instance(stops[number].service, stops[number].node) for number in new]
 
     def run_command(self, step: steps.Run) -> None:
         before = self.cluster.configuration() if step.waits and is_holding() else None
@@ -178,6 +227,10 @@ class Execution:
         if not self.cluster.is_operable():
             return []
         return judge.find_misreported(self.cluster.status(), self.service_ids, self.active_instances())
+
+
+def services_outside(node: str) -> set[str]:
+    return {instance.service for instance in services.instances() if instance.node != node}
 
 
 def is_holding() -> bool:

@@ -15,6 +15,7 @@ from .services import Event, Instance
 class Harm(StrEnum):
     TOO_MANY = "too many instances"
     FENCED = "fenced"
+    STOPPED = "stopped"
     RESTARTED = "restarted"
     LEFT_DOWN = "left down"
     LEFT_RUNNING = "left running"
@@ -45,6 +46,11 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
             yield Finding(Harm.TOO_MANY, f"{peak} of {role} (Pacemaker: {pacemaker.peaks.get(role, 1)})")
     if scenario.forbids_fencing and (MACHINE in rota.restarts or any(one.fenced for one in rota.checkpoints)):
         yield Finding(Harm.FENCED, "a healthy node")
+    for checkpoint in rota.checkpoints:
+        if checkpoint.disturbance and checkpoint.fenced:
+            yield Finding(Harm.FENCED, f"{checkpoint.fenced} after {checkpoint.disturbance}")
+        if checkpoint.stops:
+            yield Finding(Harm.STOPPED, f"{checkpoint.stops} after {checkpoint.disturbance}")
     shared = list(zip(rota.checkpoints, pacemaker.checkpoints, strict=False))
     for number, (ours, theirs) in enumerate(shared, 1):
         for harm, detail in compare_checkpoints(scenario, ours, theirs):
@@ -67,7 +73,7 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
 def compare_checkpoints(scenario: Scenario, rota: Checkpoint, pacemaker: Checkpoint) -> Iterator[Finding]:
     must_stop = rota.stopped or scenario.forbids_recovery
     differences = {
-        Harm.FENCED: set(rota.fenced.split()) - set(pacemaker.fenced.split()),
+        Harm.FENCED: set() if rota.disturbance else set(rota.fenced.split()) - set(pacemaker.fenced.split()),
         Harm.LEFT_DOWN: set(count_roles(pacemaker) - count_roles(rota)),
         Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker)) if must_stop else set(),
         # Where both are wrong, the scenario hides the truth, for example with a false exit code.
@@ -76,6 +82,12 @@ def compare_checkpoints(scenario: Scenario, rota: Checkpoint, pacemaker: Checkpo
     yield from (Finding(harm, ", ".join(sorted(names))) for harm, names in differences.items() if names)
     if rota.stuck and not pacemaker.stuck:
         yield Finding(Harm.STUCK, "the cluster")
+
+
+def recovery_times(rota: Outcome, pacemaker: Outcome) -> Iterator[str]:
+    for ours, theirs in zip(rota.checkpoints, pacemaker.checkpoints, strict=False):
+        if ours.recovery_s:
+            yield f"{ours.disturbance}: recovered in {ours.recovery_s} s (Pacemaker: {theirs.recovery_s or '-'} s)"
 
 
 def count_roles(checkpoint: Checkpoint) -> Counter[str]:

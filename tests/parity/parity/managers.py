@@ -15,17 +15,13 @@ from .clusters import Cluster, address
 from .scenario import ADMIN, HOME, MACHINE, Kind, Procedure
 from .services import SHARED
 
-#: Plain UDP and a token that pauses early need far less CPU time than the defaults.
+#: What pcs writes, so all timers have their defaults. The hosts must stay in their control groups.
 COROSYNC = """totem {
 version: 2
 cluster_name: lab
-transport: udpu
-token: 2000
-token_coefficient: 0
-seqno_unchanged_const: 3
-}
-quorum {
-provider: corosync_votequorum
+transport: knet
+crypto_cipher: aes256
+crypto_hash: sha256
 }
 system {
 move_to_root_cgroup: no
@@ -50,11 +46,10 @@ class Rota(Cluster):
         self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rotad /usr/sbin", node)
         self.run("cat >/etc/systemd/system/rotad.service", node, unit)
         action = "init lab" if node == ADMIN else "join " + self.run("rota cluster token").split()[-1]
-        self.run(f"rota cluster {action} --no-start --node {node} --link {address(node)}", node)
+        links = " ".join(f"--link {address(node, link)}" for link in range(self.layout.links))
+        self.run(f"rota cluster {action} --no-start --node {node} {links}", node)
         self.start_node(node)
         self.wait_for_members()
-        if node == ADMIN:
-            self.run("rota cluster timing 3s")
 
     def join_remote(self) -> None:
         self.replace_configuration(self.baseline)
@@ -63,6 +58,9 @@ class Rota(Cluster):
         self.run("cat >/etc/systemd/system/rota-remoted.service", HOME, unit)
         self.run(self.run(f"rota cluster token --remote {HOME}").strip() + " --no-start", HOME)
         self.start_node(HOME)
+
+    def connection_operations(self) -> tuple[str, ...]:
+        return ()
 
     def carry_out(self, procedure: Procedure) -> None:
         archive = f"{SHARED}/backup --force --passphrase-file {SHARED}/passphrase"
@@ -95,10 +93,11 @@ class Pacemaker(Cluster):
     name = "pacemaker"
     units = "pacemaker corosync"
     remote_unit = "pacemaker_remote"
-    fence_agent = f"{stacks.Pacemaker.fence_agent} power_wait=0"
+    fence_agent = stacks.Pacemaker.fence_agent
     # The load of the machine is not that of a host, and must not throttle it.
     properties = "load-threshold=10000% node-action-limit=16"
     dc = ADMIN
+    corosync_key = os.urandom(128).hex()
 
     def share_programs(self) -> None:
         """The hosts inherit the machine's packages. pacemaker-remote conflicts with them, so it is unpacked."""
@@ -108,11 +107,13 @@ class Pacemaker(Cluster):
                 shutil.copy(package / name, SHARED / "bin")
 
     def join(self, node: str) -> None:
-        nodes = "".join(
-            f"node {{\nname: {name}\nnodeid: {number}\nring0_addr: {address(name)}\n}}\n"
-            for number, name in enumerate(self.voters, 1)
-        )
-        self.run("cat >/etc/corosync/corosync.conf", node, f"{COROSYNC}nodelist {{\n{nodes}}}\n")
+        nodes = ""
+        for number, name in enumerate(self.voters, 1):
+            links = "".join(f"ring{link}_addr: {address(name, link)}\n" for link in range(self.layout.links))
+            nodes += f"node {{\nname: {name}\nnodeid: {number}\n{links}}}\n"
+        quorum = f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(len(self.voters) == 2)}\n}}\n"
+        self.run("cat >/etc/corosync/corosync.conf", node, f"{COROSYNC}{quorum}nodelist {{\n{nodes}}}\n")
+        self.run("install -m 400 /dev/stdin /etc/corosync/authkey", node, self.corosync_key)
         self.run("echo PCMK_logfile=none >/etc/default/pacemaker", node)
         self.run("cd /var/lib/pacemaker; install -d -o hacluster -g haclient . cib pengine cores", node)
         self.start_node(node)
@@ -122,6 +123,12 @@ class Pacemaker(Cluster):
         self.run(f"cd {SHARED}/bin; cp pacemaker-remoted /usr/sbin; cp *.service /etc/systemd/system", HOME)
         self.start_node(HOME)
         self.replace_configuration(self.baseline)
+
+    def connection_operations(self) -> tuple[str, ...]:
+        if self.layout.has_disturbed_remote:
+            return ("monitor interval=60s timeout=30s",)
+        # With those defaults of pcs, a loss takes minutes: Pacemaker tries to reconnect from each member in turn.
+        return ("monitor interval=2s timeout=8s", "start timeout=5s")
 
     def replace_key(self) -> None:
         key = os.urandom(128).hex()

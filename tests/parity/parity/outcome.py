@@ -1,7 +1,7 @@
 """What a scenario did on one stack, and the files that store such outcomes."""
 
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from .scenario import Scenario
@@ -19,6 +19,12 @@ class Checkpoint:
     stuck: bool = False
     #: Whether the operator had stopped the whole cluster.
     stopped: bool = False
+    #: The disturbance that the checkpoint follows. The target of a lasting one is left out of `fenced` and `stops`.
+    disturbance: str = ""
+    #: The instances that the cluster stopped since the previous disturbance.
+    stops: str = ""
+    #: How long the service took to start elsewhere after a lasting disturbance. It is reported, and not judged.
+    recovery_s: float = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)

@@ -30,7 +30,7 @@ class Worker:
             self.cluster = None
 
     def prepare_cluster(self, scenario: Scenario) -> Cluster:
-        if self.cluster and self.cluster.kind != scenario.kind:
+        if self.cluster and self.cluster.layout != scenario.layout():
             self.discard_cluster()
         if self.cluster:
             try:
@@ -39,7 +39,7 @@ class Worker:
             except LabError as error:
                 print(f"replacing the cluster after {self.previous}: {error}", flush=True)
                 self.discard_cluster()
-        self.cluster = self.stack(scenario.kind)
+        self.cluster = self.stack(scenario.layout())
         self.cluster.form()
         self.cluster.reset(scenario.offline)
         return self.cluster
@@ -74,7 +74,7 @@ class Worker:
 
 def run_all(stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path) -> Iterator[Result]:
     """Yields a result for each scenario as it finishes. The labs end with this process, even if it is killed."""
-    pending = deque(sorted(scenarios, key=lambda scenario: (scenario.kind, scenario.offline)))
+    pending = deque(sorted(scenarios, key=lambda scenario: (scenario.layout(), scenario.offline)))
     results: SimpleQueue[Result] = SimpleQueue()
     workers = [Worker(stack, logs) for _ in range(jobs)]
     threads = [threading.Thread(target=worker.drain, args=(pending, results), daemon=True) for worker in workers]

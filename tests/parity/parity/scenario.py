@@ -4,7 +4,7 @@ import hashlib
 import json
 from dataclasses import dataclass, field, fields
 from enum import StrEnum, auto
-from typing import Any
+from typing import Any, NamedTuple
 
 #: Commands run on ADMIN. Resources prefer HOME, then SPARE, then ADMIN. Faults are injected on HOME.
 ADMIN, SPARE, HOME = NODES = ("node1", "node2", "node3")
@@ -35,6 +35,68 @@ class Procedure(StrEnum):
     ROTATE_KEYS = auto()
     REMOVE = auto()
     DESTROY = auto()
+
+
+class Effect(StrEnum):
+    """What a disturbance does. It affects all cluster links."""
+
+    #: Shows a late reaction to the previous disturbance.
+    NONE = auto()
+    #: The target loses all its traffic, also that to the BMCs.
+    DROP = auto()
+    #: All processes of the target stop.
+    PAUSE = auto()
+    #: The target's packets do not reach its peers, or theirs do not reach it.
+    OUTBOUND_LOSS = "outbound-loss"
+    INBOUND_LOSS = "inbound-loss"
+    #: The target and one peer lose each other.
+    PARTIAL = auto()
+    #: All hosts lose each other, but not the BMCs.
+    SPLIT = auto()
+    #: The same, but all hosts except the target return 2 s early.
+    UNEVEN_SPLIT = "uneven-split"
+    #: A DROP of each host in turn.
+    ROLLING = auto()
+    #: 20 % of the target's packets are lost in each direction.
+    RANDOM_LOSS = "random-loss"
+    #: The target's packets take 150 ± 100 ms in each direction.
+    DELAY = auto()
+    #: A DROP of 0.6 s every 3 s.
+    FLAPPING = auto()
+    #: The target's large frames are lost, while an operator makes a large change.
+    MTU_BLACK_HOLE = "mtu-black-hole"
+    #: A PAUSE with a DROP. The target's BMC still reports "on".
+    HANG = auto()
+    #: The target loses its peers, but not the BMCs.
+    ISOLATION = auto()
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether it lasts until the target has been fenced."""
+        return self in (Effect.HANG, Effect.ISOLATION)
+
+
+class Role(StrEnum):
+    """The target of a disturbance. The service "app" is moved as necessary."""
+
+    #: Runs the service, and is not the DC.
+    HOLDER = auto()
+    #: The DC, without the service.
+    DC = auto()
+    DC_AND_HOLDER = "dc-and-holder"
+    #: Neither the DC nor the holder.
+    IDLE = auto()
+    REMOTE = auto()
+    ALL = auto()
+
+
+class Layout(NamedTuple):
+    """Scenarios with the same layout can share a cluster."""
+
+    kind: Kind
+    members: int
+    links: int
+    has_disturbed_remote: bool
 
 
 @dataclass(frozen=True)
@@ -166,6 +228,21 @@ class CutPower:
 
 
 @dataclass(frozen=True)
+class Disturbance:
+    """Disturbs the network or a host, and records a checkpoint. Fenced nodes then rejoin.
+
+    For a lasting effect, `seconds` is how long the runner waits for the recovery.
+    """
+
+    effect: Effect
+    target: Role
+    seconds: float
+
+    def __str__(self) -> str:
+        return f"{self.effect} of {self.target}" + f" for {self.seconds:g} s" * (not self.effect.is_lasting)
+
+
+@dataclass(frozen=True)
 class Sleep:
     seconds: int
 
@@ -178,7 +255,7 @@ class Observe:
 
 
 Injection = Fault | StartByHand | Kill | RemoveAgent | Uninstall | Repair | StopNode | StartNode | Disturb | CutPower
-Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection
+Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection | Disturbance
 
 
 @dataclass(frozen=True)
@@ -190,10 +267,16 @@ class Scenario:
     #: Nodes that were stopped gracefully before the first step.
     offline: tuple[str, ...] = ()
     kind: Kind = Kind.MEMBER
+    members: int = 3
+    links: int = 1
     #: Whether fencing, or a restart of the guest, is harm even if Pacemaker does the same.
     forbids_fencing: bool = field(default=False, compare=False)
     #: Whether an instance that only Rota runs is harm, because the configuration asks for it to stay stopped.
     forbids_recovery: bool = field(default=False, compare=False)
+
+    def layout(self) -> Layout:
+        is_disturbed = any(isinstance(step, Disturbance) for step in self.steps)
+        return Layout(self.kind, self.members, self.links, is_disturbed and self.kind == Kind.REMOTE)
 
     def digest(self) -> str:
         """The key of the stored outcome. Adding a field with a default does not change it."""
