@@ -25,6 +25,8 @@ pub mod failures;
 pub mod fencing;
 pub mod id_generator;
 pub mod index;
+#[doc(hidden)]
+pub mod internal;
 pub mod node;
 pub mod nvset;
 pub mod options;

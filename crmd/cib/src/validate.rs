@@ -5,6 +5,7 @@
 pub mod corosync;
 pub(crate) mod frozen;
 pub mod ids;
+pub(crate) mod movable_addresses;
 mod order_cycles;
 mod patterns;
 mod references;

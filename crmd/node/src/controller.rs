@@ -284,7 +284,10 @@ impl Controller {
     /// Queries members, starts the scheduler and resends requests as needed. Call it after every batch of events.
     pub(crate) fn run_due_work(&mut self, may_act: bool, context: &mut DcContext<'_>) {
         self.check_invariants();
-        self.handshake.query_members(self.local_node, self.term, context);
+        let excused: Vec<NodeId> = self.dispatcher.displaced().suspects().collect();
+        // The Raft log has the actions that a suspect may be running.
+        excused.iter().for_each(|node| self.adopt_intents(*node, context.state));
+        self.handshake.query_members(self.local_node, self.term, &excused, context);
         if !self.handshake.is_complete() || !may_act {
             return;
         }

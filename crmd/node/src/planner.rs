@@ -3,6 +3,7 @@
 //!
 //! The scheduler assumes that all actions in flight succeed. If one does not, its result causes another run.
 
+mod displaced;
 mod failure_times;
 mod forecast;
 mod moves;
@@ -32,6 +33,7 @@ use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::protocol::level::{DEFINITION_LIFECYCLE, TICKET_LIFECYCLE};
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
+pub(crate) use displaced::DisplacedAddresses;
 use failure_times::FailureTimes;
 use ordering::OrderingRelations;
 pub use rejection::TransitionRejection;
@@ -85,6 +87,7 @@ pub struct SchedulerHistory {
     /// The lost guests that may run resources, with their parents. Only the parent's stop can fence such a guest, so it
     /// stays defined even if it has been removed.
     lost_guests: Vec<(NodeName, Text)>,
+    displaced: DisplacedAddresses,
     /// The limits for the admission check, unless the scheduler failed.
     pub(crate) configured_limits: Option<Arc<ConfiguredLimits>>,
 }
@@ -202,14 +205,21 @@ impl SchedulerJob {
 
     /// Adds the state carried over from earlier scheduler runs to this job.
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
-        let SchedulerHistory { instances, feature_level, missing_probes, lost_guests, .. } =
-            self.lately;
+        let SchedulerHistory {
+            instances,
+            feature_level,
+            missing_probes,
+            lost_guests,
+            displaced,
+            ..
+        } = self.lately;
         Self {
             lately: SchedulerHistory {
                 instances,
                 feature_level,
                 missing_probes,
                 lost_guests,
+                displaced,
                 ..history
             },
             ..self
@@ -219,6 +229,12 @@ impl SchedulerJob {
     /// The same job, which also schedules these probes.
     pub(crate) fn with_missing_probes(mut self, probes: BTreeSet<(Text, NodeName)>) -> Self {
         self.lately.missing_probes = probes;
+        self
+    }
+
+    /// The same job, which moves these addresses without waiting for their nodes.
+    pub(crate) fn with_displaced(mut self, displaced: DisplacedAddresses) -> Self {
+        self.lately.displaced = displaced;
         self
     }
 
@@ -259,7 +275,9 @@ impl SchedulerJob {
         let recovering = self.lately.recovering_instances.clone();
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
-        self.lately = std::mem::take(&mut self.lately).with_config(&cib.config);
+        // What moves a displaced address is no configuration change, and must not be explained as one.
+        let config = if self.lately.displaced.is_empty() { &cib.config } else { &self.cib.config };
+        self.lately = std::mem::take(&mut self.lately).with_config(config);
         let (mut plan, limits) = self.compute_plan(&cib, options, &definitions);
         self.lately.configured_limits = Some(Arc::new(limits));
         let when = (self.now, &self.zone);
@@ -273,6 +291,7 @@ impl SchedulerJob {
         });
         // Clear the router: a remote node runs its own logged requests, whichever member is its gateway.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
+        self.lately.displaced.mark_starts(&mut plan.graph);
         self.lately.moves = self.lately.moves.updated_for(&plan);
         self.lately.recovering_instances = std::mem::take(&mut plan.recovers);
         let blocked = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.to_line())));
@@ -369,8 +388,9 @@ impl SchedulerJob {
             SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
         let (unconfirmed_promotions, mut definitions) = match &self.lately.instances {
             Some(table) => {
-                let (observed, unconfirmed_promotions, definitions) =
+                let (mut observed, unconfirmed_promotions, mut definitions) =
                     forecast::write_forecast(&mut cib, table, &expected, self.now);
+                self.lately.displaced.project(&mut cib, &mut observed, &mut definitions);
                 context.doubted.clone_from(&self.lately.missing_probes);
                 context.observed = Some(Arc::new(observed));
                 (unconfirmed_promotions, definitions)

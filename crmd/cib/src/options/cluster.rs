@@ -148,8 +148,9 @@ pub const CLUSTER: &[OptionSpec] = &[
     OptionSpec::new(
         "remote-timeout",
         Duration,
-        "5s",
-        "How long a remote or guest node may be unreachable before it is lost",
+        "",
+        "How long a remote or guest node may be unreachable before it is lost; by default 1 s more than the failure \
+         detection time, and at least 5 s",
     ),
     OptionSpec::new(
         "remote-max-lost",

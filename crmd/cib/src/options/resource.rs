@@ -59,6 +59,7 @@ pub const META: &[OptionSpec] = &[
         "Move the resource by live migration instead of stop and start",
     )
     .with_aliases(&["allow_migrate"]),
+    OptionSpec::new("move-on-suspicion", Truth, "false", "Move this address as soon as its node is suspect, without fencing"),
     OptionSpec::new("allow-unhealthy-nodes", Truth, "false", "Ignore node health scores"),
     OptionSpec::new(
         "container-attribute-target",

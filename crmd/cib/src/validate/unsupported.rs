@@ -24,6 +24,7 @@ pub fn unsupported_features(config: &Config) -> Vec<Finding> {
 
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     check_remote_limits(config, findings);
+    super::movable_addresses::check(config, findings);
     let mut report_unsupported = |id: &str, feature: &str| {
         findings.warning(id, Problem::NotBuilt { what: feature.into() });
     };

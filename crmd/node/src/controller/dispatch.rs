@@ -14,6 +14,7 @@ use rota_transition::ResourceOp;
 
 use super::DcContext;
 use super::handover::ServiceAccess;
+use crate::planner::DisplacedAddresses;
 use crate::protocol::entry::{DispatchRequest, Entry, Member};
 use crate::state::{ClusterState, RemoteNode};
 
@@ -21,6 +22,7 @@ use crate::state::{ClusterState, RemoteNode};
 pub(super) struct Dispatcher {
     /// The limits that the current transition was computed with.
     limits: Arc<ConfiguredLimits>,
+    displaced: DisplacedAddresses,
 }
 
 impl Dispatcher {
@@ -30,6 +32,14 @@ impl Dispatcher {
 
     pub fn set_limits(&mut self, limits: Arc<ConfiguredLimits>) {
         self.limits = limits;
+    }
+
+    pub const fn displaced(&self) -> &DisplacedAddresses {
+        &self.displaced
+    }
+
+    pub fn set_displaced(&mut self, displaced: DisplacedAddresses) {
+        self.displaced = displaced;
     }
 
     /// Builds the Raft log entry for a request; `None` if it must be sent as a peer message. For a `migrate_to`,
@@ -159,6 +169,9 @@ impl Dispatcher {
             && rota_policy::is_fencing_enabled(&state.cib, context.now.wall, zone)
         {
             disregarded.clear();
+        }
+        if op == Op::Start && self.displaced.contains(&request.key.name) {
+            disregarded.extend(self.displaced.suspects());
         }
         let renamed = match is_exclusive && !configured.is_unique {
             true => nodes_active_under_other_names(&request.key, state),

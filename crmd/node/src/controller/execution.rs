@@ -39,7 +39,9 @@ impl Controller {
                 self.time_zone.clone(),
             )
         };
-        let job = job.with_missing_probes(self.refusals.take_missing_probes());
+        let job = job
+            .with_missing_probes(self.refusals.take_missing_probes())
+            .with_displaced(self.dispatcher.displaced().clone());
         self.scheduling.start_run(job, context);
     }
 

@@ -54,13 +54,24 @@ impl DcHandshake {
     }
 
     /// Asks each member for its in-flight actions once per term, including members that return during the term. A
-    /// member that has answered accepts no more requests from earlier DCs.
-    pub fn query_members(&mut self, local_node: NodeId, term: Term, context: &mut DcContext<'_>) {
+    /// member that has answered accepts no more requests from earlier DCs. Members that are `excused` are asked once they
+    /// no longer are.
+    pub fn query_members(
+        &mut self,
+        local_node: NodeId,
+        term: Term,
+        excused: &[NodeId],
+        context: &mut DcContext<'_>,
+    ) {
         debug_assert!(self.answered_nodes.is_disjoint(&self.unanswered_nodes));
         let (now, state) = (context.now, context.state);
         let members = state.view.members.keys().copied();
         let unanswered: BTreeSet<NodeId> = members
-            .filter(|node| *node != local_node && !self.answered_nodes.contains(node))
+            .filter(|node| {
+                *node != local_node
+                    && !self.answered_nodes.contains(node)
+                    && !excused.contains(node)
+            })
             .collect();
         if unanswered.is_empty() {
             self.unanswered_nodes = unanswered;

@@ -9,7 +9,7 @@ use rota_replica::Members;
 use rota_transition::{AbortReason, ActionId};
 
 use super::{Controller, DcContext};
-use crate::planner::SchedulerResult;
+use crate::planner::{DisplacedAddresses, SchedulerResult};
 use crate::state::{OperationOutcome, ProposalOutcome};
 
 /// An event for the controller.
@@ -20,6 +20,8 @@ pub(crate) enum Input<'a> {
     Advance { may_act: bool },
     /// The current health of the members.
     MemberHealth(MemberHealth),
+    /// The addresses that currently do not wait for their silent or lost nodes.
+    Displaced(DisplacedAddresses),
     /// The nodes that are being fenced on request.
     ManualFencingTargets(BTreeSet<NodeName>),
     /// A new transition is needed.
@@ -90,6 +92,7 @@ impl Controller {
             Input::Elected => self.adopt_remote_intents(context.state),
             Input::Advance { may_act } => self.run_due_work(may_act, context),
             Input::MemberHealth(health) => self.health = health,
+            Input::Displaced(displaced) => self.set_displaced(displaced, context),
             Input::ManualFencingTargets(targets) => {
                 self.set_manual_fencing_targets(targets, context.state, context.now.moment)
             }

@@ -11,6 +11,7 @@ use rota_transition::executor::Input as StepInput;
 use super::requests::InFlightRequest;
 use super::scheduling::InputChange;
 use super::{Controller, ControllerRequest, DcContext};
+use crate::planner::DisplacedAddresses;
 use crate::state::{ClusterState, FIRST_REMOTE_ID};
 use crate::table::InstanceTable;
 
@@ -165,6 +166,19 @@ impl Controller {
                     self.abort(AbortReason::Fenced(id), context);
                 }
             }
+        }
+    }
+
+    /// Reschedules when an address has to leave a suspect, and when that node is heard again.
+    pub(crate) fn set_displaced(
+        &mut self,
+        displaced: DisplacedAddresses,
+        context: &mut DcContext<'_>,
+    ) {
+        let has_changed = !self.dispatcher.displaced().suspects().eq(displaced.suspects());
+        self.dispatcher.set_displaced(displaced);
+        if has_changed {
+            self.abort(AbortReason::Membership, context);
         }
     }
 

@@ -7,6 +7,7 @@ use super::Node;
 use crate::activity::Sources;
 use crate::event::RequestId;
 use crate::execution::Conditions;
+use crate::planner::DisplacedAddresses;
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::{self, Lease};
 use crate::retries::Retry;
@@ -125,8 +126,10 @@ impl<S: LogStore> Node<S> {
             && !are_regrouping
             && !self.execution.needs_reprobe(cx)
             && !self.remotes.delays_scheduling();
+        let displaced = DisplacedAddresses::find(&cx.peers.silent_members(&cx.state), &cx.state);
         self.step_controller([
             controller::Input::MemberHealth(health),
+            controller::Input::Displaced(displaced),
             controller::Input::Advance { may_act },
         ]);
     }

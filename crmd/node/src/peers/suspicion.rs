@@ -195,6 +195,16 @@ impl Peers {
             .collect()
     }
 
+    /// The members that are suspect or lost, or have rebooted, before a new membership records that.
+    pub fn silent_members(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let is_silent = |(node, member): &(&NodeId, &Incarnation)| {
+            self.silences.is_suspect(**node)
+                || self.is_lost(**node)
+                || self.incarnation_of(**node).is_some_and(|it| it.boot != member.boot)
+        };
+        state.view.members.iter().filter(is_silent).map(|(node, _)| *node).collect()
+    }
+
     /// When a peer became suspect, and the evidence of its death.
     pub fn suspicion_of(&self, peer: NodeId) -> Option<(Moment, Option<Evidence>)> {
         self.silences.suspects.get(&peer).map(|it| (it.since, it.evidence))
