@@ -40,7 +40,7 @@ const BPF_LOAD_WORD: u16 = 0x20;
 /// `BPF_JMP | BPF_JEQ | BPF_K`: branch on whether the loaded word equals a constant.
 const BPF_JUMP_IF_EQUAL: u16 = 0x15;
 /// `BPF_RET | BPF_K`: return the number of datagram bytes to keep.
-const BPF_RETURN: u16 = 0x06;
+pub(crate) const BPF_RETURN: u16 = 0x06;
 
 /// Accepts only datagrams with one of these prefixes, replacing any earlier filter.
 pub(crate) fn attach(socket: &UdpSocket, prefixes: &[[u8; 4]]) -> io::Result<()> {

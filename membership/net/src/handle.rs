@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::os::unix::net::UnixStream;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Sender, SyncSender};
@@ -16,10 +16,12 @@ use rota_membership::{LINKS_MAX, NODES_MAX, Options, Report, Status};
 use crate::address::PeerAddresses;
 use crate::counters::Counters;
 use crate::crypto::Keys;
+use crate::last_message::LastMessageHandler;
 use crate::limits::{REPLY_TIMEOUT, STACK_SIZE};
 use crate::privileges::{PrivilegeOutcome, Privileges};
-use crate::thread::HeartbeatThread;
-use crate::udp;
+use crate::send_failures::SendFailure;
+use crate::thread::{Callbacks, HeartbeatThread};
+use crate::udp::LinkSockets;
 
 /// The configuration of the heartbeat thread.
 #[derive(Clone, Debug)]
@@ -38,7 +40,7 @@ pub struct Config {
     pub options: Options,
     /// Ask for real-time priority.
     pub realtime: bool,
-    /// Whether to lock the process's pages in RAM as they are first used.
+    /// Whether to load the program and its libraries, and lock them and all other used pages in RAM.
     pub lock_memory: bool,
 }
 
@@ -76,8 +78,9 @@ pub enum Error {
 pub(crate) enum Command {
     Configure(Vec<PeerAddresses>),
     Rekey(Keys),
-    RebindLink(LinkId, Option<UdpSocket>),
+    RebindLink(LinkId, Option<LinkSockets>),
     Status(SyncSender<NetStatus>),
+    SendFailures(SyncSender<Vec<SendFailure>>),
     Leave,
     AnnounceReexec(bool),
     SetTiming(Options),
@@ -116,6 +119,15 @@ pub struct Handle {
 /// `report` is called on the heartbeat thread: it must hand the report over and return at once.
 /// When the privileges are refused, that is logged once as a warning.
 pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handle, Error> {
+    start_with_last_messages(config, report, Box::new(|_, _| ()))
+}
+
+/// Like [`start`], and calls `last_message` on the heartbeat thread when a host reports that its daemon is dead.
+pub fn start_with_last_messages(
+    config: Config,
+    report: Box<dyn Fn(Report) + Send>,
+    last_message: LastMessageHandler,
+) -> Result<Handle, Error> {
     if !(1..=LINKS_MAX).contains(&config.links.len()) {
         return Err(Error::Links(config.links.len()));
     }
@@ -133,7 +145,8 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
         // Request the privileges before the first heartbeat, because locking memory may take a while.
         let _gone = granted
             .send(crate::privileges::request_privileges(config.realtime, config.lock_memory));
-        HeartbeatThread::new(config, sockets, salt, inbox, listener, counter, report).run();
+        let callbacks = Callbacks { report, last_message };
+        HeartbeatThread::new(config, sockets, salt, inbox, listener, counter, callbacks).run();
     });
     let thread = Some(thread.map_err(Error::Thread)?);
     let privileges = privileges.recv().map_err(|_| Error::Gone)?;
@@ -142,7 +155,7 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
 }
 
 /// Binds a socket per link. A link that cannot be bound is marked as down; binding fails only if none succeeds.
-fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, UnboundLinks), Error> {
+fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<LinkSockets>>, UnboundLinks), Error> {
     let bound = links.iter().enumerate().map(|(link, &address)| bind(link, address));
     let bound: Vec<_> = bound.collect();
     let any_bound = bound.iter().any(|socket| matches!(socket, Ok(Some(_))));
@@ -159,11 +172,11 @@ fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, UnboundLink
     Ok((sockets, unbound))
 }
 
-fn bind(link: usize, address: SocketAddr) -> Result<Option<UdpSocket>, Error> {
+fn bind(link: usize, address: SocketAddr) -> Result<Option<LinkSockets>, Error> {
     if address.port() == 0 {
         return Ok(None);
     }
-    udp::bind(address).map(Some).map_err(|source| Error::Bind { link, address, source })
+    LinkSockets::bind(address).map(Some).map_err(|source| Error::Bind { link, address, source })
 }
 
 fn check_peers(peers: &[PeerAddresses]) -> Result<(), Error> {
@@ -244,9 +257,13 @@ impl Handle {
 
     /// Fetches the link status and the counters from the heartbeat thread, which usually takes microseconds.
     pub fn status(&self) -> Result<NetStatus, Error> {
-        let (answer, answered) = mpsc::sync_channel(1);
-        self.send(Command::Status(answer))?;
-        answered.recv_timeout(REPLY_TIMEOUT).map_err(|_| Error::Gone)
+        self.query(Command::Status)
+    }
+
+    /// Fetches the sends that failed in the last few seconds, one for each link and peer.
+    #[doc(hidden)]
+    pub fn send_failures(&self) -> Result<Vec<SendFailure>, Error> {
+        self.query(Command::SendFailures)
     }
 
     /// Announces a graceful leave on all links. Keep the handle until [`Report::Departed`] arrives, after about 120 ms.
@@ -263,6 +280,12 @@ impl Handle {
     /// Stops and joins the thread. Without a preceding leave, peers will declare this node lost.
     pub fn stop(mut self) {
         self.stop_and_join();
+    }
+
+    fn query<T>(&self, command: fn(SyncSender<T>) -> Command) -> Result<T, Error> {
+        let (answer, answered) = mpsc::sync_channel(1);
+        self.send(command(answer))?;
+        answered.recv_timeout(REPLY_TIMEOUT).map_err(|_| Error::Gone)
     }
 
     fn send(&self, command: Command) -> Result<(), Error> {

@@ -1,6 +1,6 @@
 //! The heartbeat thread and its encrypted datagrams on one to eight links.
 //!
-//! [`start`] binds one UDP socket per link and runs [`rota_membership::Membership`] on its own thread, so that a slow
+//! [`start`] binds each link's UDP sockets and runs [`rota_membership::Membership`] on its own thread, so that a slow
 //! disk or a busy main loop delays no heartbeat. The thread requests real-time priority and locked memory. A refusal is
 //! logged and reported by [`Handle::privileges`].
 //!
@@ -14,8 +14,11 @@ mod counters;
 pub mod crypto;
 mod flood_filter;
 mod handle;
+mod last_message;
 mod limits;
+mod memory;
 mod privileges;
+mod send_failures;
 mod thread;
 mod udp;
 
@@ -25,3 +28,12 @@ pub use counters::Counters;
 pub use crypto::{Key, Keys};
 pub use handle::{Config, Error, Handle, NetStatus, UnboundLinks, start};
 pub use privileges::{PrivilegeOutcome, Privileges};
+
+/// Items that only this workspace uses. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::handle::start_with_last_messages;
+    pub use crate::last_message::{LastMessageHandler, send_last_message};
+    pub use crate::memory::lock_memory;
+    pub use crate::send_failures::SendFailure;
+}

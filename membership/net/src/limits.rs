@@ -27,8 +27,8 @@ pub(crate) const FLOOD_WINDOW: Duration = Duration::from_millis(10);
 /// keys remain visible.
 pub(crate) const FLOOD_FILTER_DURATION: Duration = Duration::from_secs(3);
 
-/// The receive buffer size of each socket: enough for several seconds of heartbeats from 64 nodes.
-pub(crate) const RECEIVE_BUFFER: usize = 512 * 1024;
+/// The receive buffer size of each link. The kernel doubles it, and it then holds over 2 s of heartbeats from 64 nodes.
+pub(crate) const RECEIVE_BUFFER: usize = 4 << 20;
 
 /// The maximum number of older keys accepted, which covers the current key rotation and the previous one.
 pub(crate) const OLDER_KEYS_MAX: usize = 3;
@@ -44,3 +44,6 @@ pub(crate) const STACK_SIZE: usize = 256 * 1024;
 
 /// How long an authentication failure is reported as recent.
 pub(crate) const AUTH_FAILURE_WINDOW: Duration = Duration::from_secs(5);
+
+/// How long a failed send is reported as recent.
+pub(crate) const SEND_FAILURE_WINDOW: Duration = Duration::from_secs(5);

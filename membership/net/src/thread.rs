@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read};
-use std::net::UdpSocket;
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -10,10 +9,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::{Duration, Instant};
 
+use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::time::TimeSpec;
 use nix::time::{ClockId, clock_gettime};
-use rota_ids::{LinkId, Moment, NodeId};
+use rota_ids::{Incarnation, LinkId, Moment, NodeId};
 use rota_membership::{Effect, Heartbeat, Input, Membership, Report};
 
 use crate::address::PeerAddresses;
@@ -22,25 +22,37 @@ use crate::counters::Counters;
 use crate::crypto::{Decryptor, Encryptor, Keys, RejectReason};
 use crate::flood_filter::{self, FloodDetector};
 use crate::handle::{Command, Config, NetStatus};
+use crate::last_message::{self, LastMessageHandler};
 use crate::limits::{
     AUTH_FAILURE_WINDOW, BATCH_MAX, DATAGRAM_MAX, FLOOD_BACKOFF, FLOOD_FILTER_DURATION,
     THROTTLE_REJECTIONS,
 };
+use crate::send_failures::SendFailures;
+use crate::udp::LinkSockets;
+
+/// The thread's outputs. Each must return at once.
+pub(crate) struct Callbacks {
+    pub(crate) report: Box<dyn Fn(Report) + Send>,
+    pub(crate) last_message: LastMessageHandler,
+}
 
 /// The heartbeat thread's state: the membership state machine, the sockets and the ciphers.
 pub(crate) struct HeartbeatThread {
     membership: Membership,
     encryptor: Encryptor,
     decryptor: Decryptor,
-    sockets: Vec<Option<UdpSocket>>,
+    sockets: Vec<Option<LinkSockets>>,
     /// The links that have a local address. A link without a socket is still listed in the status, as down.
     configured_links: BTreeSet<LinkId>,
     peers: BTreeMap<NodeId, PeerAddresses>,
     inbox: Receiver<Command>,
     waker: UnixStream,
     progress: Arc<AtomicU64>,
-    report: Box<dyn Fn(Report) + Send>,
+    callbacks: Callbacks,
     counters: Counters,
+    send_failures: SendFailures,
+    /// The latest last message of each peer, so that its copies are reported once.
+    last_messages: BTreeMap<NodeId, Incarnation>,
     last_auth_failure_at: Option<Moment>,
     flood_detector: FloodDetector,
     /// When the kernel flood filter was attached; `None` while it is detached.
@@ -60,12 +72,12 @@ enum LoopControl {
 impl HeartbeatThread {
     pub(crate) fn new(
         config: Config,
-        sockets: Vec<Option<UdpSocket>>,
+        sockets: Vec<Option<LinkSockets>>,
         salt: [u8; 12],
         inbox: Receiver<Command>,
         waker: UnixStream,
         progress: Arc<AtomicU64>,
-        report: Box<dyn Fn(Report) + Send>,
+        callbacks: Callbacks,
     ) -> Self {
         let Config { me, incarnation, keys, .. } = &config;
         let configured = (0u8..).zip(&config.links).filter(|(_, address)| address.port() != 0);
@@ -79,8 +91,10 @@ impl HeartbeatThread {
             inbox,
             waker,
             progress,
-            report,
+            callbacks,
             counters: Counters::default(),
+            send_failures: SendFailures::default(),
+            last_messages: BTreeMap::new(),
             last_auth_failure_at: None,
             flood_detector: FloodDetector::default(),
             filter_attached_at: None,
@@ -127,7 +141,7 @@ impl HeartbeatThread {
         let timeout = self.wake_at.map(|at| TimeSpec::from(at.since(self.now())));
         let mut fds: Vec<PollFd<'_>> = vec![PollFd::new(self.waker.as_fd(), PollFlags::POLLIN)];
         let open = || (0u8..).zip(&self.sockets).filter_map(|(link, s)| Some((link, s.as_ref()?)));
-        fds.extend(open().map(|(_, s)| PollFd::new(s.as_fd(), PollFlags::POLLIN)));
+        fds.extend(open().map(|(_, s)| PollFd::new(s.receiver().as_fd(), PollFlags::POLLIN)));
         // Ignore errors such as EINTR: the returned events are checked either way.
         let _count = ppoll(&mut fds, timeout, None);
         let mut ready = fds.iter().map(|fd| fd.any().unwrap_or(false));
@@ -149,6 +163,9 @@ impl HeartbeatThread {
                     // The caller may have timed out.
                     let _gone = answer.try_send(self.status());
                 }
+                Ok(Command::SendFailures(answer)) => {
+                    let _gone = answer.try_send(self.send_failures.recent(self.now()));
+                }
                 Ok(Command::Leave) => self.step(Input::Leave),
                 Ok(Command::AnnounceReexec(is_reexecuting)) => {
                     self.step(Input::Replaced(is_reexecuting))
@@ -166,10 +183,13 @@ impl HeartbeatThread {
         let known = peers.iter().map(|peer| peer.shared_links(ours)).collect();
         self.peers = peers.into_iter().map(|peer| (peer.peer, peer)).collect();
         self.decryptor.set_peers(self.peers.keys().copied().collect());
+        for sockets in self.sockets.iter_mut().flatten() {
+            sockets.retain_peers(|peer| self.peers.contains_key(&peer));
+        }
         self.step(Input::Configure(known));
     }
 
-    fn rebind_link(&mut self, link: LinkId, socket: Option<UdpSocket>) {
+    fn rebind_link(&mut self, link: LinkId, socket: Option<LinkSockets>) {
         let index = usize::from(link.0);
         while self.sockets.len() <= index {
             self.sockets.push(None);
@@ -198,8 +218,10 @@ impl HeartbeatThread {
         for (link, socket) in (0u8..).zip(&self.sockets) {
             let Some(socket) = socket else { continue };
             // Best effort: if the kernel has no memory for the filter, the flood takes this link down.
-            let _best_effort =
-                flood_filter::attach(socket, &self.decryptor.valid_prefixes(LinkId(link)));
+            let _best_effort = flood_filter::attach(
+                socket.receiver(),
+                &self.decryptor.valid_prefixes(LinkId(link)),
+            );
         }
     }
 
@@ -211,7 +233,7 @@ impl HeartbeatThread {
         self.filter_attached_at = None;
         for socket in self.sockets.iter().flatten() {
             // Ignore errors: there is no filter to detach if attaching it failed.
-            let _none = flood_filter::detach(socket);
+            let _none = flood_filter::detach(socket.receiver());
         }
     }
 
@@ -231,7 +253,7 @@ impl HeartbeatThread {
         let mut datagram = [0; DATAGRAM_MAX + 1];
         for _ in 0..BATCH_MAX {
             let Some(Some(socket)) = self.sockets.get(usize::from(link.0)) else { return };
-            match socket.recv(&mut datagram) {
+            match socket.receiver().recv(&mut datagram) {
                 Ok(length) => self.handle_datagram(link, &mut datagram[..length]),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return,
                 Err(_) => {
@@ -245,6 +267,11 @@ impl HeartbeatThread {
     fn handle_datagram(&mut self, link: LinkId, datagram: &mut [u8]) {
         self.counters.received += 1;
         let opened = self.decryptor.open(link, datagram);
+        if let Ok(opened) = &opened
+            && let Some(dead) = last_message::decode(opened)
+        {
+            return self.handle_last_message(opened.from, dead);
+        }
         let heartbeat = opened.and_then(|opened| {
             Ok((opened.from, codec::decode_heartbeat(opened.incarnation, opened.plain)?))
         });
@@ -256,6 +283,16 @@ impl HeartbeatThread {
                 }
                 self.counters.reject(reason);
             }
+        }
+    }
+
+    fn handle_last_message(&mut self, from: NodeId, dead: Incarnation) {
+        // An operator may have started the daemon again. A delayed or replayed message must not count against it.
+        let peers = self.membership.status(self.now()).peers;
+        let known = peers.iter().find(|it| it.peer == from).and_then(|it| it.incarnation);
+        let is_outdated = known.is_some_and(|it| it.boot == dead.boot && it.start > dead.start);
+        if !is_outdated && self.last_messages.insert(from, dead) != Some(dead) {
+            (self.callbacks.last_message)(from, dead);
         }
     }
 
@@ -275,7 +312,7 @@ impl HeartbeatThread {
             match effect {
                 Effect::Send { to, link, heartbeat } => self.send(to, link, &heartbeat),
                 Effect::WakeAt(at) => self.wake_at = Some(at),
-                Effect::Report(report) => (self.report)(report),
+                Effect::Report(report) => (self.callbacks.report)(report),
             }
         }
         self.effects = effects;
@@ -283,14 +320,19 @@ impl HeartbeatThread {
 
     fn send(&mut self, to: NodeId, link: LinkId, heartbeat: &Heartbeat) {
         let address = self.peers.get(&to).and_then(|peer| peer.address_on(link));
-        let socket = self.sockets.get(usize::from(link.0)).and_then(Option::as_ref);
+        let socket = self.sockets.get_mut(usize::from(link.0)).and_then(Option::as_mut);
         let (Some(address), Some(socket)) = (address, socket) else { return };
         let write = |out: &mut Vec<u8>| codec::encode_heartbeat(heartbeat, out);
-        let sealed = self.encryptor.seal(to, link, &mut self.send_buffer, write);
-        if sealed && socket.send_to(&self.send_buffer, address).is_ok() {
-            self.counters.sent += 1;
-        } else {
-            self.counters.send_failed += 1;
+        let result = match self.encryptor.seal(to, link, &mut self.send_buffer, write) {
+            true => socket.send(to, address, &self.send_buffer),
+            false => Err(Errno::EMSGSIZE.into()),
+        };
+        match result {
+            Ok(()) => self.counters.sent += 1,
+            Err(error) => {
+                self.counters.send_failed += 1;
+                self.send_failures.record(link, to, &error, self.now());
+            }
         }
     }
 }
