@@ -54,9 +54,17 @@ pub fn run(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
     // Disable core dumps, which would expose the key and resource parameters. Services keep the hard limit.
     let hard = nix::sys::resource::getrlimit(Resource::RLIMIT_CORE)?.1;
     setrlimit(Resource::RLIMIT_CORE, 0, hard)?;
+    // A daemon that waits for a stalled disk, to write its log or to load one of its pages, gets its host fenced.
+    rota_host::logging::write_in_background()?;
+    if replica.is_none()
+        && let Err(error) = rota_membership_net::internal::lock_memory()
+    {
+        tracing::warn!(%error, "could not lock the daemon's memory, so a stalled disk can get this node fenced");
+    }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let result = runtime.block_on(serve(settings, replica));
     runtime.shutdown_background();
+    rota_host::logging::flush();
     result
 }
 
