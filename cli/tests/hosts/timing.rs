@@ -58,3 +58,14 @@ fn slow_a_longer_detection_time_tolerates_a_slow_handshake() {
     let still_open = connection.read_to_end(&mut Vec::new()).unwrap_err();
     assert_eq!(still_open.kind(), std::io::ErrorKind::WouldBlock);
 }
+
+#[test]
+fn setup_carries_a_long_token_over() {
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    let setup = format!("cluster setup shop n1 addr=127.0.0.1:{} --node n1 totem", hosts.ports[0]);
+    for invalid in ["token=20s", "consensus=6000"] {
+        assert_ne!(hosts.run_on("n1", &format!("{setup} {invalid}")).0, 0, "{invalid}");
+    }
+    hosts.run_ok_on("n1", &format!("{setup} token=20000"));
+    assert!(hosts.run_ok_on("n1", "cluster config").contains("token: 20000"));
+}

@@ -156,3 +156,21 @@ fn a_pushed_document_is_checked_against_the_schema() {
     .unwrap();
     cluster.assert_fails("cluster cib-push c.xml", "Boss");
 }
+
+#[test]
+fn a_long_corosync_token_becomes_the_detection_time_unless_one_is_set() {
+    let Some(cluster) = Cluster::start() else { return };
+    std::fs::write(cluster.path("old.xml"), pacemaker_cib("n1", true)).unwrap();
+    let import = |token: u32, options: &str| {
+        let nodes = ["n1", "n2", "n3"].map(|name| format!("node {{\nname: {name}\n}}\n")).concat();
+        let conf = format!("totem {{\ntoken: {token}\n}}\nnodelist {{\n{nodes}}}\n");
+        std::fs::write(cluster.path("corosync.conf"), conf).unwrap();
+        cluster.run_ok(&format!("cluster import --cib old.xml --corosync corosync.conf {options}"))
+    };
+    assert!(import(20_000, "--dry-run").contains("n1# rota cluster timing 20650ms\n"));
+    assert!(import(5_000, "").contains("keeps its default failure detection time of 8s"));
+    assert!(!cluster.run_ok("cluster config --config etc").contains("token"));
+    import(20_000, "");
+    assert!(cluster.run_ok("cluster config --config etc").contains("token: 20650"));
+    assert!(import(10_000, "").contains("already set to 20.65s"));
+}

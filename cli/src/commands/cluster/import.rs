@@ -97,6 +97,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         })
     })?;
     out!("{size} were imported.");
+    corosync.token_timeout().map_or(Ok(()), |timeout| timeout.carry_over(&mut client))?;
     print_next_step(&config);
     crate::transaction::wait_if_requested(&mut client, args)
 }

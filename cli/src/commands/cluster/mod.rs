@@ -24,6 +24,7 @@ pub(super) mod report;
 pub(super) mod rolling;
 pub mod ssh;
 pub mod timing;
+mod token_timeout;
 mod unmanaged;
 pub mod upgrade;
 

@@ -7,6 +7,7 @@ use rota_settings::DEFAULT_PORT;
 use rota_status::{NodeCondition, StatusReport, removed_node_settings, votes};
 
 use super::ssh::SshHost;
+use super::token_timeout::TokenTimeout;
 use super::{keys, ssh, start_stop, systemd};
 use crate::args::Command;
 use crate::args::CommandArgs;
@@ -21,9 +22,10 @@ pub use crate::compat::commands_cluster_setup_aliases::*;
 pub const COMMANDS: &[Command] = &[
     Command::new(
         "cluster setup",
-        "[NAME | --name NAME] [HOST [addr=ADDRESS]…]… [--node NAME] [--start] [--enable] \
-         [--wait[=TIME]] [--config DIR]",
-        "Create a cluster and add the other hosts over ssh\n\nGive one addr= per network.",
+        "[NAME | --name NAME] [HOST [addr=ADDRESS]…]… [totem OPTION=MILLISECONDS…] [--node NAME] [--start] \
+         [--enable] [--wait[=TIME]] [--config DIR]",
+        "Create a cluster and add the other hosts over ssh\n\nGive one addr= per network. The totem options are \
+         token and token_coefficient; a token timeout above 8 s becomes the failure detection time.",
         setup,
     )
     .with_implied_flags(&["--force", "--no-keys-sync", "--no-cluster-uuid"]),
@@ -106,7 +108,25 @@ fn parse_new_nodes<'a>(args: &[&'a str]) -> Result<Vec<NewNode<'a>>, Error> {
     Ok(all)
 }
 
-/// `rota cluster setup NAME [HOST [addr=ADDRESS]…]…`
+/// Parses the options after `totem`, for a cluster of `nodes`.
+fn parse_totem(options: &[&str], nodes: usize) -> Result<TokenTimeout, Error> {
+    let (mut token, mut coefficient) = (None, None);
+    for option in options {
+        match option.split_once('=').map(|(name, value)| (name, value.parse())) {
+            Some(("token", Ok(ms))) => token = Some(ms),
+            Some(("token_coefficient", Ok(ms))) => coefficient = Some(ms),
+            _ => {
+                return Err(Error::Usage(format!(
+                    "argument '{option}' is not supported here: after 'totem', give only token= and \
+                     token_coefficient=, in milliseconds without a unit"
+                )));
+            }
+        }
+    }
+    Ok(TokenTimeout::new(token, coefficient, nodes))
+}
+
+/// `rota cluster setup NAME [HOST [addr=ADDRESS]…]… [totem OPTION=MILLISECONDS…]`
 ///
 /// # Errors
 /// When this host is not listed, is already in a cluster, or cannot reach all other hosts by ssh; nothing is changed in
@@ -121,7 +141,10 @@ pub fn setup(args: &CommandArgs<'_>) -> Result<(), Error> {
             return Err(Error::Usage("rota cluster setup NAME [HOST [addr=ADDRESS]…]…".to_owned()));
         }
     };
+    let totem_at = hosts.iter().position(|word| *word == "totem").unwrap_or(hosts.len());
+    let (hosts, totem) = hosts.split_at(totem_at);
     let hosts = parse_new_nodes(hosts)?;
+    let token = totem.get(1..).map(|options| parse_totem(options, hosts.len())).transpose()?;
     let local_name = super::node_name(args.value("--node"))?;
     let local_host = match args.value("--node") {
         Some(_) => hosts.iter().find(|host| host.name == local_name),
@@ -145,6 +168,10 @@ pub fn setup(args: &CommandArgs<'_>) -> Result<(), Error> {
     check_ssh_access(&others)?;
     super::bootstrap_cluster(&config_dir, name, local_name.clone(), links)?;
     super::start(&config_dir)?;
+    if let Some(token) = token {
+        out!("{}", token.describe());
+        token.carry_over(&mut Client::connect()?)?;
+    }
     others.into_iter().try_for_each(|host| join_over_ssh(host, false))?;
     let names = if hosts.is_empty() { vec![local_name] } else { node_names(&hosts) };
     enable_and_wait(args, &names)

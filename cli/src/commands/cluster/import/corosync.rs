@@ -6,20 +6,18 @@ use std::net::{IpAddr, Ipv4Addr};
 use rota_cib::Config;
 use rota_cib::node::NodeKind;
 
+use crate::commands::cluster::token_timeout::TokenTimeout;
 use crate::error::Error;
 use crate::host::input;
 use crate::output::quote;
 
 pub use crate::compat::commands_cluster_import_corosync_aliases::*;
 
-const TIMING_ADVICE: &str =
-    "Rota detects a lost node after 0.4 s; change that with 'rota cluster timing TIME'";
 const ONE_VOTE_ADVICE: &str = "each node has one vote";
 
 /// Options that are not imported: the path, the value that needs no warning, and advice.
-const IGNORED_OPTIONS: [(&str, &str, &str); 11] = [
-    ("totem.token", "", TIMING_ADVICE),
-    ("totem.consensus", "", TIMING_ADVICE),
+const IGNORED_OPTIONS: [(&str, &str, &str); 10] = [
+    ("totem.consensus", "", "Rota derives its other timers from the failure detection time"),
     (
         "totem.link_mode",
         "passive",
@@ -65,7 +63,7 @@ pub struct CorosyncConf {
     values: Vec<(String, String)>,
     /// The entries of the node list.
     nodes: Vec<BTreeMap<String, String>>,
-    /// Messages about differences between corosync.conf and the CIB.
+    /// Messages about the token timeout, and about differences between corosync.conf and the CIB.
     pub remarks: Vec<String>,
 }
 
@@ -81,6 +79,10 @@ impl CorosyncConf {
             Error::File(format!("{path} is not a valid corosync.conf: {reason}"))
         })?;
         conf.fill_nodes_from_cib(cib);
+        let invalid = "warning: Corosync's token or token_coefficient is not a number, so the token timeout is not \
+                       carried over; set it with 'rota cluster timing TIME'";
+        conf.remarks
+            .push(conf.token_timeout().map_or_else(|| invalid.to_owned(), TokenTimeout::describe));
         Ok(conf)
     }
 
@@ -178,12 +180,22 @@ impl CorosyncConf {
         })
     }
 
+    /// The token timeout; `None` if no file was read, or if it has an option that is not a number.
+    pub(super) fn token_timeout(&self) -> Option<TokenTimeout> {
+        let number = |option| {
+            let found = self.values.iter().rfind(|(name, _)| name == option);
+            found.map(|(_, value)| value.parse()).transpose().ok()
+        };
+        let (token, coefficient) = (number("totem.token")?, number("totem.token_coefficient")?);
+        (!self.values.is_empty()).then(|| TokenTimeout::new(token, coefficient, self.nodes.len()))
+    }
+
     /// The node names in the Corosync node list.
     pub(super) fn node_names(&self) -> impl Iterator<Item = &str> {
         self.nodes.iter().filter_map(node_name)
     }
 
-    /// The commands that create a Rota cluster with the nodes and networks of this corosync.conf.
+    /// The commands that create a Rota cluster with the nodes, networks and token timeout of this corosync.conf.
     pub fn setup_commands(&self) -> Vec<String> {
         let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
         let cluster = quote(named.map_or("NAME", |(_, value)| value));
@@ -191,7 +203,12 @@ impl CorosyncConf {
             0 => format!("{name}# rota cluster init {cluster} {}", self.host_options(name)),
             _ => format!("{name}# {}", self.join_command(name)),
         };
-        self.node_names().enumerate().map(line).collect()
+        let mut commands: Vec<String> = self.node_names().enumerate().map(line).collect();
+        let timing = self.token_timeout().and_then(TokenTimeout::command);
+        if let Some((first, timing)) = self.node_names().next().zip(timing) {
+            commands.insert(1, format!("{first}# {timing}"));
+        }
+        commands
     }
 
     /// The `rota cluster join` command to run on node `name`.
@@ -246,10 +263,7 @@ mod tests {
     fn only_options_that_change_behaviour_are_reported() {
         let entries: Vec<String> =
             CorosyncConf::parse(CONF).unwrap().ignored_option_warnings().collect();
-        assert!(
-            matches!(&entries[..], [a, b] if a.contains("token=5000") && b.contains("--witness")),
-            "{entries:?}"
-        );
+        assert!(matches!(&entries[..], [only] if only.contains("--witness")), "{entries:?}");
     }
 
     #[test]
