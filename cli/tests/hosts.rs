@@ -1,5 +1,7 @@
 //! Managing several hosts from one: setup, stop, start, removal and rejoin. A script stands in for ssh.
 
+mod hung_devices;
+mod last_message;
 mod links;
 mod maintenance;
 mod reload;

@@ -10,6 +10,7 @@ mod edit_equivalence;
 mod error_advice;
 mod history;
 mod import;
+mod locked_memory;
 mod node_names;
 mod thread_priority;
 mod tickets;

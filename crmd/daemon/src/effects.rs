@@ -159,11 +159,7 @@ impl EffectDispatcher {
             Output::SaveRuntimeState(memory) => {
                 runtime::save_executor(&self.settings.run_dir, &memory)
             }
-            Output::FeedWatchdog { timeout_s, until } => {
-                if let Some(armed) = self.watchdog.feed(timeout_s, until) {
-                    self.acknowledge(HostAcknowledgement::Watchdog(armed));
-                }
-            }
+            Output::FeedWatchdog { timeout_s, until } => self.watchdog.feed(timeout_s, until),
             Output::StopWatchdog => self.watchdog.stop(),
             Output::ResetHost => watchdog::reset_host(&self.settings),
             Output::Depart => {

@@ -9,6 +9,7 @@ mod admin;
 mod agents;
 mod compat;
 mod config;
+mod device_process;
 mod effects;
 mod event_loop;
 mod exit_codes;
@@ -21,6 +22,7 @@ mod lifecycle;
 mod logging;
 mod observer;
 mod peer;
+mod priority;
 mod remotes;
 mod rpc;
 mod scheduler_inputs;
@@ -34,7 +36,8 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use crate::lifecycle::{reload, start, supervisor};
+use crate::fencing::watchdog::feeder;
+use crate::lifecycle::{last_message, reload, start, supervisor};
 use crate::storage::{export, recover, store};
 use rota_host::agents::KEEPER_ARG;
 
@@ -70,6 +73,12 @@ enum Mode {
     },
     /// Re-execute the running daemon from the installed binary, and wait until it is ready. Services keep running.
     Reload,
+    /// Tell the other nodes that this host's daemon is dead, so that they fence it at once. For a kdump hook.
+    LastMessage {
+        /// Run as this systemd unit's ExecStopPost=, and send nothing if systemd restarts the daemon.
+        #[arg(long, hide = true)]
+        unit: Option<String>,
+    },
     /// Let a watchdog device reset this host. 'rota stonith watchdog test' runs this after its safety checks.
     #[command(hide = true)]
     TestWatchdog {
@@ -90,11 +99,18 @@ enum Mode {
 /// Runs the daemon, or the subcommand that the process's arguments name.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
-    if args.nth(1).is_some_and(|arg| arg == KEEPER_ARG) {
+    let first = args.nth(1).unwrap_or_default();
+    if first == KEEPER_ARG {
         return ExitCode::from(rota_runner::keeper::main(args));
     }
     // A core dump would contain keys and fence device passwords.
     rota_fencing_devices::disable_core_dumps();
+    if first == feeder::NAME {
+        return feeder::main();
+    }
+    if first == tie_breaker::disk::NAME {
+        return tie_breaker::disk::main();
+    }
     let args = Args::parse();
     logging::init(&args.config);
     let result = match args.mode {
@@ -108,6 +124,7 @@ pub fn main() -> ExitCode {
         Some(Mode::Restore) => print_cli_error(admin::restore::run(&args.config)),
         Some(Mode::Resync) => print_cli_error(store::resync(&args.config)),
         Some(Mode::ExportStore { store }) => print_cli_error(export::run(&args.config, &store)),
+        Some(Mode::LastMessage { unit }) => last_message::run(&args.config, unit.as_deref()),
         Some(Mode::TestWatchdog { device }) => {
             print_cli_error(fencing::watchdog::self_test::run(&device))
         }

@@ -4,7 +4,7 @@
 mod allocator;
 mod backoff;
 mod components;
-mod priority;
+pub mod last_message;
 pub mod reload;
 mod signals;
 pub mod start;

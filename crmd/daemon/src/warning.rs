@@ -41,6 +41,12 @@ pub enum HostWarning {
     )]
     LinkDown { link: LinkReport },
     #[error(
+        "{node}: could not send heartbeats on link {link} to {}: {cause}. Check this host's interface, routes and \
+         firewall",
+        .peers.join(", ")
+    )]
+    SendFailed { node: NodeName, link: u8, peers: Vec<String>, cause: &'static str },
+    #[error(
         "{node} reports that this host was removed from the cluster, so this host starts no resources. To \
          rejoin: 'rota cluster destroy' here, 'rota cluster token' on {node}, then join with that token"
     )]

@@ -44,6 +44,13 @@ pub fn register_start(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Re
     register_start_in(run_dir, state_dir, &config_dir.join(CONFIG_MARKER), read_host_boot()?)
 }
 
+/// The incarnation of the daemon that ran last, in this boot or an earlier one; `None` if there was none.
+pub(crate) fn read_last(state_dir: &Path) -> Result<Option<Incarnation>> {
+    let path = state_dir.join(MARKER);
+    let record = read_optional(&path)?.map(|text| parse(&path, &text)).transpose()?;
+    Ok(record.map(|it| Incarnation { boot: it.boot, start: StartId(it.start_number) }))
+}
+
 /// A registered start of the daemon, which may not have been saved to disk yet.
 #[derive(Debug)]
 pub struct DaemonStart {

@@ -151,6 +151,32 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
     assert_outage("a power-cut", FAILOVER_OUTAGE_MAX, &|host| host.power_off().expect("it is off"));
 }
 
+#[test]
+fn the_unit_sends_a_last_message_at_a_shutdown_but_not_at_a_restart() {
+    if should_skip() {
+        return;
+    }
+    let lab = Lab::start_with_init(2, Init::Systemd).expect("a lab");
+    install_cluster(&lab, &build_package(lab.dir()));
+    let [peer, host] = lab.hosts() else { panic!("two hosts") };
+    peer.sh("rota cluster timing 30s").expect("the timing");
+    // The daemon ignores this signal, so systemd kills it after the timeout.
+    let short_stop = "mkdir /run/systemd/system/rotad.service.d && cd /run/systemd/system/rotad.service.d && \
+                      printf '[Service]\\nTimeoutStopSec=2s\\nKillSignal=SIGWINCH\\n' >stop.conf && systemctl daemon-reload";
+    host.sh(short_stop).expect("a drop-in");
+    let pid = "$(systemctl show -P MainPID rotad)";
+    for restart in [format!("kill -9 {pid}; sleep 0.5"), "systemctl restart rotad".to_owned()] {
+        host.sh(&restart).expect(&restart);
+        let is_back = || Ok(host.sh("rota status").is_ok_and(|it| it.contains("has quorum")));
+        wait_until(&restart, Duration::from_secs(60), is_back).expect("it is restarted");
+    }
+    let is_received = || Ok(peer.sh("journalctl -u rotad")?.contains("sent its last message"));
+    assert!(!is_received().expect("the journal"));
+    // The command may be killed before it returns.
+    let _ = host.sh("systemctl --no-block poweroff");
+    wait_until("the last message", Duration::from_secs(60), is_received).expect("it arrives");
+}
+
 /// Creates the same cluster with the installed `pcs`. Returns the number of commands.
 fn create_pcs_cluster(lab: &Lab) -> usize {
     let first = &lab.hosts()[0];

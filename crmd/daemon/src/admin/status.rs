@@ -167,6 +167,8 @@ impl StatusReporter {
         }
         if let Some(heartbeat) = self.heartbeat.upgrade() {
             links::warn_of_unbound(&mut warnings, via, &heartbeat);
+            let failures = heartbeat.send_failures().unwrap_or_default();
+            warnings.extend(link_status::send_failure_warnings(via, &snapshot.state, &failures));
         }
         links::warn_of_ports_in_use(&mut warnings, via, &self.listener.addresses_in_use());
         if let Some(cause) = self.history.get().and_then(HistoryStore::failure) {

@@ -1,322 +1,162 @@
-//! The hardware watchdog ("The Linux Watchdog driver API"). The node decides when it is fed.
+//! The hardware watchdog. The node decides when it is fed, and a child process accesses the device.
 
+mod device;
+pub mod feeder;
+mod reset;
 pub mod self_test;
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write as _};
-use std::os::fd::AsRawFd as _;
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use rota_ids::{Moment, Text};
+use rota_node::HostAcknowledgement;
+use rota_node::internal::Input;
 use rota_settings::Settings;
 
-use rota_host::clock::now;
+use crate::device_process::{DeviceProcess, ProcessError};
+use crate::inputs::{InputSender, LoopInput};
+use feeder::{Action, Reply, Request};
+pub use reset::reset_host;
 
-/// Why the watchdog could not be armed.
-#[derive(Debug, thiserror::Error)]
-enum ArmError {
-    #[error(
-        "rotad runs with a non-default run_dir, so the watchdog device must be set in rotad.toml (watchdog \
-         = \"…\")"
-    )]
-    NotConfigured,
-    #[error("{0}: {1}")]
-    Device(PathBuf, DeviceError),
-}
+const NOT_CONFIGURED: &str = "rotad runs with a non-default run_dir, so the watchdog device must be set in \
+     rotad.toml (watchdog = \"…\")";
 
-/// What is wrong with a watchdog device or its driver.
-#[derive(Debug, thiserror::Error)]
-enum DeviceError {
-    #[error(
-        "the watchdog driver has nowayout set, so it cannot be disarmed and would reset the host after 'rota \
-         cluster stop'"
-    )]
-    NoWayOut,
-    #[error("no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)")]
-    NotFound,
-    #[error("the device is in use by another program, such as sbd or systemd (RuntimeWatchdogSec)")]
-    Busy,
-    #[error("not a watchdog device ({0})")]
-    NotAWatchdog(nix::Error),
-    #[error("could not read the action of ipmi_watchdog: {0}")]
-    UnreadableIpmiAction(io::Error),
-    #[error("ipmi_watchdog has action={0}; load it with action=reset")]
-    WrongIpmiAction(String),
-    #[error(
-        "the watchdog driver would not reset the host if rotad crashed, because it lacks magic close support"
-    )]
-    NoMagicClose,
-    #[error(transparent)]
-    SetTimeout(nix::Error),
-    #[error(transparent)]
-    Io(#[from] io::Error),
-}
+/// How long an exiting daemon waits for the watchdog to be disarmed. The child continues after that.
+const DISARM_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The `WDIOF_MAGICCLOSE` flag. Without magic close, a daemon crash would disarm the watchdog.
-const HAS_MAGIC_CLOSE: u32 = 0x0100;
-
-const IPMI_PARAMETERS: &str = "/sys/module/ipmi_watchdog/parameters";
-
-/// The lower bound, in seconds, when trying shorter timeouts. If none is accepted, the device keeps its own.
-const TIMEOUT_MIN: i32 = 3;
-
-/// `struct watchdog_info`.
-#[repr(C)]
-#[derive(Default)]
-struct WatchdogInfo {
-    options: u32,
-    firmware_version: u32,
-    identity: [u8; 32],
-}
-
-/// The hardware watchdog. Its device file is open only while it is armed.
+/// Passes the node's requests to the process that holds the watchdog device. No method waits for the device.
 pub struct Watchdog {
-    path: Option<PathBuf>,
-    device: Option<OpenWatchdog>,
-    /// The state last reported to the node.
-    last_reported: Option<Result<u32, Text>>,
+    device: Option<PathBuf>,
+    lock: PathBuf,
+    process: Option<DeviceProcess>,
+    reporter: Arc<Mutex<Reporter>>,
 }
 
-struct OpenWatchdog {
-    file: File,
-    /// The requested and the actual timeout, in seconds.
-    requested_and_actual_s: Option<(u32, u32)>,
+/// Tells the node when the state of the device changes.
+struct Reporter {
+    inputs: InputSender,
+    /// The requested timeout in seconds; `None` while the watchdog should be disarmed.
+    requested_s: Option<u32>,
+    /// The number of stops so far. The result of a feed from before the latest one is outdated.
+    stops: u64,
+    last_reported: Option<Result<u32, Text>>,
 }
 
 impl Watchdog {
     /// Creates a disarmed watchdog. The device is not opened yet, because opening it arms it.
-    pub fn from_settings(settings: &Settings) -> Self {
-        Self { path: settings.watchdog_device(), device: None, last_reported: None }
+    pub fn new(settings: &Settings, inputs: InputSender) -> Self {
+        let reporter = Reporter { inputs, requested_s: None, stops: 0, last_reported: None };
+        Self {
+            device: settings.watchdog_device(),
+            lock: settings.run_dir.join("watchdog.lock"),
+            process: None,
+            reporter: Arc::new(Mutex::new(reporter)),
+        }
     }
 
-    /// Feeds the watchdog unless `deadline` has passed. Returns its state if that has changed.
-    pub fn feed(&mut self, timeout_s: u32, deadline: Moment) -> Option<Result<u32, Text>> {
-        if now().moment > deadline {
-            return None;
+    /// Has the watchdog fed, unless `deadline` passes first. A change of its state arrives as an input.
+    pub fn feed(&mut self, timeout_s: u32, deadline: Moment) {
+        let stops = {
+            let mut reporter = lock(&self.reporter);
+            reporter.requested_s = Some(timeout_s);
+            reporter.stops
+        };
+        let Some(device) = self.device.clone() else {
+            return lock(&self.reporter).report(Err(NOT_CONFIGURED.into()));
+        };
+        let action = Action::Feed { timeout_s, deadline: deadline.elapsed(), stops };
+        if let Err(error) = self.send(&Request { device, action }) {
+            lock(&self.reporter).report(Err(format!("could not request a feed: {error}").into()));
         }
-        let fed = self.arm(timeout_s).map_err(|error| Text::from(error.to_string()));
-        if self.last_reported.as_ref() == Some(&fed) {
-            return None;
-        }
-        match &fed {
-            Ok(actual) if *actual < timeout_s => tracing::warn!(
-                "the watchdog is armed with a timeout of {actual} s because the device does not \
-                 support {timeout_s} s; resources have less time to stop after a loss of quorum"
-            ),
-            Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
-            Err(reason) => tracing::error!("the watchdog cannot be used: {reason}"),
-        }
-        Some(self.last_reported.insert(fed).clone())
     }
 
-    /// Disarms the watchdog with the magic close character.
+    /// Has the watchdog disarmed.
     pub fn stop(&mut self) {
-        self.last_reported = None;
-        match self.device.take().map(|mut open| open.file.write_all(b"V")) {
-            Some(Ok(())) => tracing::info!("the watchdog is stopped"),
-            Some(Err(error)) => {
-                tracing::error!(%error, "could not stop the watchdog, so it may reset this host")
-            }
+        let mut reporter = lock(&self.reporter);
+        (reporter.requested_s, reporter.last_reported) = (None, None);
+        reporter.stops += 1;
+        drop(reporter);
+        let Some(device) = self.device.clone() else { return };
+        if let Err(error) = self.send(&Request { device, action: Action::Stop }) {
+            tracing::error!(%error, "could not stop the watchdog, so it may reset this host");
+        }
+    }
+
+    /// Sends a request. The process is started at the first one, and again if it has died.
+    fn send(&mut self, request: &Request) -> io::Result<()> {
+        match self.process.as_ref().map(|process| process.send(request)) {
+            Some(Err(error)) if error.kind() == io::ErrorKind::BrokenPipe => {}
+            Some(result) => return result,
             None => {}
         }
+        let reporter = Arc::clone(&self.reporter);
+        let on_reply = move |reply| lock(&reporter).on_reply(reply);
+        self.process =
+            Some(DeviceProcess::start(feeder::NAME, self.lock.clone(), request, on_reply)?);
+        Ok(())
     }
+}
 
-    fn arm(&mut self, requested_s: u32) -> Result<u32, ArmError> {
-        let path = self.path.as_deref().ok_or(ArmError::NotConfigured)?;
-        let explain = |error: DeviceError| ArmError::Device(path.to_owned(), error);
-        let open = match &mut self.device {
-            Some(open) => open,
-            None => self.device.insert(open_device(path).map_err(explain)?),
-        };
-        // Feed the watchdog first: it is armed even if its timeout cannot be set.
-        open.file.write_all(b"\0").map_err(|error| explain(error.into()))?;
-        if let Some((_, actual)) =
-            open.requested_and_actual_s.filter(|(requested, _)| *requested == requested_s)
-        {
-            return Ok(actual);
+impl Drop for Watchdog {
+    fn drop(&mut self) {
+        let is_stopped = lock(&self.reporter).requested_s.is_none();
+        if is_stopped && self.process.take().is_some_and(|it| !it.finish(DISARM_TIMEOUT)) {
+            tracing::warn!(
+                "the watchdog device does not respond, so it is not disarmed yet and may reset this host"
+            );
         }
-        let actual = set_timeout(&open.file, requested_s)
-            .map_err(DeviceError::SetTimeout)
-            .map_err(explain)?;
-        open.requested_and_actual_s = Some((requested_s, actual));
-        Ok(actual)
     }
 }
 
-fn open_device(path: &Path) -> Result<OpenWatchdog, DeviceError> {
-    if has_nowayout(path) {
-        return Err(DeviceError::NoWayOut);
-    }
-    let mut file =
-        OpenOptions::new().write(true).open(path).map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => DeviceError::NotFound,
-            io::ErrorKind::ResourceBusy => DeviceError::Busy,
-            _ => error.into(),
-        })?;
-    let info = read_watchdog_info(&file).map_err(DeviceError::NotAWatchdog)?;
-    if let Err(reason) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
-        // Disarm the watchdog, which opening the device has armed.
-        let _ = file.write_all(b"V");
-        return Err(reason);
-    }
-    if let Some(seconds) = clear_pretimeout(&file) {
-        tracing::warn!(
-            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before the watchdog \
-             expires. Increase stonith-watchdog-timeout by 2 x {seconds} s"
-        );
-    }
-    Ok(OpenWatchdog { file, requested_and_actual_s: None })
-}
-
-/// Checks that the driver resets the host, also after the daemon has died.
-fn check_driver(info: &WatchdogInfo, ipmi_parameters: &Path) -> Result<(), DeviceError> {
-    // ipmi_watchdog implements magic close without reporting it, and can be configured to do nothing.
-    if info.identity.starts_with(b"IPMI\0") {
-        let action = std::fs::read_to_string(ipmi_parameters.join("action"))
-            .map_err(DeviceError::UnreadableIpmiAction)?;
-        // Check nowayout again: `has_nowayout` misses ipmi_watchdog if a second driver is loaded.
-        if is_flag_set(&ipmi_parameters.join("nowayout")) {
-            tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
+impl Reporter {
+    fn on_reply(&mut self, reply: Result<Reply, ProcessError>) {
+        match reply {
+            Ok(Reply::Fed { result, stops }) if stops == self.stops => self.report(result),
+            Ok(Reply::Fed { .. } | Reply::Skipped) => {}
+            Ok(Reply::Stopped) => tracing::info!("the watchdog is stopped"),
+            Err(error) if self.requested_s.is_some() => self.report(Err(error.to_string().into())),
+            Err(error) => tracing::error!("the watchdog may still be armed: {error}"),
         }
-        return match action.trim() {
-            "reset" | "power_cycle" | "power_off" => Ok(()),
-            other => Err(DeviceError::WrongIpmiAction(other.into())),
-        };
     }
-    if info.options & HAS_MAGIC_CLOSE == 0 {
-        return Err(DeviceError::NoMagicClose);
+
+    fn report(&mut self, state: Result<u32, Text>) {
+        if self.last_reported.as_ref() == Some(&state) {
+            return;
+        }
+        match (&state, self.requested_s) {
+            (Ok(actual), Some(requested)) if *actual < requested => tracing::warn!(
+                "the watchdog is armed with a timeout of {actual} s because the device does not \
+                 support {requested} s; resources have less time to stop after a loss of quorum"
+            ),
+            (Ok(timeout_s), _) => tracing::info!(timeout_s, "the watchdog is armed"),
+            (Err(reason), _) => tracing::error!("the watchdog cannot be used: {reason}"),
+        }
+        self.last_reported = Some(state.clone());
+        self.inputs
+            .send(LoopInput::Node(Input::HostAcknowledged(HostAcknowledgement::Watchdog(state))));
     }
-    Ok(())
 }
 
-/// Disables the pretimeout, with which hpwdt by default panics the host 9 s early. Returns the pretimeout in seconds if
-/// it could not be disabled.
-#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
-fn clear_pretimeout(file: &File) -> Option<i32> {
-    nix::ioctl_readwrite!(set, b'W', 8, i32);
-    nix::ioctl_read!(get, b'W', 9, i32);
-    let ioctl = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>| {
-        let mut seconds = 0;
-        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
-        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.ok()?;
-        (seconds > 0).then_some(seconds)
-    };
-    ioctl(get)?;
-    ioctl(set);
-    ioctl(get)
-}
-
-fn has_nowayout(device: &Path) -> bool {
-    let device = device.canonicalize().unwrap_or_else(|_| device.to_owned());
-    let name = device.file_name().unwrap_or_default();
-    // /dev/watchdog is an alias of the first device.
-    let name = if name == "watchdog" { "watchdog0".as_ref() } else { name };
-    let known = Path::new("/sys/class/watchdog").join(name);
-    // ipmi_watchdog does not appear in /sys/class/watchdog, so fall back to its module parameters.
-    let flag = if known.exists() { known } else { IPMI_PARAMETERS.into() };
-    is_flag_set(&flag.join("nowayout"))
-}
-
-fn is_flag_set(flag: &Path) -> bool {
-    std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
-}
-
-#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
-fn read_watchdog_info(file: &File) -> nix::Result<WatchdogInfo> {
-    nix::ioctl_read!(get_support, b'W', 0, WatchdogInfo);
-    let mut info = WatchdogInfo::default();
-    // SAFETY: the file is open, and the kernel writes one `struct watchdog_info`, which `info` is.
-    unsafe { get_support(file.as_raw_fd(), &raw mut info) }?;
-    Ok(info)
-}
-
-/// Sets the watchdog timeout and returns the actual value, which the device may round or keep fixed.
-#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
-fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
-    nix::ioctl_readwrite!(set, b'W', 6, i32);
-    nix::ioctl_read!(get, b'W', 7, i32);
-    let ioctl = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>, mut seconds: i32| {
-        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
-        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.map(|_| seconds)
-    };
-    // There is no ioctl for the maximum, so try decreasing values.
-    let less =
-        |seconds: &i32| Some(seconds - (seconds / 8).max(1)).filter(|less| *less > TIMEOUT_MIN);
-    let mut times = std::iter::successors(Some(i32::try_from(seconds).unwrap_or(i32::MAX)), less);
-    let seconds =
-        times.find_map(|seconds| ioctl(set, seconds).ok()).map_or_else(|| ioctl(get, 0), Ok)?;
-    u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
-}
-
-/// Resets the host immediately. Only the system daemon does so, because other instances may share their host.
-pub fn reset_host(settings: &Settings) {
-    if settings.is_system_daemon() {
-        tracing::error!("resetting this host (fence-reaction=panic)");
-        let Err(error) = nix::sys::reboot::reboot(nix::sys::reboot::RebootMode::RB_AUTOBOOT);
-        tracing::error!(%error, "could not reset this host");
-    }
+fn lock(reporter: &Mutex<Reporter>) -> MutexGuard<'_, Reporter> {
+    reporter.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
 
-    /// Makes a plain file answer like hpwdt, and records in it that the pretimeout was disabled.
-    const HPWDT: &str = r#"
-#include <linux/watchdog.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-static int pretimeout = 9;
-int ioctl(int fd, unsigned long request, int *value) {
-    if (_IOC_TYPE(request) != 'W') return syscall(SYS_ioctl, fd, request, value);
-    if (request == WDIOC_GETSUPPORT) *value = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT | WDIOF_PRETIMEOUT;
-    if (request == WDIOC_GETPRETIMEOUT) *value = pretimeout;
-    if (request == WDIOC_SETPRETIMEOUT && !(pretimeout = *value)) write(fd, "disabled", 8);
-    return 0;
-}
-"#;
-
-    /// Runs itself again with the driver preloaded.
+    /// The node would otherwise tell the cluster to rely on a disarmed watchdog.
     #[test]
-    fn the_pretimeout_is_disabled() {
-        if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
-            let mut watchdog =
-                Watchdog { path: Some(path.into()), device: None, last_reported: None };
-            return assert_eq!(watchdog.arm(12).unwrap(), 12);
+    fn the_result_of_a_feed_from_before_a_stop_is_not_reported() {
+        let (sender, inputs) = std::sync::mpsc::channel();
+        let (requested_s, last_reported) = (Some(12), None);
+        let mut reporter =
+            Reporter { inputs: InputSender::new(sender), requested_s, stops: 1, last_reported };
+        for (stops, reports) in [(0, 0), (1, 1), (1, 0)] {
+            reporter.on_reply(Ok(Reply::Fed { result: Ok(12), stops }));
+            assert_eq!(inputs.try_iter().count(), reports);
         }
-        let dir = tempfile::tempdir().unwrap();
-        let [source, driver, device] =
-            ["driver.c", "driver.so", "device"].map(|name| dir.path().join(name));
-        std::fs::write(&source, HPWDT).unwrap();
-        std::fs::write(&device, "").unwrap();
-        assert!(
-            Command::new("cc")
-                .args(["-shared", "-fPIC", "-o"])
-                .args([&driver, &source])
-                .status()
-                .unwrap()
-                .success()
-        );
-        let mut test = Command::new(std::env::current_exe().unwrap());
-        test.arg("the_pretimeout_is_disabled")
-            .env("LD_PRELOAD", driver)
-            .env("ROTA_TEST_WATCHDOG", &device);
-        let done = test.output().unwrap();
-        assert!(done.status.success(), "{done:?}");
-        assert!(std::fs::read_to_string(device).unwrap().contains("disabled"));
-    }
-
-    #[test]
-    fn ipmi_watchdog_is_accepted_if_its_action_stops_the_host() {
-        let (dir, mut info) = (tempfile::tempdir().unwrap(), WatchdogInfo::default());
-        info.identity[..4].copy_from_slice(b"IPMI");
-        assert!(check_driver(&info, dir.path()).is_err());
-        for (action, is_accepted) in [("none\n", false), ("reset\n", true), ("power_cycle", true)] {
-            std::fs::write(dir.path().join("action"), action).unwrap();
-            assert_eq!(check_driver(&info, dir.path()).is_ok(), is_accepted, "{action}");
-        }
-        assert!(check_driver(&WatchdogInfo::default(), dir.path()).is_err());
     }
 }

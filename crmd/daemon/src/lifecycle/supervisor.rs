@@ -13,10 +13,11 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::exit_codes::NEEDS_OPERATOR;
 use crate::lifecycle::backoff::{DELAY_MAX, DELAY_MIN, STABLE_UPTIME};
+use crate::lifecycle::last_message;
 use crate::logging::rotation;
 
 /// Restarts the daemon until it exits successfully, needs an operator, or is told to stop. Forwards
-/// signals.
+/// signals, and sends the last message if the daemon stays down without a graceful shutdown.
 pub fn run(config: &Path) -> Result<ExitCode> {
     // Survive a logout. This fails harmlessly in a session leader.
     let _ = nix::unistd::setsid();
@@ -44,7 +45,13 @@ pub fn run(config: &Path) -> Result<ExitCode> {
         .enable_all()
         .build()
         .context("could not initialise rotad's networking and timers")?;
-    runtime.block_on(supervise(config))
+    let code = runtime.block_on(supervise(config))?;
+    if code != ExitCode::SUCCESS
+        && let Err(error) = last_message::send(config)
+    {
+        tracing::warn!("{error:#}");
+    }
+    Ok(code)
 }
 
 async fn supervise(config: &Path) -> Result<ExitCode> {

@@ -5,8 +5,9 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use rota_ids::{Incarnation, LinkId, NodeId};
-use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses, PrivilegeOutcome};
+use rota_ids::{BootId, Incarnation, LinkId, NodeId};
+use rota_membership_net::internal::start_with_last_messages;
+use rota_membership_net::{Config, Handle, Keys, NetStatus, PeerAddresses, PrivilegeOutcome};
 use rota_node::internal::Input;
 use rota_node::links::address_on_link;
 use rota_settings::{Roster, Settings};
@@ -24,19 +25,13 @@ pub fn start(
     keys: &KeyManager,
     inputs: InputSender,
 ) -> Result<Handle> {
-    let config = Config {
-        me: settings.node_id,
-        incarnation,
-        links: settings.listen_addresses().to_vec(),
-        peers: peer_addresses(roster, settings.node_id),
-        keys: keys.heartbeat_keys(),
-        options: timing::local_options(&settings.timing)?,
-        realtime: true,
-        lock_memory: true,
-    };
+    let config = config(roster, settings, incarnation, keys.heartbeat_keys())?;
+    let sender = inputs.clone();
+    let last_message =
+        Box::new(move |node, dead: Incarnation| on_last_message(node, dead.boot, &sender));
     let report = Box::new(move |report| inputs.send(LoopInput::Node(Input::Membership(report))));
-    let handle =
-        rota_membership_net::start(config, report).context("could not start heartbeats")?;
+    let handle = start_with_last_messages(config, report, last_message)
+        .context("could not start heartbeats")?;
     let describe = |outcome: &PrivilegeOutcome| match outcome {
         PrivilegeOutcome::Granted => "on".to_owned(),
         PrivilegeOutcome::Refused(cause) => format!("refused ({cause})"),
@@ -50,6 +45,30 @@ pub fn start(
     );
     links::log_missing_addresses(settings.listen_addresses());
     Ok(handle)
+}
+
+/// Called on the heartbeat thread when `node` reports that the daemon of this boot is dead and will not be restarted.
+fn on_last_message(node: NodeId, boot: BootId, _inputs: &InputSender) {
+    tracing::warn!(%boot, "node {node} sent its last message: its daemon is dead and will not be restarted");
+}
+
+/// The configuration of this node's heartbeats.
+pub fn config(
+    roster: &Roster,
+    settings: &Settings,
+    incarnation: Incarnation,
+    keys: Keys,
+) -> Result<Config> {
+    Ok(Config {
+        me: settings.node_id,
+        incarnation,
+        links: settings.listen_addresses().to_vec(),
+        peers: peer_addresses(roster, settings.node_id),
+        keys,
+        options: timing::local_options(&settings.timing)?,
+        realtime: true,
+        lock_memory: true,
+    })
 }
 
 /// The heartbeat addresses of all nodes except `me`.

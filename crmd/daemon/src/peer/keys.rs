@@ -76,11 +76,7 @@ impl KeyManager {
                 tracing::error!(%error, "could not restrict the permissions of the key files")
             }
         }
-        let ring = match directory.read_key_ring()? {
-            Some(bytes) => rmp_serde::from_slice(&bytes)
-                .context("this host's cluster keys (for TLS and heartbeats) are damaged")?,
-            None => KeyRing::new(settings.key_number, initial_keys(directory)?),
-        };
+        let ring = read_ring(directory, settings)?;
         let tls = PeerTlsConfig::from_ring(&ring)?;
         let oldest_trusted = tls.oldest_trusted_generation;
         Ok(Self {
@@ -191,6 +187,19 @@ fn publish_generation_after(sender: watch::Sender<u64>, oldest_trusted: u64, del
         tokio::time::sleep(delay).await;
         sender.send_replace(oldest_trusted);
     });
+}
+
+/// Loads the keys for heartbeat datagrams, for use without a running daemon.
+pub fn read_heartbeat_keys(directory: &ConfigDir, settings: &Settings) -> Result<net::Keys> {
+    Ok(heartbeat_keys(&read_ring(directory, settings)?))
+}
+
+fn read_ring(directory: &ConfigDir, settings: &Settings) -> Result<KeyRing<NodeKeys>> {
+    match directory.read_key_ring()? {
+        Some(bytes) => rmp_serde::from_slice(&bytes)
+            .context("this host's cluster keys (for TLS and heartbeats) are damaged"),
+        None => Ok(KeyRing::new(settings.key_number, initial_keys(directory)?)),
+    }
 }
 
 /// The keys written when this node created or joined the cluster.

@@ -1,11 +1,13 @@
 //! The heartbeat thread's part of the status report.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{NodeId, NodeName};
 use rota_membership::{LinkState, LinkStatus, LostReason, PeerLiveness, PeerStatus};
 use rota_membership_net::NetStatus;
+use rota_membership_net::internal::SendFailure;
 use rota_node::report::{DatagramReport, LinkReport, StatusReport};
 use rota_node::state::ClusterState;
 use rota_wire::peer::LinksRequest;
@@ -53,6 +55,27 @@ pub fn add_link_status(
         rejected_content: counters.rejected_content,
     };
     warnings
+}
+
+/// The warnings about heartbeats that could not be sent, one for each link and cause.
+pub fn send_failure_warnings(
+    local_node: &NodeName,
+    state: &ClusterState,
+    failures: &[SendFailure],
+) -> Vec<HostWarning> {
+    let mut groups = BTreeMap::<_, Vec<String>>::new();
+    for SendFailure { link, peer, cause } in failures {
+        if let Some(name) = state.name_of(*peer) {
+            groups.entry((link.0, cause.desc())).or_default().push(name.to_string());
+        }
+    }
+    let warning = |((link, cause), peers)| HostWarning::SendFailed {
+        node: local_node.clone(),
+        link,
+        peers,
+        cause,
+    };
+    groups.into_iter().map(warning).collect()
 }
 
 /// The links from this node, `local_node`, to all its peers.
@@ -122,6 +145,29 @@ mod tests {
 
     use super::*;
     use crate::fixtures;
+
+    #[test]
+    fn failed_sends_are_reported_once_for_each_link() {
+        let mut state = ClusterState::default();
+        for id in [2, 3].map(NodeId) {
+            state.roster.insert(
+                id,
+                Member { id, name: format!("n{id}").as_str().into(), links: Vec::new() },
+            );
+        }
+        let failures = [(0, 2), (0, 3), (1, 3)].map(|(link, peer)| SendFailure {
+            link: rota_ids::LinkId(link),
+            peer: NodeId(peer),
+            cause: nix::errno::Errno::ENETUNREACH,
+        });
+        let warnings = send_failure_warnings(&"n1".into(), &state, &failures);
+        let [first, second] = &warnings[..] else { panic!("{warnings:?}") };
+        assert!(
+            first.to_string().contains("on link 0 to n2, n3: Network is unreachable"),
+            "{first}"
+        );
+        assert!(second.to_string().contains("on link 1 to n3:"), "{second}");
+    }
 
     #[test]
     fn crash_loops_and_duplicate_nodes_are_reported() {

@@ -1,10 +1,11 @@
 //! Adds and removes the tie-breaker of a pair.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, Text};
 use rota_node::{ExtendedRequest, Node};
-use rota_protocol::quorum_device::{DeviceHealth, QuorumDevice};
+use rota_protocol::quorum_device::{DeviceHealth, DeviceKey, DeviceStore, QuorumDevice};
 use rota_store::BackgroundLog;
 use rota_wire::admin::add_quorum_device_request::Store;
 use rota_wire::admin::quorum_devices_server::QuorumDevices;
@@ -16,6 +17,7 @@ use crate::access::RequiredPermission;
 use crate::admin::commit::{self, CommitWait, ReplyFormat};
 use crate::inputs::InputSender;
 use crate::rpc::shutting_down_error;
+use crate::tie_breaker::disk::SharedDisk;
 
 /// How long the initialisation may take, and then both nodes' first access.
 const TEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -45,12 +47,7 @@ impl QuorumDevices for AdminService {
             .into_inner()
             .store
             .ok_or_else(|| Status::invalid_argument("name a disk or an arbiter"))?;
-        let initialise = async {
-            match &store {
-                Store::Disk(path) => rota_tiebreaker::initialise_disk(path, &cluster).await,
-                Store::ArbiterToken(token) => rota_tiebreaker::register_with_arbiter(token).await,
-            }
-        };
+        let initialise = initialise(&store, &cluster, &self.handlers.reporter.settings.run_dir);
         let (key, store) = tokio::time::timeout(TEST_TIMEOUT, initialise)
             .await
             .map_err(|_| Status::failed_precondition("the disk does not respond"))?
@@ -76,6 +73,23 @@ impl QuorumDevices for AdminService {
         let reply =
             self.submit_with_timeout(ExtendedRequest::QuorumDevice(None, user.author())).await?;
         Ok(ReplyFormat::Typed.encode(reply))
+    }
+}
+
+async fn initialise(
+    store: &Store,
+    cluster_id: &str,
+    run_dir: &Path,
+) -> Result<(DeviceKey, DeviceStore), Text> {
+    match store {
+        Store::Disk(path) => {
+            let key =
+                SharedDisk::new(run_dir, path.as_bytes()).initialise(path, cluster_id).await?;
+            Ok((key, DeviceStore::Disk(path.as_str().into())))
+        }
+        Store::ArbiterToken(token) => {
+            rota_tiebreaker::register_with_arbiter(token).await.map_err(|it| it.to_string().into())
+        }
     }
 }
 

@@ -17,8 +17,9 @@ pub fn raise_thread_priority(thread: &str) {
     }
 }
 
+/// Like [`raise_thread_priority`], but returns the error.
 #[expect(unsafe_code, reason = "nix wraps none of these calls")]
-fn try_raise_priority() -> io::Result<()> {
+pub fn try_raise_priority() -> io::Result<()> {
     let check = |result| if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) };
     // SAFETY: neither call takes a pointer. On Linux, 0 is the calling thread.
     let (policy, nice) =
