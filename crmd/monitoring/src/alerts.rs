@@ -163,7 +163,9 @@ async fn run_agent(mut command: Command, timeout: Duration) -> Result<(), AgentF
         reason: format!("could not run the alert agent: {error}"),
         stderr: String::new(),
     };
-    let mut child = command.spawn().map_err(spawn_failure)?;
+    // Starting a program waits for its disk, and this runtime also carries the peer messages.
+    let spawned = tokio::task::spawn_blocking(move || command.spawn()).await;
+    let mut child = spawned.unwrap_or_else(|error| Err(error.into())).map_err(spawn_failure)?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
     let (mut stderr, mut output) = (child.stderr.take(), Vec::new());
     let result = tokio::select! {
@@ -208,5 +210,26 @@ async fn capture_stderr(stderr: &mut Option<ChildStderr>, output: &mut Vec<u8>) 
     {
         let remaining = STDERR_BYTES_MAX.saturating_sub(output.len());
         output.extend_from_slice(&chunk[..length.min(remaining)]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read as _, Write as _};
+    use std::os::unix::net::UnixStream;
+
+    use super::*;
+
+    #[tokio::test]
+    #[expect(unsafe_code, reason = "only pre_exec can delay the start of a program")]
+    async fn an_agent_that_is_slow_to_load_does_not_block_the_runtime() {
+        let (mut disk, mut loader) = UnixStream::pair().unwrap();
+        loader.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+        let mut command = Command::new("true");
+        // SAFETY: the closure only calls recv(2), which is async-signal-safe.
+        unsafe { command.pre_exec(move || loader.read(&mut [0]).map(drop)) };
+        tokio::spawn(async move { disk.write_all(b"1") });
+        let result = run_agent(command, Duration::from_secs(60)).await;
+        assert_eq!(result.map_err(|failure| failure.reason), Ok(()));
     }
 }

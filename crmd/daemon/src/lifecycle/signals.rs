@@ -231,10 +231,14 @@ async fn check_successor(level: u32) -> Result<(), SuccessorError> {
         let mut args = std::env::args_os();
         let mut check = tokio::process::Command::new(args.next().unwrap_or_default());
         check.args(args).args(["check", "--understands", &level.to_string()]);
-        check.stdin(Stdio::null()).kill_on_drop(true);
+        check.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
         check
     };
-    match tokio::time::timeout(CHECK_TIMEOUT, check.output()).await {
+    // Starting a program waits for its disk, which the thread that carries the peer messages must not do.
+    let run = async {
+        tokio::task::spawn_blocking(move || check.spawn()).await??.wait_with_output().await
+    };
+    match tokio::time::timeout(CHECK_TIMEOUT, run).await {
         Ok(Ok(done)) if done.status.success() => Ok(()),
         Ok(Ok(done)) => {
             let output = [done.stdout, done.stderr].concat();
