@@ -54,8 +54,9 @@ pub(crate) mod released_text {
 }
 
 pub(crate) mod plain_status {
+    use rota_status::internal::Status;
     use rota_status::problems::StatusProblem;
-    use rota_status::{Conditions, StatusReport};
+    use rota_status::{NodeReport, StatusReport};
 
     use crate::args::CommandArgs;
     use crate::error::Error;
@@ -63,17 +64,27 @@ pub(crate) mod plain_status {
 
     /// The cluster's name, quorum and DC.
     pub fn headline(report: &StatusReport) -> String {
-        crate::commands::status::render_headline(report, &Conditions::from_text(report))
+        crate::commands::status::render_headline(&report.into())
+    }
+
+    /// Node and resource totals.
+    pub fn render_totals(report: &StatusReport) -> String {
+        crate::commands::status::format_totals(&report.into())
+    }
+
+    /// The state of a member, a remote node or a guest node.
+    pub fn describe_any_node(node: &NodeReport, report: Option<&StatusReport>) -> String {
+        crate::commands::status::describe_member_or_remote(node, report.map(Status::from).as_ref())
     }
 
     /// The report as text.
     pub fn text(report: &StatusReport) -> String {
-        crate::commands::status::render_report(report, &Conditions::from_text(report))
+        crate::commands::status::render_report(&report.into())
     }
 
     /// All problems, with times in the local time zone.
     pub fn troubles(report: &StatusReport) -> Vec<StatusProblem> {
-        crate::commands::status::list_status_problems(report, &Conditions::from_text(report))
+        crate::commands::status::list_status_problems(&report.into())
     }
 
     /// The colour of a status line, chosen by its keywords.
@@ -97,6 +108,28 @@ pub(crate) mod plain_status {
     /// When the daemon cannot answer, or the name is unknown.
     pub fn page(args: &CommandArgs<'_>) -> Result<String, Error> {
         Ok(crate::commands::status::render_styled_page(args)?.into_plain())
+    }
+}
+
+pub(crate) mod status_report {
+    use rota_ids::Text;
+    use rota_status::StatusReport;
+
+    /// The output of `pcs status nodes`; none if the arguments are not known.
+    pub fn render_nodes(report: &StatusReport, args: &[&str]) -> Option<String> {
+        crate::commands::pcs_output::format_node_list(&report.into(), args)
+    }
+
+    /// A node's name as the cluster spells it.
+    pub fn resolve_node_name<'a>(report: &'a StatusReport, name: &str) -> Option<&'a str> {
+        let status = report.into();
+        let found = crate::commands::stonith::find_node_name(&status, name)?;
+        report.all_nodes().map(|node| node.name.as_str()).find(|name| *name == found)
+    }
+
+    /// Why resources are stopped or unmanaged, by id.
+    pub fn stop_reasons(cib: &rota_cib::Cib, report: &StatusReport) -> Vec<(Text, String)> {
+        crate::transaction::verify::explain_stops(cib, &report.into())
     }
 }
 

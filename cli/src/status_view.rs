@@ -11,7 +11,8 @@ use rota_ids::{WallTime, strip_instance_suffix};
 use rota_policy::Options;
 use rota_policy::status_tree::{self, NodeKind, StatusTree};
 pub use rota_policy::status_tree::{Instance, Node, ResourceStatus};
-use rota_status::{Conditions, NodeCondition, StatusReport};
+use rota_status::NodeCondition;
+use rota_status::internal::Status;
 
 use crate::emulated_versions::{FEATURE_SET, PACEMAKER_BUILD, PACEMAKER_VERSION};
 use crate::host::clock::now;
@@ -33,9 +34,7 @@ pub struct StatusView {
     /// The number of nodes before filtering.
     pub node_count: usize,
     /// The daemon's report; `None` for a file.
-    pub report: Option<StatusReport>,
-    /// The machine-readable conditions that the status report's messages describe.
-    pub conditions: Conditions,
+    pub report: Option<Status>,
     /// The DC, even if it is filtered out.
     pub dc: Option<Node>,
     /// Maps each resource id to the index of its top-level resource, to avoid linear searches in large clusters.
@@ -44,7 +43,7 @@ pub struct StatusView {
 
 impl StatusView {
     /// Builds the view from a CIB and, for a live cluster, the daemon's report.
-    pub fn new(cib: Cib, report: Option<StatusReport>) -> Self {
+    pub fn new(cib: Cib, report: Option<Status>) -> Self {
         let now = cib.header.execution_date.map_or_else(now, WallTime);
         let dc = match report.as_ref().map(|report| &report.dc) {
             Some(name) => name.as_ref().and_then(|name| node_id(&cib, name.as_str())),
@@ -65,9 +64,7 @@ impl StatusView {
         let ids =
             resources.flat_map(|(at, one)| one.ids().into_iter().map(move |id| (id.into(), at)));
         let top_level_index = ids.collect();
-        let conditions = Conditions::default();
         Self {
-            conditions,
             is_live,
             has_quorum,
             now,

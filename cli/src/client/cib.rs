@@ -1,10 +1,10 @@
 //! Client calls that fetch all or part of the CIB.
 
 use rota_cib::change::{Change, Configure};
-use rota_cib::status::Status;
 use rota_cib::{Cib, xml};
+use rota_status::SchedulerContext;
 use rota_status::history::TransitionId;
-use rota_status::{Conditions, SchedulerContext, StatusReport};
+use rota_status::internal::Status;
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 use tonic::metadata::MetadataValue;
 
@@ -54,7 +54,7 @@ impl Client {
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn cib_and_status(&mut self) -> Result<(Cib, (StatusReport, Conditions)), Error> {
+    pub fn cib_and_status(&mut self) -> Result<(Cib, Status), Error> {
         let cib = self
             .call_read_async(async |mut admin| admin.cib(cib_request(OpHistory::Include)).await);
         let status = self.call_read_async(async |mut admin| {
@@ -83,11 +83,11 @@ impl Client {
     }
 
     /// The status of the members and of fencing. Resources, remote nodes and warnings may be missing.
-    pub(crate) fn brief_status(&mut self) -> Result<StatusReport, Error> {
+    pub(crate) fn brief_status(&mut self) -> Result<Status, Error> {
         let reply = self.call_read(async |mut admin| {
             admin.status(brief(StatusRequest::default())).await.map(keep_metadata)
         })?;
-        Ok(parse_status(&reply)?.0)
+        parse_status(&reply)
     }
 
     /// The scheduler input of a transition that this node computed.
@@ -138,7 +138,8 @@ fn parse_cib_reply(reply: &CibReply) -> Result<Cib, Error> {
     std::thread::scope(|scope| {
         // Parse the XML in a second thread, or inline if spawning fails, because agents depend on this call.
         let parser_thread = std::thread::Builder::new().spawn_scoped(scope, document);
-        let status = Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
+        let status =
+            rota_cib::status::Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
         let cib = parser_thread
             .ok()
             .and_then(|parser_thread| parser_thread.join().ok())

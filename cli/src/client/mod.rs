@@ -25,7 +25,7 @@ use rota_cib::change::{Change, NewValue};
 use rota_fencing::coverage::CoverageReport;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_status::{Conditions, StatusReport};
+use rota_status::internal::Status;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
@@ -150,15 +150,7 @@ impl Client {
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn status(&mut self) -> Result<StatusReport, Error> {
-        Ok(self.status_and_conditions()?.0)
-    }
-
-    /// The cluster status, and the machine-readable conditions that its messages describe.
-    ///
-    /// # Errors
-    /// When the daemon cannot answer.
-    pub fn status_and_conditions(&mut self) -> Result<(StatusReport, Conditions), Error> {
+    pub fn status(&mut self) -> Result<Status, Error> {
         let request = StatusRequest::default();
         parse_status(
             &self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?,
@@ -169,11 +161,11 @@ impl Client {
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
+    pub fn status_with_all_links(&mut self) -> Result<Status, Error> {
         let request = StatusRequest { all_links: true };
         let reply =
             self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?;
-        Ok(parse_status(&reply)?.0)
+        parse_status(&reply)
     }
 
     /// The cluster status as unparsed JSON.
@@ -323,14 +315,15 @@ fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
     Response::new(response)
 }
 
-fn parse_status(response: &Response<StatusReply>) -> Result<(StatusReport, Conditions), Error> {
-    let report = serde_json::from_str(&response.get_ref().json)
+fn parse_status(response: &Response<StatusReply>) -> Result<Status, Error> {
+    let status: Status = serde_json::from_str(&response.get_ref().json)
         .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))?;
-    let sent = response.metadata().get_bin(Conditions::METADATA_KEY);
+    if response.metadata().contains_key(Status::COMPLETE_KEY) {
+        return Ok(status);
+    }
+    let sent = response.metadata().get_bin(rota_status::Conditions::METADATA_KEY);
     let sent = sent.and_then(|json| serde_json::from_slice(&json.to_bytes().ok()?).ok());
-    let mut conditions = sent.unwrap_or_else(|| Conditions::from_text(&report));
-    conditions.include(serde_json::from_str(&response.get_ref().json).unwrap_or_default());
-    Ok((report, conditions))
+    Ok(status.with_released_metadata(sent))
 }
 
 fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> {
@@ -430,19 +423,32 @@ mod tests {
         assert!(matches!(error(released, None), Error::Alone(_)));
     }
 
+    const RELEASED_BODY: &str = r#"{"cluster": "c", "via": "n1", "quorum": false, "fencing": true, "term": 1,
+        "view": 1, "nodes": [], "resources": [], "failures": [], "fencing_now": [], "pending": [],
+        "fencing_history": [{"target": "n2", "at": 0, "proven": false, "outcome": "no device could do it: x"}],
+        "warnings": ["waiting for n2, which may have newer state: the peer is powered on, but does not respond."],
+        "unknown_resources": ["vm"]}"#;
+
     #[test]
-    fn conditions_come_from_the_metadata_and_the_text_is_the_fallback() {
-        let json = r#"{"cluster": "c", "via": "n1", "quorum": false, "fencing": true, "term": 1, "view": 1,
-            "nodes": [], "resources": [], "failures": [], "fencing_now": [], "pending": [],
-            "fencing_history": [{"target": "n2", "at": 0, "proven": false, "outcome": "no device could do it: x"}],
-            "warnings": ["waiting for n2, which may have newer state: the peer is powered on, but does not respond."]}"#;
-        let mut response = Response::new(StatusReply { json: json.into() });
-        let (_, conditions) = parse_status(&response).unwrap();
-        assert_eq!(conditions.powered_peer, Some("n2".into()));
-        assert!(conditions.failed_fencing_indices.contains(&0));
+    fn an_older_daemon_sends_conditions_in_the_metadata_or_only_as_text() {
+        let mut response = Response::new(StatusReply { json: RELEASED_BODY.into() });
+        let status = parse_status(&response).unwrap();
+        assert_eq!(status.powered_peer, Some("n2".into()));
+        assert!(status.failed_fencing_indices.contains(&0));
         let sent = MetadataValue::from_bytes(br#"{"maintenance_mode": true}"#);
         response.metadata_mut().insert_bin("rota-conditions-bin", sent);
-        let (_, conditions) = parse_status(&response).unwrap();
-        assert!(conditions.maintenance_mode && conditions.powered_peer.is_none());
+        let status = parse_status(&response).unwrap();
+        assert!(status.maintenance_mode && status.powered_peer.is_none());
+        assert!(status.unknown_resources.contains("vm"));
+    }
+
+    #[test]
+    fn a_complete_body_is_the_status_even_with_an_unknown_fencing_cause() {
+        let added = r#"{"lacks_fence_device": true, "fencing_causes": [{"kind": "future"}],"#;
+        let json = RELEASED_BODY.replacen('{', added, 1);
+        let mut response = Response::new(StatusReply { json });
+        response.metadata_mut().insert("rota-complete-status", MetadataValue::from_static("1"));
+        let status = parse_status(&response).unwrap();
+        assert!(status.lacks_fence_device && status.powered_peer.is_none());
     }
 }

@@ -3,7 +3,8 @@
 
 use std::process::ExitCode;
 
-use rota_status::{NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport};
 
 use crate::args::CommandArgs;
 use crate::client::Client;
@@ -12,6 +13,7 @@ use crate::edit::EditRequest;
 use crate::error::Error;
 
 pub use crate::compat::commands_pcs_output_aliases::*;
+pub use crate::compat::status_report::render_nodes;
 
 /// `pcs status [--full] [--hide-inactive]` and `pcs cluster status`. Returns `None` for Rota-only arguments.
 ///
@@ -32,7 +34,7 @@ pub fn print_status(argv: &CommandArgs<'_>) -> Result<Option<ExitCode>, Error> {
 }
 
 /// `pcs status nodes [corosync | both | config]`. Returns `None` for other arguments.
-pub fn render_nodes(report: &StatusReport, args: &[&str]) -> Option<String> {
+pub(crate) fn format_node_list(report: &Status, args: &[&str]) -> Option<String> {
     let members = || {
         format!("Corosync Nodes:\n{}", render_by_state(report, &report.nodes, &MEMBERSHIP_HEADINGS))
     };
@@ -138,11 +140,7 @@ const fn is_offline(node: &NodeReport) -> bool {
     matches!(node.state, NodeCondition::Offline | NodeCondition::Unclean | NodeCondition::Pending)
 }
 
-fn render_by_state(
-    report: &StatusReport,
-    nodes: &[NodeReport],
-    headings: &[NodeHeading],
-) -> String {
+fn render_by_state(report: &Status, nodes: &[NodeReport], headings: &[NodeHeading]) -> String {
     let has_resources =
         |node: &NodeReport| report.resources.iter().any(|one| one.nodes.contains(&node.name));
     let line = |(title, is_match): &NodeHeading| {
@@ -197,7 +195,7 @@ mod tests {
         let nodes: Vec<_> = (1..).zip(states).map(|(id, state)| node(id, state)).collect();
         let web = serde_json::json!({ "id": "web", "agent": "ocf:x:y", "parents": [], "role": "Started",
             "nodes": ["n4"], "failed": false, "managed": true, "blocked": false });
-        let report: StatusReport = serde_json::from_value(serde_json::json!({
+        let report: Status = serde_json::from_value(serde_json::json!({
             "cluster": "c", "via": "n1", "dc": "n1", "quorum": true, "fencing": true, "term": 1, "view": 1,
             "nodes": nodes, "resources": [web], "failures": [], "fencing_history": [], "fencing_now": [],
             "pending": [], "warnings": []
@@ -210,8 +208,8 @@ mod tests {
         assert_eq!(rendered_nodes(&report, &["both"]), [members, expected].concat());
     }
 
-    fn rendered_nodes(report: &StatusReport, args: &[&str]) -> String {
-        super::render_nodes(report, args).expect("known words")
+    fn rendered_nodes(report: &Status, args: &[&str]) -> String {
+        super::format_node_list(report, args).expect("known words")
     }
 
     #[test]

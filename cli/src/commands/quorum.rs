@@ -74,8 +74,8 @@ fn remove_device(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 fn show_device(args: &CommandArgs<'_>) -> Result<(), Error> {
     refuse_arguments(args)?;
-    let (report, conditions) = Client::connect()?.status_and_conditions()?;
-    let tie_breaker = conditions
+    let report = Client::connect()?.status()?;
+    let tie_breaker = report
         .tie_breaker
         .ok_or_else(|| Error::Refused("the cluster has no tie-breaker".to_owned()))?;
     out!("Tie-breaker: {}", tie_breaker.store);
@@ -95,8 +95,8 @@ fn show_device(args: &CommandArgs<'_>) -> Result<(), Error> {
 fn unblock(args: &CommandArgs<'_>) -> Result<(), Error> {
     refuse_arguments(args)?;
     let mut client = Client::connect()?;
-    let (report, conditions) = client.status_and_conditions()?;
-    let names: Vec<&str> = conditions.awaited_nodes.iter().map(|it| it.as_str()).collect();
+    let report = client.status()?;
+    let names: Vec<&str> = report.awaited_nodes.iter().map(|it| it.as_str()).collect();
     if names.is_empty() {
         let advice = if report.quorum {
             "it has quorum"
@@ -109,13 +109,13 @@ fn unblock(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
     let list = names.join(", ");
     if !args.has_option("--force") {
-        if !conditions.is_awaited_node_wiped {
+        if !report.is_awaited_node_wiped {
             names
                 .iter()
                 .try_for_each(|node| confirm::check_not_powered_on(&mut client, &report, node))?;
         }
         if !args.has_option("--yes") {
-            return Err(Error::Refused(match conditions.is_awaited_node_wiped {
+            return Err(Error::Refused(match report.is_awaited_node_wiped {
                 true => format!(
                     "changes that only the lost Raft log of {list} had will be lost. Confirm with --yes"
                 ),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::change::{Change, ChangeError, Configure, apply, new_duplicate_ids};
 use rota_cib::{Cib, Text, Version, xml};
-use rota_status::StatusReport;
+use rota_status::internal::Status;
 
 use super::failure::{EXIT_BAD_CONFIG, EXIT_BAD_DATA, EXIT_DISCONNECTED, Failure};
 use crate::client::{Client, OpHistory, socket_path};
@@ -124,11 +124,9 @@ impl CibSource {
         let Self::Cluster { client, last_read_version, .. } = self else {
             return Ok(StatusView::new(self.cib()?, None));
         };
-        let (cib, (report, conditions)) = client.cib_and_status()?;
+        let (cib, report) = client.cib_and_status()?;
         *last_read_version = Some(cib.header.version);
-        let mut view = StatusView::new(cib, Some(report));
-        view.conditions = conditions;
-        Ok(view)
+        Ok(StatusView::new(cib, Some(report)))
     }
 
     /// The CIB without operation history, which is much smaller. A file is read whole.
@@ -171,7 +169,7 @@ impl CibSource {
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn status_report(&mut self) -> Result<Option<StatusReport>, Failure> {
+    pub fn status_report(&mut self) -> Result<Option<Status>, Failure> {
         match self {
             Self::File { .. } => Ok(None),
             Self::Cluster { client, .. } => Ok(Some(client.status()?)),

@@ -1,6 +1,7 @@
 //! `crm_node`: membership queries.
 
-use rota_status::{NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;
@@ -76,7 +77,7 @@ pub fn is_member(node: &NodeReport) -> bool {
     }
 }
 
-fn local_node(report: &StatusReport) -> Result<&NodeReport, Failure> {
+fn local_node(report: &Status) -> Result<&NodeReport, Failure> {
     let found = report.all_nodes().find(|node| node.name == report.via);
     found.ok_or_else(|| Failure::new(EXIT_NOT_FOUND, "crm_node: this node is not a member"))
 }

@@ -5,7 +5,8 @@ use std::io::Write;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use rota_status::{Conditions, NodeCondition, StatusReport};
+use rota_status::NodeCondition;
+use rota_status::internal::Status;
 
 use super::layout::{Host, LINK_COUNT, Sandbox, file_error};
 use super::processes::{ProcessFilter, find_processes, process_state};
@@ -18,7 +19,7 @@ use crate::error::Error;
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What one host's daemon reports; none if it does not answer.
-pub fn host_status(sandbox: &Sandbox, host: Host) -> Option<(StatusReport, Conditions)> {
+pub fn host_status(sandbox: &Sandbox, host: Host) -> Option<Status> {
     let socket = sandbox.socket_path(host);
     if !socket.exists() {
         return None;
@@ -26,23 +27,23 @@ pub fn host_status(sandbox: &Sandbox, host: Host) -> Option<(StatusReport, Condi
     let (sender, receiver) = mpsc::channel();
     // Query in a detached thread, because a frozen daemon never answers.
     std::thread::spawn(move || {
-        let report =
-            Client::connect_to(&socket).and_then(|mut client| client.status_and_conditions());
+        let report = Client::connect_to(&socket).and_then(|mut client| client.status());
         drop(sender.send(report.ok()));
     });
     receiver.recv_timeout(QUERY_TIMEOUT).ok().flatten()
 }
 
 /// The most authoritative report: prefers quorum, then the latest membership, then the DC.
-pub fn authoritative_status(sandbox: &Sandbox) -> Option<(StatusReport, Conditions)> {
-    Host::MEMBERS.into_iter().filter_map(|host| host_status(sandbox, host)).max_by_key(
-        |(report, _)| (report.quorum, report.view, report.dc.as_ref() == Some(&report.via)),
-    )
+pub fn authoritative_status(sandbox: &Sandbox) -> Option<Status> {
+    Host::MEMBERS
+        .into_iter()
+        .filter_map(|host| host_status(sandbox, host))
+        .max_by_key(|report| (report.quorum, report.view, report.dc.as_ref() == Some(&report.via)))
 }
 
 /// Whether the host would be fenced if it were lost.
 pub fn would_be_fenced(sandbox: &Sandbox, host: Host) -> bool {
-    let Some((report, _)) = authoritative_status(sandbox) else { return false };
+    let Some(report) = authoritative_status(sandbox) else { return false };
     let found = report.all_nodes().find(|node| node.name.as_str() == host.name());
     let has_joined = |state| !matches!(state, NodeCondition::Offline | NodeCondition::Pending);
     report.fencing && found.is_some_and(|node| !node.witness && has_joined(node.state))
@@ -80,9 +81,7 @@ pub fn render_status(sandbox: &Sandbox) -> Result<String, Error> {
     let response = response.unwrap_or_else(|| "no response".to_owned());
     out.push_str(&format!("  http://{}: {response}\n\n", sandbox.virtual_ip_addr()));
     match authoritative_status(sandbox) {
-        Some((report, conditions)) => {
-            out.push_str(&crate::commands::status::render_report(&report, &conditions))
-        }
+        Some(report) => out.push_str(&crate::commands::status::render_report(&report)),
         None => out.push_str("No daemon answers.\n"),
     }
     Ok(out)

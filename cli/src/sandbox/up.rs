@@ -117,7 +117,7 @@ fn build_cluster(sandbox: &Sandbox, roles: MemberRoles) -> Result<(), Error> {
     }
     wait_until("the remote nodes are online", || {
         show::host_status(sandbox, Host(1))
-            .is_some_and(|(report, _)| report.remotes.iter().all(|it| it.node.is_healthy()))
+            .is_some_and(|report| report.remotes.iter().all(|it| it.node.is_healthy()))
     })?;
     wait_until("the service answers", || {
         service::http_get(sandbox.virtual_ip_addr(), Duration::from_secs(1)).is_some()
@@ -282,7 +282,7 @@ fn agent_env(sandbox: &Sandbox, host: Host) -> Result<BTreeMap<String, String>, 
 }
 
 fn is_member(sandbox: &Sandbox, name: &str) -> bool {
-    show::host_status(sandbox, Host(1)).is_some_and(|(report, _)| {
+    show::host_status(sandbox, Host(1)).is_some_and(|report| {
         let member = report.nodes.iter().find(|node| node.name.as_str() == name);
         let online = member.is_some_and(|node| node.is_healthy());
         let voters = report.nodes.iter().filter(|node| node.votes).count();

@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use rota_cib::constraint::Role;
 use rota_ids::NodeName;
-use rota_status::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, ResourceReport};
 
 use crate::client::Client;
 use crate::edit::Restart;
@@ -89,10 +90,7 @@ impl Restart {
     }
 
     /// The resource's active instances with their nodes. Instances on lost nodes are excluded: they are recovered.
-    fn active_instances<'r>(
-        &self,
-        report: &'r StatusReport,
-    ) -> Vec<(&'r ResourceReport, &'r NodeName)> {
+    fn active_instances<'r>(&self, report: &'r Status) -> Vec<(&'r ResourceReport, &'r NodeName)> {
         let is_lost = |name: &NodeName| {
             let node = report.all_nodes().find(|node| node.name == *name);
             node.is_some_and(|node| {
@@ -109,13 +107,13 @@ impl Restart {
     }
 
     /// Whether an instance that must stop is still active.
-    fn is_still_active(&self, report: &StatusReport) -> bool {
+    fn is_still_active(&self, report: &Status) -> bool {
         let is_selected = |name: &NodeName| self.node.as_ref().is_none_or(|node| name.0 == *node);
         self.active_instances(report).into_iter().any(|(_, node)| is_selected(node))
     }
 
     /// Whether as many instances are active and promoted as before.
-    fn is_restarted(&self, report: &StatusReport) -> bool {
+    fn is_restarted(&self, report: &Status) -> bool {
         let active = self.active_instances(report);
         let is_promoted =
             |instance: &ResourceReport| Role::parse(&instance.role) == Some(Role::Promoted);

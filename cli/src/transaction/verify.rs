@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
 use rota_ids::strip_instance_suffix;
-use rota_status::{FencingReport, SchedulerContext, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{FencingReport, SchedulerContext};
 
 use crate::client::Client;
 use crate::edit::failure_filter::FailureFilter;
@@ -13,6 +14,7 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::status_view::{Instance, StatusView, matching_instances};
 
+pub use crate::compat::status_report::stop_reasons;
 pub use crate::compat::transaction_verify_aliases::*;
 
 /// How the cluster's state after the wait differs from what the command requested.
@@ -107,7 +109,7 @@ pub fn verify_result(
     };
     // The reasons cost a scheduler run, and only an error message shows them.
     let with_reasons = |_| {
-        let reasons = view.report.as_ref().map(|report| stop_reasons(&view.cib, report));
+        let reasons = view.report.as_ref().map(|report| explain_stops(&view.cib, report));
         command.verify_resources(&view, &reasons.unwrap_or_default())
     };
     let mut found =
@@ -186,7 +188,7 @@ pub fn fenced_message(host: &str) -> String {
 }
 
 /// Why resources are stopped or unmanaged, by id.
-pub fn stop_reasons(cib: &Cib, report: &StatusReport) -> Vec<(Text, String)> {
+pub(crate) fn explain_stops(cib: &Cib, report: &Status) -> Vec<(Text, String)> {
     let options = report.restraint.clone().into_options(rota_settings::system_zone());
     let plan = rota_policy::plan(cib, now(), &options);
     plan.stuck.iter().map(|stuck| (stuck.resource.clone(), stuck.to_line())).collect()

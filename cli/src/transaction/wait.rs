@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, strip_instance_suffix};
-use rota_status::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, ResourceReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
@@ -209,11 +210,7 @@ pub fn stop_before_delete(
 }
 
 /// Whether the resources that were or will be deleted are known to be stopped.
-fn are_all_stopped(
-    client: &Client,
-    report: &StatusReport,
-    deleted: &[Text],
-) -> Result<bool, Error> {
+fn are_all_stopped(client: &Client, report: &Status, deleted: &[Text]) -> Result<bool, Error> {
     // Check the status report first. It also covers orphans, and feature levels where `are_stopped` has no data.
     if report
         .resources
@@ -227,7 +224,7 @@ fn are_all_stopped(
 }
 
 /// Whether a resource is active or awaits a probe. After a refresh, it is shown on no node until it is probed.
-fn may_be_running(report: &StatusReport, resource: &ResourceReport) -> bool {
+fn may_be_running(report: &Status, resource: &ResourceReport) -> bool {
     let mut unprobed = report.restraint.doubted.iter();
     !resource.nodes.is_empty()
         || unprobed.any(|(id, _)| strip_instance_suffix(id) == strip_instance_suffix(&resource.id))
@@ -300,7 +297,7 @@ fn recv_wait_result(waiter: &Receiver<WaitResult>, timeout: Duration) -> Option<
 pub fn poll_status_until(
     client: &mut Client,
     waiter: &Receiver<WaitResult>,
-    is_done: &mut dyn FnMut(&mut Client, &StatusReport) -> bool,
+    is_done: &mut dyn FnMut(&mut Client, &Status) -> bool,
 ) -> WaitResult {
     loop {
         if let Some(result) = recv_wait_result(waiter, POLL_INTERVAL) {

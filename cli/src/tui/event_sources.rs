@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use ratatui::crossterm::event;
 use rota_status::history::{Record, RecordPosition};
-use rota_status::{Conditions, StatusReport};
+use rota_status::internal::Status;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::screen::Event;
@@ -100,7 +100,7 @@ fn poll_status(events: &Sender<Event>, wake: &Receiver<()>) {
     }
 }
 
-fn fetch_report(client: &mut Option<Client>) -> Result<(StatusReport, Conditions), Error> {
+fn fetch_report(client: &mut Option<Client>) -> Result<Status, Error> {
     let mut connected = client.take().map_or_else(Client::connect, Ok)?;
     let report = status::fetch_status(&mut connected)?;
     *client = Some(connected);

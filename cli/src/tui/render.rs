@@ -63,17 +63,17 @@ fn render_header(screen: &Screen, size: Size, age: Duration, theme: Theme) -> Ve
         );
     }
     let Some(report) = &screen.report else { return lines };
-    let impact = FailureImpact::assess(report, &screen.conditions);
+    let impact = report.impact();
     lines.extend(impact.iter().flat_map(|impact| render_impact(impact, size.width, theme)));
     lines.extend(
-        wrap_text(&status::render_headline(report, &screen.conditions), size.width, 2)
+        wrap_text(&status::render_headline(report), size.width, 2)
             .into_iter()
             .map(|l| theme.title_line(l)),
     );
     lines.extend(
-        wrap_text(&status::render_totals(report), size.width, 2).into_iter().map(Line::from),
+        wrap_text(&status::format_totals(report), size.width, 2).into_iter().map(Line::from),
     );
-    let problems = status::list_status_problems(report, &screen.conditions);
+    let problems = status::list_status_problems(report);
     let mut shown = Vec::new();
     // Give the problem list fewer rows when the failure summary is shown above it.
     let max_rows = (size.height / if impact.is_some() { 8 } else { 3 }).max(2);
@@ -171,7 +171,7 @@ fn render_nodes(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'static>>
         let text = format!(
             "  {:<16} {}",
             node.name.as_str(),
-            status::describe_any_node(node, screen.report.as_ref())
+            status::describe_member_or_remote(node, screen.report.as_ref())
         );
         lines.push(theme.list_row(
             text,
@@ -210,7 +210,7 @@ fn render_resources(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'stat
         let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
         let text = format!(
             "  {name:<column$}  {}{reason}",
-            status::describe_resource_with(resource, absent_nodes, &screen.conditions)
+            status::describe_resource_with(resource, absent_nodes, screen.is_unknown(resource))
         );
         lines.push(theme.list_row(
             text,

@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
-use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport, ResourceReport};
 
 use super::key_bindings::{self, KeyBinding};
 use crate::commands::status;
@@ -20,7 +21,7 @@ pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
     /// A new cluster status was fetched.
-    StatusUpdated(Box<(StatusReport, Conditions)>),
+    StatusUpdated(Box<Status>),
     /// The status is unavailable, for this reason.
     StatusUnavailable(String),
     /// A new history line.
@@ -94,9 +95,7 @@ pub enum CommandStage {
 /// The state of the live view.
 pub struct Screen {
     /// The most recently fetched cluster status.
-    pub report: Option<StatusReport>,
-    /// The machine-readable conditions that the status report's messages describe.
-    pub conditions: Conditions,
+    pub report: Option<Status>,
     /// Why the status could not be refreshed.
     pub status_error: Option<String>,
     /// Recent events, newest last.
@@ -118,7 +117,6 @@ impl Screen {
     pub fn new() -> Self {
         Self {
             report: None,
-            conditions: Conditions::default(),
             status_error: None,
             events: VecDeque::new(),
             focused_pane: Pane::Resources,
@@ -129,13 +127,17 @@ impl Screen {
         }
     }
 
+    /// Whether the instance is reported as stopped, but may be running on a node whose state is unknown.
+    pub fn is_unknown(&self, resource: &ResourceReport) -> bool {
+        self.report.as_ref().is_some_and(|report| report.unknown_resources.contains(&resource.id))
+    }
+
     /// Handles one event, and appends its effects to `effects`.
     pub fn handle_event(&mut self, event: Event, effects: &mut Vec<Effect>) {
         match event {
             Event::Key(key) => self.handle_key(key, effects),
             Event::StatusUpdated(status) => {
-                let (report, conditions) = *status;
-                (self.report, self.conditions) = (Some(report), conditions);
+                self.report = Some(*status);
                 self.status_error = None;
             }
             Event::StatusUnavailable(reason) => self.status_error = Some(reason),
@@ -154,7 +156,7 @@ impl Screen {
 
     /// The nodes that are shown: unclean ones first, then other non-members.
     pub fn visible_nodes(&self) -> Vec<&NodeReport> {
-        let mut nodes: Vec<_> = self.report.iter().flat_map(StatusReport::all_nodes).collect();
+        let mut nodes: Vec<_> = self.report.iter().flat_map(Status::all_nodes).collect();
         nodes.sort_by_key(|node| (node.state != NodeCondition::Unclean, node.state.is_member()));
         nodes
     }
@@ -169,7 +171,7 @@ impl Screen {
                 format!(
                     "{} {}",
                     qualified_name(resource),
-                    status::describe_resource_with(resource, &absent, &self.conditions)
+                    status::describe_resource_with(resource, &absent, self.is_unknown(resource))
                 )
             };
             (!self.problems_only || resource.health(&absent).needs_attention())

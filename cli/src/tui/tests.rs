@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use rota_status::{NodeCondition, PendingFencing, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, PendingFencing};
 use serde_json::{Value, json};
 
 use super::render::{Size, render_screen};
@@ -18,7 +19,7 @@ fn resource_json(id: &str, parents: &[&str], role: &str, nodes: &[&str]) -> Valu
 }
 
 /// Three nodes, one of them lost, and some resources.
-fn sample_report(extra_resources: usize) -> StatusReport {
+fn sample_report(extra_resources: usize) -> Status {
     let node = |id: u32, state: &str| json!({"id": id, "name": format!("n{id}"), "state": state, "votes": true, "life": null});
     let mut resources = vec![
         resource_json("vip", &["shop"], "Started", &["n1"]),
@@ -37,10 +38,9 @@ fn sample_report(extra_resources: usize) -> StatusReport {
     .unwrap()
 }
 
-fn screen_with_report(report: StatusReport) -> Screen {
+fn screen_with_report(report: Status) -> Screen {
     let mut screen = Screen::new();
-    let conditions = rota_status::Conditions::from_text(&report);
-    screen.handle_event(Event::StatusUpdated(Box::new((report, conditions))), &mut Vec::new());
+    screen.handle_event(Event::StatusUpdated(Box::new(report)), &mut Vec::new());
     screen
 }
 
@@ -120,7 +120,7 @@ fn long_warnings_and_fence_devices_do_not_hide_the_affected_services() {
 
 #[test]
 fn the_next_step_depends_on_the_failure() {
-    let impact_text = |change: &dyn Fn(&mut StatusReport)| {
+    let impact_text = |change: &dyn Fn(&mut Status)| {
         let mut report = sample_report(0);
         change(&mut report);
         render_text(&screen_with_report(report), WIDE_TERMINAL)

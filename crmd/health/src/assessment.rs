@@ -1,13 +1,15 @@
 //! The inputs of a health check, and its verdict on the current state.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_policy::{Options, status_tree};
+use rota_status::internal::Status;
 use rota_status::votes::{TieBreakerReport, even_votes_warning};
-use rota_status::{NodeCondition, RemoteKind, StatusReport, split_remedy};
+use rota_status::{NodeCondition, RemoteKind, split_remedy};
 
 use crate::report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
 use crate::services::{self, Service, Services};
@@ -33,7 +35,7 @@ pub struct Assessment<'a> {
     pub stalled_nodes: BTreeSet<NodeName>,
     /// The tie-breaker, if the cluster is a pair that has one.
     pub tie_breaker: Option<TieBreakerReport>,
-    pub(crate) status: &'a StatusReport,
+    pub(crate) status: Cow<'a, Status>,
     pub(crate) cib: &'a Cib,
     pub(crate) now: WallTime,
     pub(crate) options: Options,
@@ -43,14 +45,24 @@ pub struct Assessment<'a> {
 
 impl<'a> Assessment<'a> {
     /// Prepares a check. `status` and `cib` must describe the same moment.
-    pub fn new(status: &'a StatusReport, cib: &'a Cib, now: WallTime, zone: &Zone) -> Self {
+    #[doc(hidden)]
+    pub fn from_status(status: &'a Status, cib: &'a Cib, now: WallTime, zone: &Zone) -> Self {
+        Self::prepare(Cow::Borrowed(status), cib, now, zone)
+    }
+
+    pub(crate) fn prepare(
+        status: Cow<'a, Status>,
+        cib: &'a Cib,
+        now: WallTime,
+        zone: &Zone,
+    ) -> Self {
         let options = status.restraint.clone().into_options(zone.clone());
         let tree = status_tree::from_cib(cib, now, &options);
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
-            tie_breaker: None,
-            services: services::collect(&tree, &absent_nodes(status)),
+            tie_breaker: status.tie_breaker.clone(),
+            services: services::collect(&tree, &absent_nodes(&status)),
             is_maintenance_mode: tree.maintenance,
             status,
             cib,
@@ -70,7 +82,7 @@ impl<'a> Assessment<'a> {
         cache: &mut SimulationCache,
         has_time: impl Fn() -> bool,
     ) -> HealthReport {
-        let status = self.status;
+        let status = &*self.status;
         if !status.quorum || status.nodes.iter().any(|it| it.state == NodeCondition::Unclean) {
             return self.current();
         }
@@ -127,7 +139,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn critical_problems(&self, unavailable: &[UnavailableService]) -> Vec<String> {
-        let status = self.status;
+        let status = &*self.status;
         let quorum = (!status.quorum).then(|| format!("{} has no quorum", status.via));
         let down =
             unavailable.iter().map(|it| format!("{} is unavailable: {}", it.resource, it.reason));
@@ -137,7 +149,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn warnings(&self) -> Vec<String> {
-        let status = self.status;
+        let status = &*self.status;
         let is_enabled =
             |name: &NodeName| !status.resources.iter().any(|it| it.disabled && it.id == name.0);
         let remotes = status.remotes.iter().filter(|remote| remote.kind == RemoteKind::Remote);
@@ -156,7 +168,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn explain_outage(&self, id: &Text, service: &Service) -> UnavailableService {
-        let status = self.status;
+        let status = &*self.status;
         let instances =
             || status.resources.iter().filter(|it| *id == strip_instance_suffix(&it.id));
         let mut absent = status.all_nodes().filter(|node| !node.state.is_member());
@@ -178,6 +190,6 @@ impl<'a> Assessment<'a> {
 }
 
 /// The nodes whose recorded resource states are not current.
-pub(crate) fn absent_nodes(status: &StatusReport) -> BTreeSet<&str> {
+pub(crate) fn absent_nodes(status: &Status) -> BTreeSet<&str> {
     status.all_nodes().filter(|it| !it.state.is_member()).map(|it| it.name.as_str()).collect()
 }

@@ -3,6 +3,7 @@
 //! `rota health`, the HTTP endpoints and the metrics all render one [`HealthReport`].
 
 mod assessment;
+mod compat;
 mod node_loss;
 mod report;
 mod services;

@@ -143,7 +143,7 @@ impl<'a> Simulation<'a> {
                 break;
             }
         }
-        let mut absent = absent_nodes(self.check.status);
+        let mut absent = absent_nodes(&self.check.status);
         absent.insert(self.lost.as_str());
         absent.extend(self.lost_guests.iter().map(|guest| guest.node.name.as_str()));
         let tree = status_tree::from_cib(&self.cib, now, &self.options);

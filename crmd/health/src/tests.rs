@@ -4,7 +4,8 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 use rota_policy::simulate;
-use rota_status::{SchedulerContext, StatusReport};
+use rota_status::SchedulerContext;
+use rota_status::internal::Status;
 use serde_json::json;
 
 use crate::simulation::ONLINE;
@@ -14,7 +15,7 @@ const NOW: WallTime = WallTime(1_000_000);
 const DB: &str = "<primitive id='db' class='ocf' provider='t' type='D'/>";
 
 /// A settled cluster in which `db` prefers n1, also for promotion.
-fn cluster(size: u32, resources: &str, constraints: &str) -> (StatusReport, Cib) {
+fn cluster(size: u32, resources: &str, constraints: &str) -> (Status, Cib) {
     let node = |n| {
         format!(
             "<node id='{n}' uname='n{n}'><instance_attributes id='a{n}'>
@@ -49,11 +50,8 @@ fn settle(cib: &mut Cib) {
     }
 }
 
-fn assessment<'a>(
-    (status, cib): &'a (StatusReport, Cib),
-    ability: &FencingAbility,
-) -> Assessment<'a> {
-    let mut check = Assessment::new(status, cib, NOW, &Zone::default());
+fn assessment<'a>((status, cib): &'a (Status, Cib), ability: &FencingAbility) -> Assessment<'a> {
+    let mut check = Assessment::from_status(status, cib, NOW, &Zone::default());
     check.fencing = status.nodes.iter().map(|it| (it.name.clone(), ability.clone())).collect();
     check
 }
@@ -130,7 +128,7 @@ fn a_bundle_survives_with_fewer_replicas() {
 #[test]
 fn an_unfinished_forecast_is_unknown_and_results_last_for_one_cib_version() {
     let (mut three, mut cache) = (cluster(3, DB, ""), SimulationCache::default());
-    let mut level = |cluster: &(StatusReport, Cib), has_time: bool| {
+    let mut level = |cluster: &(Status, Cib), has_time: bool| {
         assessment(cluster, &FencingAbility::Power).with_forecast(&mut cache, || has_time).status
     };
     assert_eq!(level(&three, false), HealthLevel::Unknown);

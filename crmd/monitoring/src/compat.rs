@@ -1,11 +1,51 @@
 //! Items that only earlier releases used. New code must not use them.
 
-/// [`crate::web::render_status`] for a report without its conditions.
+use rota_health::HealthReport;
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_status::internal::Status;
+use rota_status::{Conditions, StatusReport};
+
+use crate::internal::{metrics_document, status_document};
+use crate::metrics::Counters;
+
+/// The report as JSON, with the health of each resource, so that the browser need not derive it.
 ///
 /// # Errors
 /// If serialization fails.
-pub fn status_json(report: &rota_status::StatusReport) -> serde_json::Result<String> {
-    crate::web::render_status(report, &rota_status::Conditions::from_text(report))
+pub fn render_status(report: &StatusReport, conditions: &Conditions) -> serde_json::Result<String> {
+    status_document(&Status::from_released(report, conditions))
+}
+
+/// [`render_status`] for a report without its conditions.
+///
+/// # Errors
+/// If serialization fails.
+pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
+    status_document(&report.into())
+}
+
+/// Renders all metrics in the OpenMetrics text format.
+pub fn render_metrics(report: &StatusReport, counters: &Counters) -> String {
+    metrics_document(&report.into(), None, None, counters)
+}
+
+/// [`render_metrics`] with the feature level and the health of the replicas.
+pub fn render_with_replicas(
+    report: &StatusReport,
+    snapshot: &StatusSnapshot,
+    counters: &Counters,
+) -> String {
+    metrics_document(&report.into(), Some(snapshot), None, counters)
+}
+
+/// [`render_with_replicas`] with the result of a health check.
+pub fn render_with_health(
+    report: &StatusReport,
+    snapshot: &StatusSnapshot,
+    health: &HealthReport,
+    counters: &Counters,
+) -> String {
+    metrics_document(&report.into(), Some(snapshot), Some(health), counters)
 }
 
 pub(crate) mod root_aliases {

@@ -7,6 +7,8 @@ pub mod alert_health;
 pub mod alerts;
 mod compat;
 mod history_store;
+#[doc(hidden)]
+pub mod internal;
 pub mod limits;
 pub mod metrics;
 mod observer;

@@ -3,6 +3,7 @@
 pub(crate) mod controller;
 pub(crate) mod event_loop;
 pub(crate) mod events;
+pub(crate) mod status;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -2,3 +2,4 @@
 
 pub use crate::event::{Input, Output};
 pub use crate::event_loop::driver::{Driver, run_iteration};
+pub use crate::report::build::{StatusBuilder, full_status, membership_status};

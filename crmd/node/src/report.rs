@@ -1,7 +1,7 @@
 //! Builds the status report, which `rota_status` defines, from a node's state.
 
 mod agent_activity;
-mod build;
+pub(crate) mod build;
 mod degraded;
 mod denials;
 mod disks;
@@ -19,9 +19,9 @@ mod watchdogs;
 
 pub use crate::compat::awaits_powered_peer;
 pub use crate::compat::report_aliases::*;
+pub use crate::compat::status::{StatusDraft, brief_status, status};
 pub use crate::fencing::progress as fencing;
 pub use agent_activity::{AgentActivity, agent_activity};
-pub use build::{StatusDraft, brief_status, status};
 pub use degraded::alert_attribute;
 pub use denials::{DENIALS_ATTRIBUTE, with_denial};
 pub use rota_status::{

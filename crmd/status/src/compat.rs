@@ -1,48 +1,14 @@
 //! Compatibility with released daemons and types, which carry some facts only as text.
 
+pub(crate) mod status_report;
+
 use rota_cib::zone::Zone;
 
 use crate::history::availability::Outage;
-use crate::impact::{self, FailureImpact};
-use crate::problems::{self, StatusProblem};
+use crate::impact::FailureImpact;
+use crate::internal::Status;
+use crate::problems::StatusProblem;
 use crate::{Conditions, SchedulerContext, SchedulerContextSource, StatusReport};
-
-// Released clients match the first wording of each, so the daemon must keep it.
-const MAINTENANCE_MODE: [&str; 1] = ["maintenance mode:"];
-const NO_FENCE_DEVICE: [&str; 2] = [
-    "fencing is enabled, but there is no fence device",
-    "fencing is on, but there is no fence device",
-];
-const FENCING_FAILED: [&str; 2] = ["all fence devices failed", "no device could do it"];
-const PEER_IS_POWERED: &str =
-    ", which may have newer state: the peer is powered on, but does not respond.";
-
-impl Conditions {
-    /// Recovers them from the messages of a daemon that does not send them.
-    pub fn from_text(report: &StatusReport) -> Self {
-        let has_prefix =
-            |text: &str, prefixes: &[&str]| prefixes.iter().any(|prefix| text.starts_with(prefix));
-        let has_warning =
-            |prefixes: &[&str]| report.warnings.iter().any(|text| has_prefix(text, prefixes));
-        let names = report.nodes.iter().map(|node| &node.name);
-        let history = report.fencing_history.iter().enumerate();
-        let failed = history
-            .filter(|(_, entry)| !entry.proven && has_prefix(&entry.outcome, &FENCING_FAILED));
-        Self {
-            maintenance_mode: has_warning(&MAINTENANCE_MODE),
-            lacks_fence_device: has_warning(&NO_FENCE_DEVICE),
-            powered_peer: report.warnings.iter().find_map(|text| {
-                Some(text.split_once(PEER_IS_POWERED)?.0.rsplit_once("waiting for ")?.1.into())
-            }),
-            warned_nodes: names
-                .filter(|name| has_warning(&[&format!("{name} ")]))
-                .cloned()
-                .collect(),
-            failed_fencing_indices: failed.map(|(index, _)| index).collect(),
-            ..Self::default()
-        }
-    }
-}
 
 /// Splits [`crate::ResourceReport::why`], whose released format is `REASON` or `REASON -> COMMAND`.
 pub fn split_remedy(text: &str) -> (&str, Option<&str>) {
@@ -63,20 +29,39 @@ impl Outage {
     }
 }
 
-/// [`problems::list_problems`] for a report without its conditions.
-pub fn troubles(report: &StatusReport, zone: &Zone) -> Vec<StatusProblem> {
-    problems::list_problems(report, &Conditions::from_text(report), zone)
+/// Lists all problems in the status report, with times formatted in `zone`.
+pub fn list_problems(
+    report: &StatusReport,
+    conditions: &Conditions,
+    zone: &Zone,
+) -> Vec<StatusProblem> {
+    Status::from_released(report, conditions).problems(zone)
 }
 
-/// [`impact::fencing_blockers`] for a report without its conditions.
+/// [`list_problems`] for a report without its conditions.
+pub fn troubles(report: &StatusReport, zone: &Zone) -> Vec<StatusProblem> {
+    Status::from(report).problems(zone)
+}
+
+/// Why the configuration may keep an unclean node from being fenced. Empty if no node is unclean.
+pub fn fencing_blockers(report: &StatusReport, conditions: &Conditions) -> Vec<String> {
+    Status::from_released(report, conditions).fencing_blockers()
+}
+
+/// [`fencing_blockers`] for a report without its conditions.
 pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
-    impact::fencing_blockers(report, &Conditions::from_text(report))
+    Status::from(report).fencing_blockers()
 }
 
 impl FailureImpact {
+    /// The impact of the current failures; none if the cluster has quorum, no unclean node and no affected service.
+    pub fn assess(report: &StatusReport, conditions: &Conditions) -> Option<Self> {
+        Status::from_released(report, conditions).impact()
+    }
+
     /// [`Self::assess`] for a report without its conditions.
     pub fn of(report: &StatusReport) -> Option<Self> {
-        Self::assess(report, &Conditions::from_text(report))
+        Status::from(report).impact()
     }
 }
 

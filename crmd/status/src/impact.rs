@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use rota_ids::{Text, strip_instance_suffix};
 use serde::Serialize;
 
-pub use crate::compat::fencing_obstacles;
 pub use crate::compat::impact_aliases::*;
-use crate::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport, split_remedy};
+pub use crate::compat::{fencing_blockers, fencing_obstacles};
+use crate::internal::Status;
+use crate::{NodeCondition, NodeReport, ResourceReport, split_remedy};
 
 /// What a failure affects, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -42,61 +43,60 @@ impl std::fmt::Display for AffectedService {
     }
 }
 
-impl FailureImpact {
+impl Status {
     /// The impact of the current failures; none if the cluster has quorum, no unclean node and no affected service.
-    pub fn assess(report: &StatusReport, conditions: &Conditions) -> Option<Self> {
-        let services = affected_services(report);
-        let unclean = unclean_nodes(report);
+    pub fn impact(&self) -> Option<FailureImpact> {
+        let services = affected_services(self);
+        let unclean = unclean_nodes(self);
         let mut causes = Vec::new();
         causes.extend(unclean.first().map(|node| match unclean.len() {
             1 => format!("{} is lost and not fenced", node.name),
             count => format!("{} and {} more are lost and not fenced", node.name, count - 1),
         }));
-        causes.extend((!report.quorum).then(|| "this node has no quorum".to_owned()));
-        causes.extend(fencing_blockers(report, conditions));
+        causes.extend((!self.quorum).then(|| "this node has no quorum".to_owned()));
+        causes.extend(self.fencing_blockers());
         let (next_step, command) = if !unclean.is_empty() {
-            advice_for_unclean(report, &unclean)
-        } else if !report.quorum {
+            advice_for_unclean(self, &unclean)
+        } else if !self.quorum {
             ("start the cluster on the missing nodes".to_owned(), Some("rota cluster start".into()))
         } else {
-            let (id, absent) = (&services.first()?.id, report.absent_nodes());
-            let mut instances = report
-                .resources
-                .iter()
-                .filter(|instance| *id == strip_instance_suffix(&instance.id));
+            let (id, absent) = (&services.first()?.id, self.absent_nodes());
+            let mut instances =
+                self.resources.iter().filter(|instance| *id == strip_instance_suffix(&instance.id));
             let (cause, step, command) = advice_for_resource(
-                report,
-                instances.find(|instance| is_affected(report, &absent, instance))?,
+                self,
+                instances.find(|instance| is_affected(self, &absent, instance))?,
             );
             causes.push(cause);
             (step.to_owned(), Some(command))
         };
-        Some(Self { services, causes, next_step, command })
+        Some(FailureImpact { services, causes, next_step, command })
+    }
+
+    /// Why the configuration may keep an unclean node from being fenced. Empty if no node is unclean.
+    pub fn fencing_blockers(&self) -> Vec<String> {
+        if unclean_nodes(self).is_empty() {
+            return Vec::new();
+        }
+        let mut obstacles = Vec::new();
+        if self.maintenance_mode {
+            obstacles.push("no node is fenced while the cluster is in maintenance mode".to_owned());
+        }
+        let withheld =
+            self.remotes.iter().find_map(|it| Some((&it.node.name, it.fencing_withheld.as_ref()?)));
+        obstacles.extend(withheld.map(|(name, why)| format!("{name} is not being fenced: {why}")));
+        let disabled =
+            self.resources.iter().filter(|instance| is_fence_device(instance) && instance.disabled);
+        let disabled: Vec<&str> = disabled.map(|device| device.id.as_str()).collect();
+        if !disabled.is_empty() {
+            obstacles
+                .push(format!("disabled fence devices cannot be used: {}", disabled.join(", ")));
+        }
+        obstacles
     }
 }
 
-/// Why the configuration may keep an unclean node from being fenced. Empty if no node is unclean.
-pub fn fencing_blockers(report: &StatusReport, conditions: &Conditions) -> Vec<String> {
-    if unclean_nodes(report).is_empty() {
-        return Vec::new();
-    }
-    let mut obstacles = Vec::new();
-    if conditions.maintenance_mode {
-        obstacles.push("no node is fenced while the cluster is in maintenance mode".to_owned());
-    }
-    let withheld =
-        report.remotes.iter().find_map(|it| Some((&it.node.name, it.fencing_withheld.as_ref()?)));
-    obstacles.extend(withheld.map(|(name, why)| format!("{name} is not being fenced: {why}")));
-    let disabled =
-        report.resources.iter().filter(|instance| is_fence_device(instance) && instance.disabled);
-    let disabled: Vec<&str> = disabled.map(|device| device.id.as_str()).collect();
-    if !disabled.is_empty() {
-        obstacles.push(format!("disabled fence devices cannot be used: {}", disabled.join(", ")));
-    }
-    obstacles
-}
-
-fn unclean_nodes(report: &StatusReport) -> Vec<&NodeReport> {
+fn unclean_nodes(report: &Status) -> Vec<&NodeReport> {
     report.all_nodes().filter(|node| node.state == NodeCondition::Unclean).collect()
 }
 
@@ -104,13 +104,13 @@ fn is_fence_device(resource: &ResourceReport) -> bool {
     resource.agent.starts_with("stonith:")
 }
 
-fn is_affected(report: &StatusReport, absent: &[NodeReport], resource: &ResourceReport) -> bool {
+fn is_affected(report: &Status, absent: &[NodeReport], resource: &ResourceReport) -> bool {
     // Without quorum the scheduler gives no reasons, so a stopped resource does not count as down.
     let is_stopped_for_quorum = !report.quorum && resource.nodes.is_empty() && !resource.disabled;
     is_stopped_for_quorum || resource.health(absent).needs_attention()
 }
 
-fn affected_services(report: &StatusReport) -> Vec<AffectedService> {
+fn affected_services(report: &Status) -> Vec<AffectedService> {
     let absent = report.absent_nodes();
     let mut positions = BTreeMap::new();
     let mut services = Vec::new();
@@ -131,7 +131,7 @@ fn affected_services(report: &StatusReport) -> Vec<AffectedService> {
     services
 }
 
-fn advice_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String, Option<String>) {
+fn advice_for_unclean(report: &Status, unclean: &[&NodeReport]) -> (String, Option<String>) {
     let is_being_fenced = |node: &NodeReport| {
         report.fencing_now.iter().any(|now| now.target == node.name && !now.stuck)
     };
@@ -153,7 +153,7 @@ fn advice_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String
 
 /// Returns the cause of a resource's problem, the operator's next step, and the command for that step.
 fn advice_for_resource(
-    report: &StatusReport,
+    report: &Status,
     resource: &ResourceReport,
 ) -> (String, &'static str, String) {
     let id = strip_instance_suffix(&resource.id);

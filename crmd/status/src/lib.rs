@@ -3,11 +3,12 @@
 //! Programs read these types as JSON, so fields are only ever added.
 
 mod compat;
-mod conditions;
 mod fencing;
 mod health;
 pub mod history;
 pub mod impact;
+#[doc(hidden)]
+pub mod internal;
 mod network;
 mod node;
 pub mod problems;
@@ -21,13 +22,13 @@ pub mod votes;
 
 pub use crate::compat::root_aliases::*;
 pub use compat::split_remedy;
-pub use conditions::{Conditions, ReportExtension};
+pub use compat::status_report::{Conditions, ReportExtension, StatusReport};
 pub use fencing::FencingReport;
 pub use health::{Health, Severity};
 pub use network::{DatagramReport, KeysReport, LinkReport};
 pub use node::{NodeCondition, NodeReport};
 pub use remote::{RemoteKind, RemoteReport};
-pub use report::{NO_FENCE_DEVICE_WARNING, StatusReport};
+pub use report::NO_FENCE_DEVICE_WARNING;
 pub use resource::{FailureReport, ResourceReport};
 pub use rota_protocol::pending_actions::PendingFencing;
 pub use scheduler_context::{SchedulerContext, SchedulerContextSource};

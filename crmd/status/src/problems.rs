@@ -4,11 +4,13 @@ use rota_cib::zone::Zone;
 use rota_ids::{Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::list_problems;
 pub use crate::compat::problems_aliases::*;
 pub use crate::compat::troubles as of;
+use crate::internal::Status;
 use crate::{
-    Conditions, FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext,
-    StatusReport, TicketCondition, split_remedy,
+    FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext, TicketCondition,
+    split_remedy,
 };
 
 /// Something that needs attention.
@@ -31,52 +33,47 @@ impl StatusProblem {
     }
 }
 
-/// Lists all problems in the status report, with times formatted in `zone`.
-pub fn list_problems(
-    report: &StatusReport,
-    conditions: &Conditions,
-    zone: &Zone,
-) -> Vec<StatusProblem> {
-    let mut problems: Vec<StatusProblem> =
-        report.warnings.iter().map(|warning| StatusProblem::new(warning.as_str())).collect();
-    problems.extend(lost_node_problems(report, conditions));
-    for resource in report.resources.iter().filter(|item| needs_attention(item)) {
-        if runs_at_another_site(resource, conditions) {
-            continue;
+impl Status {
+    /// Lists all problems, with times formatted in `zone`.
+    pub fn problems(&self, zone: &Zone) -> Vec<StatusProblem> {
+        let mut problems: Vec<StatusProblem> =
+            self.warnings.iter().map(|warning| StatusProblem::new(warning.as_str())).collect();
+        problems.extend(lost_node_problems(self));
+        for resource in self.resources.iter().filter(|item| needs_attention(item)) {
+            if runs_at_another_site(resource, self) {
+                continue;
+            }
+            let problem = if self.unknown_resources.contains(&resource.id) {
+                let id = strip_instance_suffix(&resource.id);
+                StatusProblem::new(format!("{id} may be running on a node whose state is unknown"))
+            } else {
+                resource_problem(resource, &self.restraint)
+            };
+            // Instances of a clone have the same reasons.
+            if !problems.contains(&problem) {
+                problems.push(problem);
+            }
         }
-        let problem = if conditions.unknown_resources.contains(&resource.id) {
-            let id = strip_instance_suffix(&resource.id);
-            StatusProblem::new(format!("{id} may be running on a node whose state is unknown"))
-        } else {
-            resource_problem(resource, &report.restraint)
-        };
-        // Instances of a clone have the same reasons.
-        if !problems.contains(&problem) {
-            problems.push(problem);
-        }
+        problems.extend(self.failures.iter().map(|item| failure_problem(item, zone)));
+        problems
     }
-    problems.extend(report.failures.iter().map(|item| failure_problem(item, zone)));
-    problems
 }
 
 /// Whether the resource is stopped as it should be, because another site holds its ticket.
-fn runs_at_another_site(resource: &ResourceReport, conditions: &Conditions) -> bool {
+fn runs_at_another_site(resource: &ResourceReport, report: &Status) -> bool {
     let id = strip_instance_suffix(&resource.id);
     resource.health(&[]) == Health::Down
-        && conditions
+        && report
             .tickets
             .iter()
             .any(|it| it.state == TicketCondition::Elsewhere && it.resources.contains(id))
 }
 
-fn lost_node_problems(
-    report: &StatusReport,
-    conditions: &Conditions,
-) -> impl Iterator<Item = StatusProblem> {
+fn lost_node_problems(report: &Status) -> impl Iterator<Item = StatusProblem> {
     let lost = report.nodes.iter().filter(move |node| {
         node.state == NodeCondition::Unclean
-            && !conditions.warned_nodes.contains(&node.name)
-            && !conditions.awaited_nodes.contains(&node.name)
+            && !report.warned_nodes.contains(&node.name)
+            && !report.awaited_nodes.contains(&node.name)
     });
     lost.map(|node| {
         let name = &node.name;

@@ -1,11 +1,16 @@
 //! One node's view of the cluster.
 
-use rota_ids::{NodeName, Text};
-use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
+use rota_ids::{NodeName, Text};
+use rota_protocol::extension::FenceCause;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::votes::TieBreakerReport;
 use crate::{
     DatagramReport, FailureReport, FencingReport, KeysReport, LinkReport, NodeReport,
-    PendingFencing, RemoteReport, ResourceReport, SchedulerContext, problems,
+    PendingFencing, RemoteReport, ResourceReport, SchedulerContext, TicketReport, problems,
 };
 
 /// The warning when fencing is enabled without any device.
@@ -13,9 +18,10 @@ pub const NO_FENCE_DEVICE_WARNING: &str = "fencing is enabled, but there is no f
      lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
      stonith-watchdog-timeout=30s'";
 
-/// The cluster status as one node reports it. Programs read it as JSON, so fields are only ever added.
+/// The cluster status as one node reports it. Programs read it as JSON, so fields are only ever added, each with a
+/// default for the replies of older daemons.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct StatusReport {
+pub struct Status {
     /// The cluster's name.
     pub cluster: Text,
     /// The node that reports.
@@ -62,9 +68,109 @@ pub struct StatusReport {
     /// The scheduler's input outside the CIB, such as the nodes that are not fenced for resource failures.
     #[serde(default)]
     pub restraint: SchedulerContext,
+    /// The cause of each entry of the fencing history.
+    #[serde(default, deserialize_with = "default_if_unknown")]
+    pub fencing_causes: Vec<Option<FenceCause>>,
+    /// The fenced incarnation of each host whose fencing Masakari has not accepted.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unreported_fencings: BTreeMap<NodeName, Text>,
+    /// The tie-breaker of a pair.
+    #[serde(default, deserialize_with = "default_if_unknown")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tie_breaker: Option<TieBreakerReport>,
+    /// The tickets.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tickets: Vec<TicketReport>,
+    /// The instances that are reported as stopped, but may be running on a node whose state is unknown.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unknown_resources: BTreeSet<Text>,
+    /// Whether the whole cluster is in maintenance mode.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub maintenance_mode: bool,
+    /// Whether fencing is enabled without any fence device or armed watchdog.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_fence_device: bool,
+    /// The peer that this restarted sole voter is waiting for, if that peer is known to be powered on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub powered_peer: Option<NodeName>,
+    /// The absent nodes without which this node could continue, once they are confirmed to be off.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub awaited_nodes: Vec<NodeName>,
+    /// Whether the awaited node is running, but has lost its Raft log.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_awaited_node_wiped: bool,
+    /// The nodes that are the subject of a warning.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub warned_nodes: BTreeSet<NodeName>,
+    /// The entries of the fencing history in which all devices failed.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub failed_fencing_indices: BTreeSet<usize>,
+    /// The resources whose failed stops have caused fencing since their last cleanup.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub fencing_limited: BTreeSet<Text>,
 }
 
-impl StatusReport {
+/// A variant that only a newer daemon knows must not make the rest of the status unreadable.
+fn default_if_unknown<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de> + Default,
+{
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Parsed<T> {
+        Known(T),
+        Unknown(IgnoredAny),
+    }
+    Ok(match Parsed::deserialize(deserializer)? {
+        Parsed::Known(value) => value,
+        Parsed::Unknown(_) => T::default(),
+    })
+}
+
+impl Status {
+    /// The gRPC metadata key that marks a reply whose body is the whole status.
+    pub const COMPLETE_KEY: &str = "rota-complete-status";
+
+    /// A status that says only which cluster and node it comes from.
+    pub fn empty(cluster: Text, via: NodeName) -> Self {
+        Self {
+            cluster,
+            via,
+            dc: None,
+            quorum: false,
+            fencing: false,
+            term: 0,
+            view: 0,
+            nodes: Vec::new(),
+            remotes: Vec::new(),
+            resources: Vec::new(),
+            failures: Vec::new(),
+            fencing_history: Vec::new(),
+            fencing_now: Vec::new(),
+            pending: Vec::new(),
+            warnings: Vec::new(),
+            troubles: Vec::new(),
+            links: Vec::new(),
+            datagrams: DatagramReport::default(),
+            keys: KeysReport::default(),
+            restraint: SchedulerContext::default(),
+            fencing_causes: Vec::new(),
+            unreported_fencings: BTreeMap::new(),
+            tie_breaker: None,
+            tickets: Vec::new(),
+            unknown_resources: BTreeSet::new(),
+            maintenance_mode: false,
+            lacks_fence_device: false,
+            powered_peer: None,
+            awaited_nodes: Vec::new(),
+            is_awaited_node_wiped: false,
+            warned_nodes: BTreeSet::new(),
+            failed_fencing_indices: BTreeSet::new(),
+            fencing_limited: BTreeSet::new(),
+        }
+    }
+
     /// The members, then the remote and guest nodes.
     pub fn all_nodes(&self) -> impl Iterator<Item = &NodeReport> {
         self.nodes.iter().chain(self.remotes.iter().map(|remote| &remote.node))

@@ -238,7 +238,7 @@ pub(super) fn check_replacement(current: &Cib, config: &Config, force: bool) -> 
 
 /// Prints the difference and the actions that a push would cause.
 fn preview_push(client: &mut Client, request: ReplaceConfig) -> Result<(), Error> {
-    let (cib, (report, _)) = client.cib_and_status()?;
+    let (cib, report) = client.cib_and_status()?;
     let (mut after, now) = (cib.clone(), crate::host::clock::now());
     let change = Change::ReplaceConfig(ReplaceConfig { base: None, ..request });
     apply_with(&mut after, &change, now, Rules::Live)

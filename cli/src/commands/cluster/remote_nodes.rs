@@ -3,7 +3,8 @@
 use rota_cib::change::{Change, NodeUpdate};
 use rota_cib::{Cib, Config, Text, remote};
 use rota_protocol::level::REMOTE_LIFECYCLE;
-use rota_status::{NodeCondition, RemoteKind, RemoteReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, RemoteKind, RemoteReport};
 
 use crate::client::Client;
 use crate::error::Error;
@@ -66,7 +67,7 @@ pub(crate) fn enroll_as_unknown(
 }
 
 /// Warns about the remote hosts whose resources a stop of all members cannot stop.
-pub(super) fn warn_about_unreachable(report: &StatusReport, can_commit: bool) {
+pub(super) fn warn_about_unreachable(report: &Status, can_commit: bool) {
     for node in report.remotes.iter().filter(|it| it.kind == RemoteKind::Remote).map(|it| &it.node)
     {
         if node.state == NodeCondition::Unclean || !can_commit && node.state.is_member() {

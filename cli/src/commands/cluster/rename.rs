@@ -9,7 +9,8 @@ mod references;
 use rota_cib::Config;
 use rota_cib::node::Node;
 use rota_ids::NodeName;
-use rota_status::{NodeCondition, StatusReport, removed_node_settings};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, removed_node_settings};
 use rota_wire::admin::alter_request::What;
 
 use super::ssh::{self, SshHost};
@@ -105,7 +106,7 @@ pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (old, new) = parse_old_and_new(args)?;
     let mut client = Client::connect()?;
     let (report, (cib, _)) = (client.status()?, client.cib_and_local_node(OpHistory::Omit)?);
-    let old = crate::commands::stonith::resolve_node_name(&report, old).unwrap_or(old);
+    let old = crate::commands::stonith::find_node_name(&report, old).unwrap_or(old);
     let is_witness = check_can_rejoin(&report, old, new)?;
     start_stop::check_quorum_after_removal(
         &report.nodes,
@@ -167,7 +168,7 @@ fn parse_old_and_new<'a>(args: &CommandArgs<'a>) -> Result<(&'a str, &'a str), E
 }
 
 /// Checks that the node can leave and rejoin. Returns whether it is a witness.
-fn check_can_rejoin(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error> {
+fn check_can_rejoin(report: &Status, old: &str, new: &str) -> Result<bool, Error> {
     let find = |name: &str| report.nodes.iter().find(|node| node.name.as_str() == name);
     let refused = |reason: String| Err(Error::Refused(reason));
     let is_offline = |state| matches!(state, NodeCondition::Offline | NodeCondition::Unclean);

@@ -4,14 +4,15 @@
 use std::net::{IpAddr, SocketAddr};
 
 use rota_settings::DEFAULT_PORT;
-use rota_status::{NodeCondition, StatusReport, removed_node_settings, votes};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, removed_node_settings, votes};
 
 use super::ssh::SshHost;
 use super::{keys, ssh, start_stop, systemd};
 use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
-use crate::commands::stonith::resolve_node_name;
+use crate::commands::stonith::find_node_name;
 use crate::error::Error;
 use crate::host::config_directory;
 
@@ -287,7 +288,7 @@ pub fn remove_nodes(args: &CommandArgs<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     let report = client.status()?;
     let targets =
-        args.positionals().iter().map(|name| resolve_node_name(&report, name).unwrap_or(name));
+        args.positionals().iter().map(|name| find_node_name(&report, name).unwrap_or(name));
     let targets: &[&str] = &targets.collect::<Vec<_>>();
     check_stoppable(&report, targets)?;
     let (cib, _) = client.cib_and_local_node(OpHistory::Omit)?;
@@ -331,7 +332,7 @@ pub fn remove_nodes(args: &CommandArgs<'_>) -> Result<(), Error> {
 }
 
 /// Checks that these nodes are other hosts and can be shut down.
-pub(super) fn check_stoppable(report: &StatusReport, targets: &[&str]) -> Result<(), Error> {
+pub(super) fn check_stoppable(report: &Status, targets: &[&str]) -> Result<(), Error> {
     if targets.is_empty() {
         return Err(Error::Usage("rota cluster node remove NODE…".to_owned()));
     }

@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
-use rota_status::{NodeReport, StatusReport};
+use rota_status::NodeReport;
+use rota_status::internal::Status;
 
 use super::start_stop;
 use crate::client::{Client, OpHistory};
@@ -28,7 +29,7 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 /// When `check_quorum` refuses, or the cluster does not answer.
 pub(super) fn claim_for_shutdown(
     client: &mut Client,
-    report: &StatusReport,
+    report: &Status,
     names: &[&str],
     check_quorum: impl Fn(&[NodeReport], &[String]) -> Result<(), Error>,
 ) -> Result<(), Error> {

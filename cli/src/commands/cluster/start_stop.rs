@@ -165,7 +165,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         connected => connected?,
     };
-    let (report, conditions) = client.status_and_conditions()?;
+    let report = client.status()?;
     let known_nodes: Vec<String> = report.nodes.iter().map(|node| node.name.to_string()).collect();
     let targets = TargetHosts::from_args(args, report.via.as_str(), &known_nodes)?;
     let is_leaving = |name: &str| {
@@ -179,7 +179,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     let can_commit = report.quorum && (stalled.is_empty() || writable * 2 > voters);
     if report.quorum && !args.has_option("--force") {
         check_writable_majority(&report.nodes, is_leaving, &stalled)?;
-        check_tie_breaker(&report.nodes, is_leaving, conditions.tie_breaker.as_ref())?;
+        check_tie_breaker(&report.nodes, is_leaving, report.tie_breaker.as_ref())?;
         let up = report.nodes.iter().filter(|node| is_member(node.state));
         let names: Vec<&str> =
             up.map(|node| node.name.as_str()).filter(|n| is_leaving(n)).collect();
@@ -227,7 +227,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 /// Names the resources that keep running. Remote hosts shut down with the last member.
 fn warn_about_remaining_resources(
-    report: &rota_status::StatusReport,
+    report: &rota_status::internal::Status,
     is_leaving: impl Fn(&str) -> bool,
     can_commit: bool,
 ) {
@@ -240,7 +240,10 @@ fn warn_about_remaining_resources(
 }
 
 /// Fails if one of `others` has been fenced since `report`.
-fn check_none_fenced(report: &rota_status::StatusReport, others: &[String]) -> Result<(), Error> {
+fn check_none_fenced(
+    report: &rota_status::internal::Status,
+    others: &[String],
+) -> Result<(), Error> {
     // A node that was fenced after a failed stop is also offline, but will reboot.
     let fencing = Client::connect()?.status()?.fencing_history.into_iter().find(|fencing| {
         let is_new = !report.fencing_history.contains(fencing);

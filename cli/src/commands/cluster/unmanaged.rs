@@ -1,11 +1,12 @@
 //! Unmanaged resources that keep running when their node leaves.
 
 use rota_ids::NodeName;
-use rota_status::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, ResourceReport};
 
 /// Each unmanaged resource on a leaving node, with that node.
 pub(super) fn unmanaged_on_nodes(
-    report: &StatusReport,
+    report: &Status,
     is_leaving: impl Fn(&str) -> bool,
 ) -> Vec<(&ResourceReport, &NodeName)> {
     // A fence device or connection leaves nothing running on the node that monitors it.
@@ -20,7 +21,7 @@ pub(super) fn unmanaged_on_nodes(
 }
 
 /// Warns about resources that keep running on leaving nodes, since users assume that a stopped node runs none.
-pub(super) fn warn_about_unmanaged(report: &StatusReport, is_leaving: impl Fn(&str) -> bool) {
+pub(super) fn warn_about_unmanaged(report: &Status, is_leaving: impl Fn(&str) -> bool) {
     let unmanaged = unmanaged_on_nodes(report, is_leaving);
     for node in report.nodes.iter().chain(report.remotes.iter().map(|it| &it.node)) {
         let on_node = unmanaged.iter().filter(|(_, location)| **location == node.name);

@@ -114,7 +114,7 @@ impl<'a> DesiredState<'a> {
     }
 
     fn plan_live(&self, client: &mut Client) -> Result<(Outcome, Cib), Error> {
-        let (cib, (report, _)) = client.cib_and_status()?;
+        let (cib, report) = client.cib_and_status()?;
         if !report.quorum {
             return Err(Error::Alone(
                 "this node has no quorum, so its configuration may be out of date".to_owned(),
@@ -163,7 +163,7 @@ impl<'a> DesiredState<'a> {
 
 /// Fails if a new or changed resource should run but does not.
 fn verify_changed_resources(client: &mut Client, before: &Cib) -> Result<(), Error> {
-    let (cib, (report, _)) = client.cib_and_status()?;
+    let (cib, report) = client.cib_and_status()?;
     let absent = report.absent_nodes();
     let is_changed =
         |id: &str| cib.config.top_level_resource(id) != before.config.top_level_resource(id);

@@ -2,9 +2,10 @@
 
 use rota_cib::Text;
 use rota_ids::NodeName;
+use rota_status::NodeCondition;
 use rota_status::history::Record;
 use rota_status::history::availability::{AvailabilityReport, Outage};
-use rota_status::{NodeCondition, StatusReport};
+use rota_status::internal::Status;
 use serde_json::json;
 
 use super::past_members::{PastMembers, Period};
@@ -97,7 +98,7 @@ fn combined_availability(
     members: &[(Text, Period)],
     records: &[Record],
     (since_ms, until_ms): Period,
-    report: &StatusReport,
+    report: &Status,
 ) -> Option<AvailabilityReport> {
     let is_clean = |name: &NodeName| {
         report.all_nodes().all(|node| node.name != *name || node.state != NodeCondition::Unclean)

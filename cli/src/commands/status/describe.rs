@@ -1,16 +1,17 @@
 //! State descriptions shared by `status` and `monitor`.
 
 use rota_ids::NodeName;
+use rota_status::internal::Status;
 use rota_status::problems;
-use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::{NodeCondition, NodeReport, ResourceReport};
 
 use crate::output::Colour;
 
 /// The cluster's name, quorum and DC.
-pub fn render_headline(report: &StatusReport, conditions: &Conditions) -> String {
+pub fn render_headline(report: &Status) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
-    let unfenced = match conditions.lacks_fence_device && !report.resources.is_empty() {
+    let unfenced = match report.lacks_fence_device && !report.resources.is_empty() {
         true => "; NO RECOVERY without a fence device or watchdogs",
         false => "",
     };
@@ -18,7 +19,7 @@ pub fn render_headline(report: &StatusReport, conditions: &Conditions) -> String
 }
 
 /// Node and resource totals, which show at a glance whether a large cluster is healthy.
-pub fn render_totals(report: &StatusReport) -> String {
+pub(crate) fn format_totals(report: &Status) -> String {
     let online = report.nodes.iter().filter(|node| node.is_healthy()).count();
     let all = report.resources.len();
     let absent = report.absent_nodes();
@@ -70,14 +71,14 @@ fn no_vote_suffix(node: &NodeReport) -> &'static str {
 
 /// A resource's state and nodes.
 pub fn describe_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
-    describe_resource_with(resource, nodes, &Conditions::default())
+    describe_resource_with(resource, nodes, false)
 }
 
 /// Like [`describe_resource`], but does not call a resource stopped that may be running on an unknown node.
 pub(crate) fn describe_resource_with(
     resource: &ResourceReport,
     nodes: &[NodeReport],
-    conditions: &Conditions,
+    is_unknown: bool,
 ) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
@@ -85,7 +86,6 @@ pub(crate) fn describe_resource_with(
         Some(state) if !state.is_member() => " (before it went offline)",
         _ => "",
     };
-    let is_unknown = conditions.unknown_resources.contains(&resource.id);
     let role = if is_unknown { "Unknown" } else { &resource.role };
     let mut state = resource.doing.as_deref().unwrap_or(role).to_owned();
     for name in &resource.nodes {

@@ -2,9 +2,10 @@
 
 use rota_cib::suggest::closest_match;
 use rota_ids::strip_instance_suffix;
-use rota_status::{ResourceReport, StatusReport};
+use rota_status::ResourceReport;
+use rota_status::internal::Status;
 
-use crate::commands::stonith::resolve_node_name;
+use crate::commands::stonith::find_node_name;
 use crate::error::Error;
 
 /// The argument that selects only problems.
@@ -14,14 +15,14 @@ const FAILURES_KEYWORD: &str = "failures";
 ///
 /// # Errors
 /// When no node or resource has that name.
-pub fn filter_report(report: &mut StatusReport, name: &str) -> Result<(), Error> {
+pub fn filter_report(report: &mut Status, name: &str) -> Result<(), Error> {
     // An exact resource id takes precedence over a case-insensitive match with a node name.
     let is_resource = |resource: &ResourceReport| {
         strip_instance_suffix(&resource.id) == name
             || resource.parents.iter().any(|parent| parent == name)
     };
     let is_exact = name == FAILURES_KEYWORD || report.resources.iter().any(is_resource);
-    let node = resolve_node_name(report, name).filter(|_| !is_exact).map(str::to_owned);
+    let node = find_node_name(report, name).filter(|_| !is_exact).map(str::to_owned);
     let name = node.as_deref().unwrap_or(name);
     let is_match = |resource: &ResourceReport| {
         resource.id == name
@@ -60,7 +61,7 @@ pub fn filter_report(report: &mut StatusReport, name: &str) -> Result<(), Error>
     Ok(())
 }
 
-fn unknown_name_error(report: &StatusReport, name: &str) -> Error {
+fn unknown_name_error(report: &Status, name: &str) -> Error {
     if name.starts_with('-') {
         return Error::Usage(format!(
             "'{name}' is not a valid option here; 'rota status' prints the status once. For crm_mon's options, use: rota compat crm_mon {name}"

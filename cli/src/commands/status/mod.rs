@@ -8,14 +8,15 @@ mod watch;
 
 use std::fmt::Write;
 
-use rota_status::problems::{self, StatusProblem};
-use rota_status::{Conditions, ResourceReport, StatusReport, TicketCondition, TicketReport};
+use rota_status::internal::Status;
+use rota_status::problems::StatusProblem;
+use rota_status::{ResourceReport, TicketCondition, TicketReport};
 
 pub use crate::compat::commands_status_aliases::*;
 pub use crate::compat::plain_status::*;
-pub use describe::{describe_node, describe_resource, render_totals};
-pub(crate) use describe::{describe_resource_with, render_headline};
-pub use remote_nodes::describe_any_node;
+pub use describe::{describe_node, describe_resource};
+pub(crate) use describe::{describe_resource_with, format_totals, render_headline};
+pub(crate) use remote_nodes::describe_member_or_remote;
 
 use crate::args::CommandArgs;
 use crate::client::Client;
@@ -23,15 +24,10 @@ use crate::error::Error;
 use crate::output::{Colour, StyledText};
 
 /// All problems, with times in the local time zone.
-pub(crate) fn list_status_problems(
-    report: &StatusReport,
-    conditions: &Conditions,
-) -> Vec<StatusProblem> {
-    let obstacles = rota_status::impact::fencing_blockers(report, conditions).into_iter();
+pub(crate) fn list_status_problems(report: &Status) -> Vec<StatusProblem> {
+    let obstacles = report.fencing_blockers().into_iter();
     let obstacles = obstacles.map(|what| StatusProblem { what: what.into(), command: None });
-    obstacles
-        .chain(problems::list_problems(report, conditions, crate::host::clock::zone()))
-        .collect()
+    obstacles.chain(report.problems(crate::host::clock::zone())).collect()
 }
 
 /// Runs `rota status [NODE | RESOURCE | failures]`.
@@ -53,13 +49,13 @@ pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, 
     match words.value("--output-format").unwrap_or("text") {
         "json" if what.is_none() => Ok((client.status_json()? + "\n").into()),
         "text" => {
-            let (mut report, conditions) = fetch_status(&mut client)?;
+            let mut report = fetch_status(&mut client)?;
             let whole = report.clone();
             what.map_or(Ok(()), |what| filter::filter_report(&mut report, what))?;
             if words.has_option("--hide-inactive") {
                 report.resources.retain(|resource| !resource.nodes.is_empty());
             }
-            let mut text = render_filtered(&whole, &report, &conditions);
+            let mut text = render_filtered(&whole, &report);
             if words.has_option("--full") {
                 text.push_str(&render_links(&report));
             }
@@ -76,20 +72,20 @@ pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, 
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn fetch_status(client: &mut Client) -> Result<(StatusReport, Conditions), Error> {
-    let (mut report, conditions) = client.status_and_conditions()?;
+pub fn fetch_status(client: &mut Client) -> Result<Status, Error> {
+    let mut report = client.status()?;
     let needs_no_reason = |resource: &ResourceReport| {
         resource.role != "Stopped" && resource.managed && !resource.blocked
     };
     if !report.quorum && !report.resources.iter().all(needs_no_reason) {
         compute_stop_reasons(&mut report, &client.cib()?);
     }
-    Ok((report, conditions))
+    Ok(report)
 }
 
 /// Computes locally why resources are stopped, because a daemon without quorum reports no reasons.
-fn compute_stop_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
-    let reasons = crate::transaction::verify::stop_reasons(cib, report);
+fn compute_stop_reasons(report: &mut Status, cib: &rota_cib::Cib) {
+    let reasons = crate::transaction::verify::explain_stops(cib, report);
     for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
         let found = reasons.iter().find(|(id, _)| *id == resource.id);
         resource.why = found.map(|(_, reason)| reason.into());
@@ -97,24 +93,20 @@ fn compute_stop_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
 }
 
 /// The report as text.
-pub(crate) fn render_report(report: &StatusReport, conditions: &Conditions) -> String {
-    render_filtered(report, report, conditions).into_plain()
+pub(crate) fn render_report(report: &Status) -> String {
+    render_filtered(report, report).into_plain()
 }
 
 /// Renders `filtered`, with the totals of `full_report`.
-fn render_filtered(
-    full_report: &StatusReport,
-    filtered: &StatusReport,
-    conditions: &Conditions,
-) -> StyledText {
+fn render_filtered(full_report: &Status, filtered: &Status) -> StyledText {
     let mut out = StyledText::default();
     // Writing into a String cannot fail.
-    let _ = write_text(&mut out, full_report, filtered, conditions);
+    let _ = write_text(&mut out, full_report, filtered);
     out
 }
 
 /// The link statistics as text.
-fn render_links(report: &StatusReport) -> String {
+fn render_links(report: &Status) -> String {
     let mut out = String::from("\nLinks:\n");
     for link in &report.links {
         let used = if link.used { ", used" } else { "" };
@@ -148,19 +140,14 @@ fn render_links(report: &StatusReport) -> String {
     out
 }
 
-fn write_text(
-    out: &mut StyledText,
-    full_report: &StatusReport,
-    report: &StatusReport,
-    conditions: &Conditions,
-) -> std::fmt::Result {
+fn write_text(out: &mut StyledText, full_report: &Status, report: &Status) -> std::fmt::Result {
     writeln!(
         out.in_colour((!full_report.quorum).then_some(Colour::Red)),
         "{}\n{}",
-        render_headline(full_report, conditions),
-        render_totals(full_report)
+        render_headline(full_report),
+        format_totals(full_report)
     )?;
-    write_problems(out, &list_status_problems(report, conditions))?;
+    write_problems(out, &list_status_problems(report))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
         writeln!(
@@ -175,12 +162,11 @@ fn write_text(
         write_resources(
             out,
             report,
-            conditions,
             !full_report.remotes.is_empty()
                 && full_report.resources.len() == report.resources.len(),
         )?;
     }
-    write_tickets(out, &conditions.tickets)?;
+    write_tickets(out, &report.tickets)?;
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
         writeln!(out, "\nPending actions:")?;
@@ -210,12 +196,7 @@ fn write_problems(out: &mut StyledText, problems: &[StatusProblem]) -> std::fmt:
 }
 
 /// Writes the resource list. With `summarize`, healthy instances on many remote nodes share one line.
-fn write_resources(
-    out: &mut StyledText,
-    report: &StatusReport,
-    conditions: &Conditions,
-    summarize: bool,
-) -> std::fmt::Result {
+fn write_resources(out: &mut StyledText, report: &Status, summarize: bool) -> std::fmt::Result {
     writeln!(out, "\nResources:")?;
     if report.resources.is_empty() {
         writeln!(out, "  none; add one with 'rota resource create'")?;
@@ -243,7 +224,11 @@ fn write_resources(
             "",
             resource.id,
             resource.agent,
-            describe_resource_with(resource, &absent, conditions)
+            describe_resource_with(
+                resource,
+                &absent,
+                report.unknown_resources.contains(&resource.id)
+            )
         )?;
         if let Some(reason) = &resource.why {
             writeln!(out, "  {:indent$}  {reason}", "")?;
@@ -271,7 +256,7 @@ fn write_tickets(out: &mut StyledText, tickets: &[TicketReport]) -> std::fmt::Re
     Ok(())
 }
 
-fn write_fencing(out: &mut StyledText, report: &StatusReport) -> std::fmt::Result {
+fn write_fencing(out: &mut StyledText, report: &Status) -> std::fmt::Result {
     const SHOWN: usize = 5;
     if report.fencing_history.is_empty() && report.fencing_now.is_empty() {
         return Ok(());

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use rota_ids::{Text, strip_instance_suffix};
-use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport};
 
 use super::describe::{node_colour, resource_colour};
 use super::describe_node;
@@ -16,7 +17,7 @@ const LISTED_MAX: usize = 16;
 const REMOTE_AGENT: &str = "ocf:pacemaker:remote";
 
 /// The state of a member, or of a remote node with its gateway and failed networks.
-pub fn describe_any_node(node: &NodeReport, report: Option<&StatusReport>) -> String {
+pub(crate) fn describe_member_or_remote(node: &NodeReport, report: Option<&Status>) -> String {
     let remote = report.and_then(|report| report.remotes.iter().find(|it| it.node.id == node.id));
     remote.map_or_else(|| describe_node(node), describe_remote)
 }
@@ -41,7 +42,7 @@ fn describe_remote(remote: &RemoteReport) -> String {
     text
 }
 
-pub(super) fn write_remote_nodes(out: &mut StyledText, report: &StatusReport) -> std::fmt::Result {
+pub(super) fn write_remote_nodes(out: &mut StyledText, report: &Status) -> std::fmt::Result {
     let all = &report.remotes;
     let is_healthy =
         |it: &RemoteReport| it.node.is_healthy() && it.networks.values().all(|is_up| *is_up);
@@ -67,7 +68,7 @@ pub(super) fn write_remote_nodes(out: &mut StyledText, report: &StatusReport) ->
 }
 
 /// The resources, with each large set of instances in the same state replaced by one entry.
-pub(super) fn summarize_instances(report: &StatusReport) -> Vec<(ResourceReport, Option<Colour>)> {
+pub(super) fn summarize_instances(report: &Status) -> Vec<(ResourceReport, Option<Colour>)> {
     let absent = report.absent_nodes();
     let key = |resource: &ResourceReport| {
         let id = if resource.agent == REMOTE_AGENT {

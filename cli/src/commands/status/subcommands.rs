@@ -96,7 +96,7 @@ fn print_web_login() -> Result<(), Error> {
 fn print_nodes(args: &CommandArgs<'_>) -> Result<(), Error> {
     let report = Client::connect()?.status()?;
     if let Some(text) =
-        pcs_output::render_nodes(&report, args.positionals()).filter(|_| args.is_pcs())
+        pcs_output::format_node_list(&report, args.positionals()).filter(|_| args.is_pcs())
     {
         out_part!("{text}");
         return Ok(());

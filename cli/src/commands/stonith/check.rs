@@ -5,7 +5,8 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use rota_fencing::coverage::{CoverageReport, DeviceCheck};
-use rota_status::{NodeCondition, StatusReport};
+use rota_status::NodeCondition;
+use rota_status::internal::Status;
 use serde::Serialize;
 
 use crate::args::CommandArgs;
@@ -77,10 +78,7 @@ pub fn check_fence_devices(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
     Ok(if is_good { ExitCode::SUCCESS } else { ExitCode::from(EXIT_UNFENCEABLE) })
 }
 
-fn parse_scope<'a>(
-    args: &CommandArgs<'a>,
-    report: &'a StatusReport,
-) -> Result<CheckScope<'a>, Error> {
+fn parse_scope<'a>(args: &CommandArgs<'a>, report: &'a Status) -> Result<CheckScope<'a>, Error> {
     let mut devices = report.resources.iter().filter(|one| one.agent.starts_with("stonith:"));
     let Some(name) = args.positionals().first().copied() else {
         return match devices.next() {
@@ -94,7 +92,7 @@ fn parse_scope<'a>(
     if devices.any(|device| device.id == name) {
         return Ok(CheckScope::Device(name));
     }
-    if let Some(node) = super::resolve_node_name(report, name) {
+    if let Some(node) = super::find_node_name(report, name) {
         return Ok(CheckScope::Node(node));
     }
     Err(Error::Refused(format!(
@@ -105,7 +103,7 @@ fn parse_scope<'a>(
 /// Tests the fence devices from one node at a time, because BMCs allow few concurrent sessions.
 pub(crate) fn test_from_all_nodes(
     client: &mut Client,
-    report: &StatusReport,
+    report: &Status,
     devices: &[String],
 ) -> Result<(CoverageReport, Vec<QueryFailure>), Error> {
     use NodeCondition::{Maintenance, Offline, Online, Pending, Standby, Unclean};

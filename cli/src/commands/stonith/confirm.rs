@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use rota_fencing::Reply;
 use rota_fencing::coverage::DeviceCheck;
-use rota_status::{NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport};
 
 use super::{DEFAULT_FENCE_TIMEOUT, single_node_arg};
 use crate::args::CommandArgs;
@@ -22,12 +23,12 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
     let node = single_node_arg(args)?;
     let mut client = Client::connect()?;
     if !args.has_option("--force") {
-        let (report, conditions) = client.status_and_conditions()?;
-        let Some(node) = super::resolve_node_name(&report, node) else {
+        let report = client.status()?;
+        let Some(node) = super::find_node_name(&report, node) else {
             let reason = format!("{node} is not a node; 'rota status nodes' lists them");
             return Err(Error::Refused(reason));
         };
-        if conditions.powered_peer == Some(node.into()) {
+        if report.powered_peer == Some(node.into()) {
             return Err(Error::Refused(format!(
                 "cannot confirm fencing: {node} is powered on, and may be running resources. Either power the \
                  node off and confirm again, or let it rejoin with 'rota cluster start'. If you have verified \
@@ -36,7 +37,7 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         check_not_powered_on(&mut client, &report, node)?;
         if !args.has_option(VERIFIED_OFF_FLAG) {
-            let loss = if conditions.awaited_nodes.contains(&node.into()) {
+            let loss = if report.awaited_nodes.contains(&node.into()) {
                 " Changes that it made without this node will be set aside."
             } else {
                 ""
@@ -55,7 +56,7 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
 /// Prints what the fence devices report about a node, and fails if one reports it as powered on.
 pub(crate) fn check_not_powered_on(
     client: &mut Client,
-    report: &StatusReport,
+    report: &Status,
     node: &str,
 ) -> Result<(), Error> {
     let checks = query_power_status(client, report, node);
@@ -78,7 +79,7 @@ pub(crate) fn check_not_powered_on(
 }
 
 /// Queries a node's power status from each online node in turn, until one succeeds.
-fn query_power_status(client: &mut Client, report: &StatusReport, node: &str) -> Vec<DeviceCheck> {
+fn query_power_status(client: &mut Client, report: &Status, node: &str) -> Vec<DeviceCheck> {
     let targets_node =
         |check: &DeviceCheck| check.target.as_ref().is_some_and(|name| name.as_str() == node);
     let known =

@@ -8,6 +8,7 @@ pub mod watchdog;
 use std::time::Duration;
 
 pub use crate::compat::commands_stonith_aliases::*;
+pub use crate::compat::status_report::resolve_node_name;
 pub use check::check_fence_devices;
 pub use confirm::confirm_fencing;
 
@@ -49,7 +50,10 @@ pub const COMMANDS: &[Command] = &[
 pub(super) const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
-pub fn resolve_node_name<'a>(report: &'a rota_status::StatusReport, name: &str) -> Option<&'a str> {
+pub(crate) fn find_node_name<'a>(
+    report: &'a rota_status::internal::Status,
+    name: &str,
+) -> Option<&'a str> {
     rota_ids::NodeName::resolve(name, report.all_nodes().map(|node| node.name.as_str()))
 }
 
@@ -110,7 +114,7 @@ pub fn show_fencing_history(args: &CommandArgs<'_>) -> Result<(), Error> {
     let node = match args.positionals() {
         ["show", rest @ ..] | rest => rest.first(),
     };
-    let node = node.map(|node| resolve_node_name(&report, node).unwrap_or(node));
+    let node = node.map(|node| find_node_name(&report, node).unwrap_or(node));
     let known = || report.all_nodes().map(|node| node.name.as_str());
     if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
         let all: Vec<&str> = known().collect();

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use rota_settings::{Settings, markers};
-use rota_status::StatusReport;
+use rota_status::internal::Status;
 
 use crate::args::{Command, CommandArgs};
 use crate::client::Client;
@@ -88,7 +88,7 @@ fn refuse_if_in_use(settings: &Settings) -> Result<(), Error> {
 }
 
 /// The reason, if any, why a watchdog test must not reset the local node.
-fn reset_refusal_reason(report: &StatusReport) -> Option<String> {
+fn reset_refusal_reason(report: &Status) -> Option<String> {
     let node = &report.via;
     let running = report.resources.iter().filter(|resource| {
         resource.nodes.contains(node) && !resource.agent.starts_with("stonith:")

@@ -1,6 +1,6 @@
 //! `corosync-cmapctl` and a matching `corosync.conf`: the cluster's name and nodes.
 
-use rota_status::StatusReport;
+use rota_status::internal::Status;
 
 use super::super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::super::crm_node::is_member;
@@ -12,7 +12,7 @@ use crate::client::{Client, socket_path};
 pub const CMAPCTL_OPTIONS: &[FlagSpec] = &[("binary", "b", &[], Flag), ("get", "g", &[], Value)];
 
 /// The emulated Corosync cmap entries, each as key, type and value.
-fn cmap_entries(report: &StatusReport) -> Vec<(String, &'static str, String)> {
+fn cmap_entries(report: &Status) -> Vec<(String, &'static str, String)> {
     let mut keys = vec![
         ("quorum.provider".to_owned(), "str", "corosync_votequorum".to_owned()),
         ("totem.cluster_name".to_owned(), "str", report.cluster.to_string()),

@@ -6,7 +6,8 @@ mod dlm_conf;
 pub use cmap::{CMAPCTL_OPTIONS, cmapctl, print_corosync_conf};
 pub use dlm_conf::print_dlm_conf;
 
-use rota_status::{NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;
@@ -36,7 +37,7 @@ pub const CFGTOOL_OPTIONS: &[FlagSpec] = &[
 /// The exit code for a partition without quorum.
 const EXIT_NOT_QUORATE: u8 = 2;
 
-fn fetch_status() -> Result<StatusReport, Failure> {
+fn fetch_status() -> Result<Status, Failure> {
     let unavailable = || Failure::new(EXIT_ERROR, "Cannot initialize CMAP service");
     CibSource::connect().map_err(|_| unavailable())?.status_report()?.ok_or_else(unavailable)
 }
@@ -68,11 +69,11 @@ pub fn quorumtool(argv: &[String]) -> ToolResult {
     if report.quorum || args.has("list") { Ok(()) } else { Err(Failure::silent(EXIT_NOT_QUORATE)) }
 }
 
-fn members(report: &StatusReport) -> impl Iterator<Item = &NodeReport> {
+fn members(report: &Status) -> impl Iterator<Item = &NodeReport> {
     report.nodes.iter().filter(|node| is_member(node))
 }
 
-fn print_quorum(report: &StatusReport) {
+fn print_quorum(report: &Status) {
     let local_id =
         report.nodes.iter().find(|node| node.name == report.via).map_or(0, |node| node.id);
     let lowest = members(report).map(|node| node.id).min().unwrap_or(local_id);
@@ -141,7 +142,7 @@ pub fn cfgtool(argv: &[String]) -> ToolResult {
 const FAULTY_LINK_DIGIT: char = '1';
 
 /// A link's states to all nodes, in one character each.
-fn brief_link_states(report: &StatusReport, link: u8) -> String {
+fn brief_link_states(report: &Status, link: u8) -> String {
     let digit = |node| match link_state(report, node, link) {
         "localhost" => 'n',
         "connected" => '3',
@@ -151,7 +152,7 @@ fn brief_link_states(report: &StatusReport, link: u8) -> String {
 }
 
 /// The state of a link to a node. Without heartbeat data, it follows the node's state.
-fn link_state(report: &StatusReport, node: &NodeReport, link: u8) -> &'static str {
+fn link_state(report: &Status, node: &NodeReport, link: u8) -> &'static str {
     let known = report.links.iter().find(|one| one.peer == node.name && one.link == link);
     let is_up = known.map_or_else(
         || !matches!(node.state, NodeCondition::Unclean | NodeCondition::Offline),
@@ -164,7 +165,7 @@ fn link_state(report: &StatusReport, node: &NodeReport, link: u8) -> &'static st
     }
 }
 
-fn print_links_by_node(report: &StatusReport, last_link: u8) {
+fn print_links_by_node(report: &Status, last_link: u8) {
     for node in report.nodes.iter().filter(|node| node.name != report.via) {
         let reachable = if is_member(node) { "reachable" } else { "not reachable" };
         out!("nodeid: {}: {reachable}", node.id);
@@ -193,7 +194,7 @@ mod tests {
 
     #[test]
     fn down_link_is_reported_while_the_node_is_online() {
-        let report: StatusReport = serde_json::from_str(REPORT).expect("a report");
+        let report: Status = serde_json::from_str(REPORT).expect("a report");
         assert_eq!([0, 1].map(|link| brief_link_states(&report, link)), ["n1", "n3"]);
         assert_eq!(link_state(&report, &report.nodes[1], 0), "disconnected");
     }

@@ -101,8 +101,8 @@ fn skip_lost_node(name: &str, is_named: bool) -> ToolResult {
 
 /// The resources whose failed stop has caused fencing. The fencing has erased that failure from the CIB.
 fn fencing_limited(source: &mut CibSource) -> BTreeSet<Text> {
-    let status = source.client().and_then(|client| client.status_and_conditions().ok());
-    status.map(|(_, conditions)| conditions.fencing_limited).unwrap_or_default()
+    let status = source.client().and_then(|client| client.status().ok());
+    status.map(|status| status.fencing_limited).unwrap_or_default()
 }
 
 fn has_history(state: &NodeState, resource: &str, only_failed: bool) -> bool {

@@ -5,7 +5,8 @@ pub mod devices;
 use std::time::Duration;
 
 use rota_ids::WallTime;
-use rota_status::{FencingReport, StatusReport};
+use rota_status::FencingReport;
+use rota_status::internal::Status;
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,
@@ -143,7 +144,7 @@ fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Du
 }
 
 /// Resolves a node name, or with `--as-node-id` a node id.
-fn resolve_node(node: &str, report: &StatusReport, args: &Args) -> Result<String, Failure> {
+fn resolve_node(node: &str, report: &Status, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
         let names = report.all_nodes().map(|known| known.name.as_str());
         return Ok(rota_ids::NodeName::resolve(node, names).unwrap_or(node).to_owned());

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, TimestampedEntry};
 use rota_ids::{NodeName, Text};
-use rota_node::report::{self, FencingReport, NodeCondition, StatusReport};
+use rota_node::internal::full_status;
+use rota_node::report::{FencingReport, NodeCondition};
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_status::internal::Status as ClusterStatus;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
@@ -90,8 +92,7 @@ impl FenceWaiter {
             let failure = failure.filter(|_| snapshot.state.watchdog_of(&self.target).is_none());
             let local_node = local_node.clone();
             let report =
-                run_blocking(move || Ok(report::status(&snapshot, &local_node, now().wall)))
-                    .await?;
+                run_blocking(move || Ok(full_status(&snapshot, &local_node, now().wall))).await?;
             if !is_pending {
                 return Ok(FenceReply {
                     done,
@@ -150,7 +151,7 @@ impl FenceWaiter {
         entries.into_iter().map(|recorded| recorded.entry).collect()
     }
 
-    fn describe_progress(&self, report: &StatusReport, failure: Option<&Text>) -> String {
+    fn describe_progress(&self, report: &ClusterStatus, failure: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
         let mut nodes = report.all_nodes();
         let unclean =

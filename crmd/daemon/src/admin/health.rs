@@ -33,15 +33,14 @@ impl StatusReporter {
             self.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         let reporter = Arc::clone(self);
         run_blocking(move || {
-            let (status, conditions) =
+            let status =
                 reporter.filtered_report(snapshot.clone(), &UserAccess::ROOT, Detail::Full)?;
             let (cib, now) = (snapshot.cib(), now().wall);
-            let mut check = Assessment::new(&status, &cib, now, &snapshot.zone);
+            let mut check = Assessment::from_status(&status, &cib, now, &snapshot.zone);
             check.fencing = fencing_abilities(&snapshot, &status, reporter.checker.results(), now);
             let stalled = snapshot.replicas.iter().filter(|(_, replica)| replica.disk_stalled);
             check.stalled_nodes =
                 stalled.filter_map(|(id, _)| snapshot.state.name_of(*id).cloned()).collect();
-            check.tie_breaker = conditions.tie_breaker;
             let deadline = Instant::now() + budget;
             Ok(match cache {
                 Some(mut cache) => check.with_forecast(&mut cache, || Instant::now() < deadline),

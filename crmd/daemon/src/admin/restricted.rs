@@ -10,11 +10,12 @@ use rota_cib::change::{Change, NewValue};
 use rota_host::clock::now;
 use rota_node::ClientRequest;
 use rota_node::entry::DampenedWrite;
-use rota_node::report::{self, StatusReport};
+use rota_node::internal::full_status;
+use rota_node::report;
 use rota_node::state::{ClusterState, RemoteNode};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_protocol::entry::decode_change;
-use rota_status::Conditions;
+use rota_status::internal::Status as ClusterStatus;
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::Admin;
 use tokio::sync::Semaphore;
@@ -104,16 +105,23 @@ impl Admin for RestrictedAdmin {
         run_blocking(move || {
             snapshot.state.cib =
                 Arc::new(readable_cib(&caller, &snapshot.state, &snapshot.state.cib));
-            let report = StatusReport {
-                fencing_history: Vec::new(),
-                fencing_now: Vec::new(),
-                pending: Vec::new(),
-                warnings: Vec::new(),
-                troubles: Vec::new(),
-                ..report::status(&snapshot, &caller.node.name, now().wall)
+            let full = full_status(&snapshot, &caller.node.name, now().wall);
+            // Name what a remote node may see, so that a new field is withheld.
+            let visible = ClusterStatus {
+                dc: full.dc,
+                quorum: full.quorum,
+                fencing: full.fencing,
+                term: full.term,
+                view: full.view,
+                nodes: full.nodes,
+                remotes: full.remotes,
+                resources: full.resources,
+                failures: full.failures,
+                keys: full.keys,
+                restraint: full.restraint,
+                ..ClusterStatus::empty(full.cluster, full.via)
             };
-            status::encode_reply(&report, &Conditions::default())
-                .map_err(|error| Status::internal(error.to_string()))
+            status::encode_reply(&visible).map_err(|error| Status::internal(error.to_string()))
         })
         .await
     }

@@ -10,12 +10,13 @@ use rota_ids::{NodeId, Term, Text, WallTime};
 use rota_membership_net::Handle;
 use rota_monitoring::HistoryStore;
 use rota_node::SchedulerJob;
+use rota_node::internal::{StatusBuilder, membership_status};
 use rota_node::planner::{SchedulerHistory, SchedulerRunId};
-use rota_node::report::{StatusDraft, brief_status};
 use rota_node::state::ClusterState;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
-use rota_status::{Conditions, ResourceReport, SchedulerContext, StatusReport, problems};
+use rota_status::internal::Status as ClusterStatus;
+use rota_status::{ResourceReport, SchedulerContext};
 use rota_wire::admin::StatusReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status};
@@ -74,7 +75,7 @@ impl StatusReporter {
         access: UserAccess,
         all_links: bool,
         detail: Detail,
-        encode: fn(&StatusReport, &Conditions) -> serde_json::Result<T>,
+        encode: fn(&ClusterStatus) -> serde_json::Result<T>,
     ) -> Result<T, Status> {
         let snapshot =
             self.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
@@ -84,9 +85,9 @@ impl StatusReporter {
         let links = link_status::query_peer_links(&self.peers, others.into_iter()).await;
         let reporter = Arc::clone(self);
         run_blocking(move || {
-            let (mut report, conditions) = reporter.filtered_report(snapshot, &access, detail)?;
+            let mut report = reporter.filtered_report(snapshot, &access, detail)?;
             report.links.extend(links);
-            encode(&report, &conditions).map_err(|error| Status::internal(error.to_string()))
+            encode(&report).map_err(|error| Status::internal(error.to_string()))
         })
         .await
     }
@@ -96,60 +97,56 @@ impl StatusReporter {
         mut snapshot: StatusSnapshot,
         access: &UserAccess,
         detail: Detail,
-    ) -> Result<(StatusReport, Conditions), Status> {
+    ) -> Result<ClusterStatus, Status> {
         let full_cib = Arc::clone(&snapshot.state.cib);
         snapshot.state.cib = access.readable_cib(Arc::clone(&full_cib))?;
         if detail == Detail::Brief {
-            let report = brief_status(&snapshot, &self.settings.node.as_str().into(), now().wall);
-            return Ok((report, Conditions::default()));
+            return Ok(membership_status(
+                &snapshot,
+                &self.settings.node.as_str().into(),
+                now().wall,
+            ));
         }
-        let (mut report, conditions) = self.build_report(&snapshot);
+        let mut report = self.build_report(&snapshot);
         if lacks_stop_reasons(&report) {
             // Compute the stop reasons from the unfiltered CIB, as the DC does.
             snapshot.state.cib = full_cib;
             let StatusSnapshot { state, leader, zone, .. } = &snapshot;
             let context = report.restraint.clone();
-            add_stop_reasons(
-                &self.reasons,
-                &mut report,
-                &conditions,
-                zone,
-                state.cib.header.version,
-                || compute_stop_reasons(state, context, *leader, zone),
-            );
+            add_stop_reasons(&self.reasons, &mut report, zone, state.cib.header.version, || {
+                compute_stop_reasons(state, context, *leader, zone)
+            });
         }
-        Ok((report, conditions))
+        Ok(report)
     }
 
     /// Builds a report without applying ACLs. Blocks.
-    pub fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
+    pub fn build_report(&self, snapshot: &StatusSnapshot) -> ClusterStatus {
         let now = now().wall;
-        let mut draft = StatusDraft::new(snapshot, &self.settings.node.as_str().into(), now);
-        let mut warnings = self.inspect_host(&mut draft.report, snapshot, now);
+        let mut draft = StatusBuilder::new(snapshot, &self.settings.node.as_str().into(), now);
+        let mut warnings = self.inspect_host(&mut draft.status, snapshot, now);
         if warnings.iter().any(HostWarning::makes_recovery_unsafe) {
             draft.withdraw_recovery_advice();
         }
         if warnings.iter().any(HostWarning::lacks_all_addresses) {
             warnings.retain(|warning| !matches!(warning, HostWarning::TooFewLogs { .. }));
         }
-        let (mut report, mut conditions) = draft.render();
+        let mut report = draft.finish();
         report.warnings.extend(warnings.iter().map(|warning| warning.to_string().into()));
-        conditions.warned_nodes.extend(warnings.iter().filter_map(HostWarning::subject).cloned());
-        // Keep only members: thousands of remote nodes would exceed the size limit of gRPC metadata.
-        conditions.warned_nodes.retain(|name| report.nodes.iter().any(|node| node.name == *name));
+        report.warned_nodes.extend(warnings.iter().filter_map(HostWarning::subject).cloned());
         let phases = report.fencing_now.iter_mut().map(|now| &mut now.phase);
         let outcomes = report.fencing_history.iter_mut().map(|past| &mut past.outcome);
         for text in phases.chain(outcomes).chain(&mut report.warnings) {
             *text = rota_events::with_node_names(text, &snapshot.state);
         }
-        report.troubles = problems::list_problems(&report, &conditions, &snapshot.zone);
-        (report, conditions)
+        report.troubles = report.problems(&snapshot.zone);
+        report
     }
 
     /// Adds this host's links to the report, and returns the warnings that are not in the cluster state.
     fn inspect_host(
         &self,
-        report: &mut StatusReport,
+        report: &mut ClusterStatus,
         snapshot: &StatusSnapshot,
         now: WallTime,
     ) -> Vec<HostWarning> {
@@ -182,21 +179,17 @@ impl StatusReporter {
     }
 }
 
-/// The gRPC reply: the report as JSON, and its conditions in the metadata.
-pub fn encode_reply(
-    report: &StatusReport,
-    conditions: &Conditions,
-) -> serde_json::Result<Response<StatusReply>> {
-    let mut reply = Response::new(StatusReply {
-        json: serde_json::to_string(&conditions.extend_report(report))?,
-    });
-    let conditions = MetadataValue::from_bytes(&serde_json::to_vec(conditions)?);
-    reply.metadata_mut().insert_bin(Conditions::METADATA_KEY, conditions);
+/// The gRPC reply: the status as JSON. Clients up to release 0.3.0 read part of it from the metadata.
+pub fn encode_reply(status: &ClusterStatus) -> serde_json::Result<Response<StatusReply>> {
+    let mut reply = Response::new(StatusReply { json: serde_json::to_string(status)? });
+    let released = MetadataValue::from_bytes(&serde_json::to_vec(&status.released_conditions())?);
+    reply.metadata_mut().insert_bin(rota_status::Conditions::METADATA_KEY, released);
+    reply.metadata_mut().insert(ClusterStatus::COMPLETE_KEY, MetadataValue::from_static("1"));
     Ok(reply)
 }
 
 /// Whether stop reasons must be computed locally. The DC already has them, and lost quorum needs no other reason.
-fn lacks_stop_reasons(report: &StatusReport) -> bool {
+fn lacks_stop_reasons(report: &ClusterStatus) -> bool {
     let needs_reason =
         |item: &ResourceReport| item.role == "Stopped" || !item.managed || item.blocked;
     let is_dc = report.dc.as_ref() == Some(&report.via);
@@ -206,8 +199,7 @@ fn lacks_stop_reasons(report: &StatusReport) -> bool {
 /// Adds to the report why each resource is stopped, using the cache if it matches the CIB version.
 fn add_stop_reasons(
     cache: &ReasonCache,
-    report: &mut StatusReport,
-    conditions: &Conditions,
+    report: &mut ClusterStatus,
     zone: &Zone,
     version: Version,
     compute: impl FnOnce() -> StopReasons,
@@ -222,7 +214,7 @@ fn add_stop_reasons(
         resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
     }
     *latest = Some((version, reasons));
-    report.troubles = problems::list_problems(report, conditions, zone);
+    report.troubles = report.problems(zone);
 }
 
 /// Runs the scheduler as the DC would with no action in flight.
@@ -273,6 +265,28 @@ mod tests {
           </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
     #[test]
+    fn released_clients_get_the_released_body_and_metadata() {
+        let mut status = status_report("n1", "Started");
+        status.unknown_resources.insert("vip".into());
+        status.tie_breaker = Some(Default::default());
+        let (report, conditions) = status.clone().into_released();
+        let released = serde_json::to_string(&conditions.extend_report(&report)).unwrap();
+        assert_eq!(encode_reply(&status).unwrap().get_ref().json, released);
+
+        status.maintenance_mode = true;
+        status.warned_nodes = ["n1".into(), "remote1".into()].into();
+        let reply = encode_reply(&status).unwrap();
+        let metadata = reply.metadata().get_bin("rota-conditions-bin").unwrap().to_bytes().unwrap();
+        let expected = concat!(
+            r#"{"maintenance_mode":true,"lacks_fence_device":false,"powered_peer":null,"#,
+            r#""tie_breaker":{"store":"","nodes":{}},"warned_nodes":["n1"],"#,
+            r#""failed_fencing_indices":[],"fencing_limited":[]}"#
+        );
+        assert_eq!(String::from_utf8_lossy(&metadata), expected);
+        assert_eq!(serde_json::from_str::<ClusterStatus>(&reply.get_ref().json).unwrap(), status);
+    }
+
+    #[test]
     fn every_node_explains_a_stopped_resource() {
         assert!(lacks_stop_reasons(&status_report("n2", "Stopped")));
         assert!(!lacks_stop_reasons(&status_report("n2", "Started")), "a plan for nothing");
@@ -285,11 +299,11 @@ mod tests {
         let (mut first, mut second) =
             (status_report("n2", "Stopped"), status_report("n2", "Stopped"));
         let cache = ReasonCache::default();
-        add_stop_reasons(&cache, &mut first, &Conditions::default(), &zone, version, || {
+        add_stop_reasons(&cache, &mut first, &zone, version, || {
             compute_stop_reasons(&state, SchedulerContext::default(), Some(NodeId(1)), &zone)
         });
         assert!(first.troubles[0].what.starts_with("vip is not running: "), "{:?}", first.troubles);
-        add_stop_reasons(&cache, &mut second, &Conditions::default(), &zone, version, || {
+        add_stop_reasons(&cache, &mut second, &zone, version, || {
             panic!("it was worked out already")
         });
         assert_eq!(first.troubles, second.troubles);

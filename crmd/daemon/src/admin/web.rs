@@ -13,7 +13,8 @@ use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, getho
 use rota_health::HealthReport;
 use rota_host::clock::now;
 use rota_monitoring::HistoryStore;
-use rota_monitoring::metrics::{self, Counters};
+use rota_monitoring::internal::{metrics_document, status_document};
+use rota_monitoring::metrics::Counters;
 use rota_monitoring::web::commands::CliRunner;
 use rota_monitoring::web::{
     self, AccessPolicy, Backend, BackendReply, Caller, Document, DocumentError, DocumentSource,
@@ -319,7 +320,7 @@ impl DocumentRenderer {
         let (reporter, history, counters) =
             (Arc::clone(&self.reporter), Arc::clone(&self.history), Arc::clone(&self.counters));
         if document == Document::Status {
-            return reporter.render(access, false, Detail::Full, web::render_status).await;
+            return reporter.render(access, false, Detail::Full, status_document).await;
         }
         access.require(&reporter.inputs, RequiredPermission::ReadAll).await?;
         if document == Document::Events {
@@ -330,13 +331,9 @@ impl DocumentRenderer {
         let snapshot =
             reporter.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         run_blocking(move || {
-            let (status, _) = reporter.build_report(&snapshot);
-            Ok(match check {
-                Ok(Ok(health)) => {
-                    metrics::render_with_health(&status, &snapshot, &health, &counters)
-                }
-                _ => metrics::render_with_replicas(&status, &snapshot, &counters),
-            })
+            let status = reporter.build_report(&snapshot);
+            let health = check.ok().and_then(Result::ok);
+            Ok(metrics_document(&status, Some(&snapshot), health.as_ref(), &counters))
         })
         .await
     }

@@ -10,14 +10,14 @@ use rota_fencing::{DeviceId, Executor, Reply};
 use rota_health::FencingAbility;
 use rota_ids::{NodeName, WallTime};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::StatusReport;
+use rota_status::internal::Status;
 
 use super::reachability::FencingSetup;
 
 /// The fence devices' ability for each online host that has an enabled device.
 pub fn fencing_abilities(
     snapshot: &StatusSnapshot,
-    status: &StatusReport,
+    status: &Status,
     checks: Vec<DeviceCheck>,
     now: WallTime,
 ) -> BTreeMap<NodeName, FencingAbility> {

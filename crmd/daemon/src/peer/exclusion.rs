@@ -13,9 +13,9 @@ use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, NodeName};
 use rota_node::internal::Input;
-use rota_node::report::StatusReport;
 use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
+use rota_status::internal::Status;
 use tonic::metadata::MetadataMap;
 
 use crate::inputs::{InputSender, LoopInput};
@@ -233,7 +233,7 @@ impl ExclusionFindings {
     pub fn add_warnings(
         &self,
         warnings: &mut Vec<HostWarning>,
-        report: &StatusReport,
+        report: &Status,
         state: &ClusterState,
     ) {
         // A member may briefly have newer keys in a rotation.
@@ -270,7 +270,7 @@ impl ExclusionFindings {
     }
 
     /// Warns if so many voters have lost their Raft logs, and thus their votes, that no leader can be elected.
-    fn lost_logs_warning(&self, report: &StatusReport) -> Option<HostWarning> {
+    fn lost_logs_warning(&self, report: &Status) -> Option<HostWarning> {
         let voters = report.nodes.iter().filter(|node| node.votes);
         let (lost, left): (Vec<_>, Vec<_>) =
             voters.partition(|node| self.nodes_without_log.contains(&NodeId(node.id)));
@@ -294,7 +294,7 @@ mod tests {
             let name = format!("n{id}");
             serde_json::json!({"id": id, "name": name, "state": "online", "votes": true, "life": null})
         });
-        let report: StatusReport = serde_json::from_value(serde_json::json!({
+        let report: Status = serde_json::from_value(serde_json::json!({
             "cluster": "shop", "via": "n3", "dc": null, "quorum": false, "fencing": true, "term": 1, "view": 1,
             "nodes": nodes, "resources": [], "failures": [], "fencing_history": [],
             "fencing_now": [], "pending": [], "warnings": []

@@ -6,8 +6,9 @@ use std::time::Duration;
 use rota_ids::{NodeId, NodeName};
 use rota_membership::{LinkState, LinkStatus, LostReason, PeerLiveness, PeerStatus};
 use rota_membership_net::NetStatus;
-use rota_node::report::{DatagramReport, LinkReport, StatusReport};
+use rota_node::report::{DatagramReport, LinkReport};
 use rota_node::state::ClusterState;
+use rota_status::internal::Status;
 use rota_wire::peer::LinksRequest;
 
 use crate::peer::connections::PeerConnections;
@@ -15,7 +16,7 @@ use crate::warning::HostWarning;
 
 /// Adds links and datagram counters to a report, and returns the warnings about them.
 pub fn add_link_status(
-    report: &mut StatusReport,
+    report: &mut Status,
     state: &ClusterState,
     net: &NetStatus,
 ) -> Vec<HostWarning> {

@@ -11,13 +11,14 @@ use rota_health::{HealthReport, NodeLoss};
 use rota_ids::strip_instance_suffix;
 use rota_node::consistency::ReplicaStatus;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::{LinkReport, NodeCondition, ResourceReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{LinkReport, NodeCondition, ResourceReport};
 
 use super::Labels;
 
 /// All gauges of a report.
 pub fn build_gauges(
-    report: &StatusReport,
+    report: &Status,
     snapshot: Option<&StatusSnapshot>,
     health: Option<&HealthReport>,
 ) -> Registry {
@@ -79,7 +80,7 @@ fn saturating_i64(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 
-fn add_cluster_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
+fn add_cluster_gauges(gauges: &mut GaugeRegistry, report: &Status) {
     gauges.add_gauge("quorum", "Whether this node has quorum", report.quorum.into());
     let is_dc = report.dc.as_ref() == Some(&report.via);
     gauges.add_gauge("dc", "Whether this node is the DC", is_dc.into());
@@ -93,7 +94,7 @@ fn add_cluster_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
     gauges.add_gauge("warnings", warnings, saturating_i64(report.warnings.len()));
 }
 
-fn add_node_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
+fn add_node_gauges(gauges: &mut GaugeRegistry, report: &Status) {
     let state_label = |state| match state {
         NodeCondition::Online => "online",
         NodeCondition::Standby => "standby",
@@ -186,7 +187,7 @@ fn add_health_gauges(gauges: &mut GaugeRegistry, health: &HealthReport) {
     gauges.add_family("resource_at_risk", help, at_risk);
 }
 
-fn add_resource_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
+fn add_resource_gauges(gauges: &mut GaugeRegistry, report: &Status) {
     // Anonymous clone instances share one label.
     let name = |id: &str| strip_instance_suffix(id).to_owned();
     let absent = report.absent_nodes();
@@ -234,7 +235,7 @@ fn add_resource_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
     );
 }
 
-fn add_fencing_gauges(gauges: &mut GaugeRegistry, report: &StatusReport) {
+fn add_fencing_gauges(gauges: &mut GaugeRegistry, report: &Status) {
     let jobs = report.fencing_now.iter();
     let now = jobs.map(|job| (vec![("node", job.target.to_string())], i64::from(job.stuck)));
     let help =

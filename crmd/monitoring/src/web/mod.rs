@@ -14,7 +14,7 @@ mod routes;
 mod serve;
 mod sessions;
 mod state;
-mod status;
+pub(crate) mod status;
 mod tokens;
 
 use std::pin::Pin;
@@ -23,13 +23,12 @@ use std::sync::Arc;
 use rota_events::history::{HistoryEvent, NodeChange, Record};
 use serde_json::{Value, json};
 
-pub use crate::compat::status_json;
 pub use crate::compat::web_aliases::*;
+pub use crate::compat::{render_status, status_json};
 pub use backend::{Backend, BackendReply, Caller, Restriction};
 pub use routes::{AccessPolicy, FqdnPolicy};
 pub use serve::{serve, serve_with_backend, tls_acceptor};
 pub use sessions::{SessionStore, SessionUser};
-pub use status::render_status;
 pub use tokens::TokenSecret;
 
 use crate::history_store::{HistoryQuery, HistoryStore};

@@ -2,13 +2,14 @@
 
 use rota_ids::NodeName;
 use rota_status::impact::FailureImpact;
-use rota_status::{Conditions, Health, Severity, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{Health, Severity};
 use serde::Serialize;
 
 #[derive(Serialize)]
 struct StatusDocument<'a> {
     #[serde(flatten)]
-    report: &'a StatusReport,
+    report: &'a Status,
     /// One element for each of the report's resources, in the same order.
     resource_health: Vec<ResourceHealth<'a>>,
     /// The impact of the current failure; `None` if there is no failure.
@@ -26,7 +27,7 @@ struct ResourceHealth<'a> {
 ///
 /// # Errors
 /// If serialization fails.
-pub fn render_status(report: &StatusReport, conditions: &Conditions) -> serde_json::Result<String> {
+pub fn status_document(report: &Status) -> serde_json::Result<String> {
     let absent = report.absent_nodes();
     let resources = report.resources.iter().map(|resource| {
         let health = resource.health(&absent);
@@ -36,6 +37,6 @@ pub fn render_status(report: &StatusReport, conditions: &Conditions) -> serde_js
     serde_json::to_string(&StatusDocument {
         report,
         resource_health: resources.collect(),
-        impact: FailureImpact::assess(report, conditions),
+        impact: report.impact(),
     })
 }

@@ -6,30 +6,31 @@ use rota_cib::Cib;
 use rota_cib::constraint::Role;
 use rota_fencing::{DeviceProof, FenceGoal, Outcome, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
-use rota_status::{Conditions, split_remedy};
+use rota_status::split_remedy;
 
 use super::warning::Warning;
 use super::{
-    DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    SchedulerContext, StatusReport, degraded, denials, disks, fencing_warnings, keys, masakari,
-    quorum, remotes, replicas, watchdogs,
+    FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport, SchedulerContext,
+    degraded, denials, disks, fencing_warnings, keys, masakari, quorum, remotes, replicas,
+    watchdogs,
 };
 use crate::cib;
 use crate::state::ClusterState;
 use crate::status_snapshot::StatusSnapshot;
+use rota_status::internal::Status;
 
-/// Builds the status report from a snapshot of a node's state.
-pub fn status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> StatusReport {
-    StatusDraft::new(snapshot, local_node, now).render().0
+/// Builds the status from a snapshot of a node's state.
+pub fn full_status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Status {
+    StatusBuilder::new(snapshot, local_node, now).finish()
 }
 
-/// The part of [`status`] that does not evaluate the resources: no remote nodes, resources, failures or warnings. A
+/// The part of [`full_status`] that does not evaluate the resources: no remote nodes, resources, failures or warnings. A
 /// node that a failure has put in standby is shown as online.
-pub fn brief_status(
+pub fn membership_status(
     snapshot: &StatusSnapshot,
     local_node: &NodeName,
     now: WallTime,
-) -> StatusReport {
+) -> Status {
     let context = SchedulerContext::from_snapshot(snapshot);
     brief_report(snapshot, local_node, now, context, &BTreeSet::new())
 }
@@ -40,29 +41,21 @@ fn brief_report(
     now: WallTime,
     context: SchedulerContext,
     standby_after_failure: &BTreeSet<NodeName>,
-) -> StatusReport {
+) -> Status {
     let state = &snapshot.state;
-    StatusReport {
-        cluster: state.name.clone(),
-        via: local_node.clone(),
+    Status {
         dc: snapshot.leader.and_then(|id| state.name_of(id)).cloned(),
         quorum: snapshot.quorum,
         fencing: rota_policy::is_fencing_enabled(&state.cib, now, &snapshot.zone),
         term: snapshot.term.0,
         view: state.view.id.0,
         nodes: node_reports(snapshot, standby_after_failure),
-        remotes: Vec::new(),
-        resources: Vec::new(),
-        failures: Vec::new(),
         fencing_history: fencing_history(state),
         fencing_now: snapshot.doings.fencing.clone(),
         pending: snapshot.doings.descriptions(),
-        warnings: Vec::new(),
-        troubles: Vec::new(),
-        links: Vec::new(),
-        datagrams: DatagramReport::default(),
         keys: keys::keys_report(state),
         restraint: context,
+        ..Status::empty(state.name.clone(), local_node.clone())
     }
 }
 
@@ -82,15 +75,14 @@ fn standby_after_failure(
     }
 }
 
-/// A status report whose warnings are not rendered yet.
-pub struct StatusDraft {
-    /// The status report, with its `warnings` and `troubles` fields still empty.
-    pub report: StatusReport,
-    conditions: Conditions,
+/// A status whose warnings are not rendered yet.
+pub struct StatusBuilder {
+    /// The status, with its `warnings` and `troubles` fields still empty.
+    pub status: Status,
     warnings: Vec<Warning>,
 }
 
-impl StatusDraft {
+impl StatusBuilder {
     /// Collects the status and its warnings from a snapshot of a node's state.
     pub fn new(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Self {
         let state = &snapshot.state;
@@ -100,35 +92,27 @@ impl StatusDraft {
         let running = rota_policy::instance_statuses_with(cib, now, &options);
         let failed = standby_after_failure(cib, now, snapshot);
         let brief = brief_report(snapshot, local_node, now, context.clone(), &failed);
-        let report = StatusReport {
+        let history = state.fencing.iter().enumerate();
+        let exhausted =
+            history.filter(|(_, it)| matches!(it.entry.outcome, Outcome::Exhausted { .. }));
+        let unknown_nodes = remotes::unknown_nodes(state);
+        let status = Status {
             remotes: remotes::remote_reports(state, brief.fencing, &failed),
             resources: running
                 .into_iter()
                 .map(|instance| resource_report(snapshot, &context, instance))
                 .collect(),
             failures: failure_reports(cib),
+            fencing_causes: state.fencing.causes().map(|it| it.cloned()).collect(),
+            tie_breaker: super::votes::tie_breaker_report(snapshot),
+            tickets: rota_status::TicketReport::list(cib, now, &snapshot.zone),
+            unreported_fencings: state.unreported_fencings(),
+            unknown_resources: rota_policy::unprobed_instances(cib, now, &options, &unknown_nodes),
+            fencing_limited: state.fencing_costs.configured_resources(cib),
+            failed_fencing_indices: exhausted.map(|(index, _)| index).collect(),
             ..brief
         };
-        let mut conditions = Conditions::default();
-        conditions.fencing_causes = state.fencing.causes().map(|it| it.cloned()).collect();
-        conditions.tie_breaker = super::votes::tie_breaker_report(snapshot);
-        conditions.tickets = rota_status::TicketReport::list(cib, now, &snapshot.zone);
-        conditions.unreported_fencings = state.unreported_fencings();
-        conditions.unknown_resources =
-            rota_policy::unprobed_instances(cib, now, &options, &remotes::unknown_nodes(state));
-        conditions.fencing_limited = state.fencing_costs.configured_resources(cib);
-        conditions.failed_fencing_indices = state
-            .fencing
-            .iter()
-            .enumerate()
-            .filter(|(_, recorded)| matches!(recorded.entry.outcome, Outcome::Exhausted { .. }))
-            .map(|(index, _)| index)
-            .collect();
-        Self {
-            warnings: collect_warnings(snapshot, cib, &report, &failed, now),
-            report,
-            conditions,
-        }
+        Self { warnings: collect_warnings(snapshot, cib, &status, &failed, now), status }
     }
 
     /// Removes the advice to run `rota cluster recover`, which causes a split brain if the other nodes are running.
@@ -136,21 +120,21 @@ impl StatusDraft {
         self.warnings.retain(|warning| !matches!(warning, Warning::LostWithoutQuorum { .. }));
     }
 
-    /// The report with its warnings as text, and the conditions that they describe.
-    pub fn render(self) -> (StatusReport, Conditions) {
-        let Self { mut report, mut conditions, warnings } = self;
+    /// The status with its warnings as text, and the conditions that they describe.
+    pub fn finish(self) -> Status {
+        let Self { mut status, warnings } = self;
         for warning in warnings {
-            warning.record_in(&mut conditions);
-            report.warnings.push(warning.to_string().into());
+            warning.record_in(&mut status);
+            status.warnings.push(warning.to_string().into());
         }
-        (report, conditions)
+        status
     }
 }
 
 fn collect_warnings(
     snapshot: &StatusSnapshot,
     cib: &Cib,
-    report: &StatusReport,
+    report: &Status,
     standby_after_failure: &BTreeSet<NodeName>,
     now: WallTime,
 ) -> Vec<Warning> {

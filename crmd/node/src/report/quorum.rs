@@ -7,7 +7,8 @@ use rota_ids::{NodeName, Text};
 use super::warning::{FencingProgress, Warning};
 use crate::status_snapshot::StatusSnapshot;
 
-use super::{NodeCondition, StatusReport, votes};
+use super::{NodeCondition, votes};
+use rota_status::internal::Status;
 
 fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
     if let Some(obstacle) = &snapshot.obstacle {
@@ -25,7 +26,7 @@ fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
 
 pub(super) fn warnings(
     snapshot: &StatusSnapshot,
-    report: &StatusReport,
+    report: &Status,
     is_maintenance_mode: bool,
 ) -> Vec<Warning> {
     let mut warnings: Vec<Warning> = Vec::new();
@@ -69,7 +70,7 @@ pub(super) fn warnings(
 }
 
 /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
-fn lacks_fence_device(report: &StatusReport) -> bool {
+fn lacks_fence_device(report: &Status) -> bool {
     report.fencing
         && !report.resources.iter().any(|one| one.agent.starts_with("stonith:"))
         && report.nodes.iter().all(|node| node.watchdog_s.is_none())

@@ -3,7 +3,8 @@
 use rota_cib::validate::Finding;
 use rota_fencing::DeviceId;
 use rota_ids::{NodeName, Text};
-use rota_status::{Conditions, NO_FENCE_DEVICE_WARNING};
+use rota_status::NO_FENCE_DEVICE_WARNING;
+use rota_status::internal::Status;
 
 use super::DENIALS_ATTRIBUTE;
 use crate::consensus::stall::{CommitStall, StalledDisk};
@@ -316,16 +317,16 @@ pub(super) enum RemoteProblem {
 }
 
 impl Warning {
-    /// Records this warning in the machine-readable `conditions` that clients act on.
-    pub(super) fn record_in(&self, conditions: &mut Conditions) {
+    /// Records this warning in the machine-readable fields that clients act on.
+    pub(super) fn record_in(&self, status: &mut Status) {
         match self {
-            Self::MaintenanceMode => conditions.maintenance_mode = true,
-            Self::NoFenceDevice => conditions.lacks_fence_device = true,
+            Self::MaintenanceMode => status.maintenance_mode = true,
+            Self::NoFenceDevice => status.lacks_fence_device = true,
             Self::AwaitsNodes(Obstacle { nodes, reason }) => {
-                conditions.powered_peer =
+                status.powered_peer =
                     nodes.first().filter(|_| *reason == WaitReason::PoweredOn).cloned();
-                conditions.awaited_nodes.clone_from(nodes);
-                conditions.is_awaited_node_wiped = *reason == WaitReason::PeerWiped;
+                status.awaited_nodes.clone_from(nodes);
+                status.is_awaited_node_wiped = *reason == WaitReason::PeerWiped;
             }
             Self::LostWithoutQuorum { node, .. }
             | Self::LostWithoutFencing { node, .. }
@@ -338,7 +339,7 @@ impl Warning {
             | Self::RemovedNodeHasKeys { node, .. }
             | Self::AliveAfterConfirmation { node, .. }
             | Self::AliveAfterFencing { node, .. } => {
-                conditions.warned_nodes.insert(node.clone());
+                status.warned_nodes.insert(node.clone());
             }
             _ => {}
         }

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use rota_status::{NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{NodeCondition, NodeReport};
 
 use super::progress::InstanceCounts;
 use crate::client::Client;
@@ -14,19 +15,19 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Waits for the cluster, and fails at the first new failure or fencing.
 pub(super) struct Gates {
     /// The status when the command began.
-    pub initial: StatusReport,
+    pub initial: Status,
     /// The limit for each wait.
     pub timeout: Duration,
     /// Whether the operator accepts unavailable services.
     pub force: bool,
 }
 
-fn find_node<'s>(status: &'s StatusReport, name: &str) -> Option<&'s NodeReport> {
+fn find_node<'s>(status: &'s Status, name: &str) -> Option<&'s NodeReport> {
     status.nodes.iter().find(|node| node.name.as_str() == name)
 }
 
 /// The boot id of a current member.
-pub(super) fn boot_id<'s>(status: &'s StatusReport, name: &str) -> Option<&'s str> {
+pub(super) fn boot_id<'s>(status: &'s Status, name: &str) -> Option<&'s str> {
     find_node(status, name)
         .filter(|node| node.state.is_member())?
         .life
@@ -57,7 +58,7 @@ impl Gates {
     }
 
     /// Checks that the cluster can do without the node.
-    fn check_dispensable(&self, status: &StatusReport, name: &str) -> Result<(), Error> {
+    fn check_dispensable(&self, status: &Status, name: &str) -> Result<(), Error> {
         let health = health::check(&Client::connect()?, self.timeout)?;
         let Some(loss) = health.node_losses.iter().find(|loss| loss.node == name) else {
             return Err(Error::Refused(format!(
@@ -80,7 +81,7 @@ impl Gates {
     }
 
     /// Waits until the node is a member that runs nothing and that the cluster can do without.
-    pub fn wait_until_drained(&self, name: &str) -> Result<StatusReport, Error> {
+    pub fn wait_until_drained(&self, name: &str) -> Result<Status, Error> {
         let status = self.wait_until(true, |status| {
             if find_node(status, name).is_none_or(|node| node.state != NodeCondition::Standby) {
                 return Some(format!("{name} is not a member in standby"));
@@ -96,7 +97,7 @@ impl Gates {
     }
 
     pub fn wait_until_rebooted(&self, name: &str, old_boot: &str) -> Result<(), Error> {
-        let obstacle = |status: &StatusReport| match boot_id(status, name) {
+        let obstacle = |status: &Status| match boot_id(status, name) {
             None => Some(format!("{name} has not returned")),
             Some(boot) => (boot == old_boot).then(|| format!("{name} has not rebooted")),
         };
@@ -105,7 +106,7 @@ impl Gates {
 
     /// Waits until redundancy is restored. Availability alone would let the next replica stop during a resync.
     pub fn wait_until_recovered(&self, name: &str, before: InstanceCounts) -> Result<(), Error> {
-        let obstacle = |status: &StatusReport| {
+        let obstacle = |status: &Status| {
             let now = InstanceCounts::of(status);
             if !find_node(status, name).is_some_and(NodeReport::is_healthy) {
                 Some(format!("{name} is not online"))
@@ -124,8 +125,8 @@ impl Gates {
     fn wait_until(
         &self,
         must_serve: bool,
-        obstacle: impl Fn(&StatusReport) -> Option<String>,
-    ) -> Result<StatusReport, Error> {
+        obstacle: impl Fn(&Status) -> Option<String>,
+    ) -> Result<Status, Error> {
         let (started, mut printed) = (Instant::now(), String::new());
         loop {
             let reason = match observe() {
@@ -158,7 +159,7 @@ impl Gates {
         }
     }
 
-    fn check_no_incident(&self, status: &StatusReport) -> Result<(), Error> {
+    fn check_no_incident(&self, status: &Status) -> Result<(), Error> {
         let incident = if let Some(fencing) =
             status.fencing_history.iter().find(|it| !self.initial.fencing_history.contains(it))
         {
@@ -175,7 +176,7 @@ impl Gates {
 }
 
 /// The status, the current outage if there is one, and whether the cluster is idle.
-fn observe() -> Result<(StatusReport, Option<String>, bool), Error> {
+fn observe() -> Result<(Status, Option<String>, bool), Error> {
     let mut client = Client::connect()?;
     // Only the DC knows of a transition that has not begun yet.
     let is_idle = client.wait_idle(2 * POLL_INTERVAL).is_ok();

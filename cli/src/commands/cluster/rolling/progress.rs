@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, diff};
 use rota_cib::constraint::Role;
-use rota_status::StatusReport;
+use rota_status::internal::Status;
 
 use crate::agents::HostAgents;
 use crate::client::{Client, OpHistory};
@@ -40,7 +40,7 @@ pub(super) struct InstanceCounts {
 }
 
 impl InstanceCounts {
-    pub fn of(status: &StatusReport) -> Self {
+    pub fn of(status: &Status) -> Self {
         let absent = status.absent_nodes();
         let working = || status.resources.iter().filter(|it| it.is_active(&absent) && !it.failed);
         Self {

@@ -156,8 +156,9 @@ pub fn failure_lines(view: &StatusView, detail: bool) -> Vec<String> {
 
 /// Failed fencing attempts.
 pub fn failed_fencing_lines(view: &StatusView) -> Vec<String> {
-    let indices = view.conditions.failed_fencing_indices.iter().rev();
-    let failed = indices.filter_map(|index| view.report.as_ref()?.fencing_history.get(*index));
+    let Some(report) = &view.report else { return Vec::new() };
+    let indices = report.failed_fencing_indices.iter().rev();
+    let failed = indices.filter_map(|index| report.fencing_history.get(*index));
     let each = failed.map(|event| {
         let at = format_iso8601(event.at.0);
         let (action, target, outcome) = (fence_action_noun(event), &event.target, &event.outcome);

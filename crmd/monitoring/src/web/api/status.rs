@@ -1,7 +1,8 @@
 //! `GET /api/v1/status`
 
 use rota_ids::{NodeName, Text};
-use rota_status::{Health, NodeCondition, NodeReport, StatusReport};
+use rota_status::internal::Status;
+use rota_status::{Health, NodeCondition, NodeReport};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -61,7 +62,7 @@ struct InstanceStatus {
 
 pub(super) async fn get(call: Call) -> Result<ClusterStatus, RequestError> {
     let document = (call.caller.user.documents)(Document::Status).await?;
-    let report: StatusReport = serde_json::from_str(&document).map_err(RequestError::internal)?;
+    let report: Status = serde_json::from_str(&document).map_err(RequestError::internal)?;
     let node = |node: &NodeReport, remote| NodeStatus {
         name: node.name.to_string(),
         state: node.state,

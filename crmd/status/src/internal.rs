@@ -1,0 +1,3 @@
+//! The status as the workspace uses it. It is not public API, and changes between releases.
+
+pub use crate::report::Status;
