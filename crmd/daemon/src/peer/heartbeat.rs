@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 
 use anyhow::{Context, Result};
-use rota_ids::{BootId, Incarnation, LinkId, NodeId};
+use rota_ids::{Incarnation, LinkId, NodeId};
 use rota_membership_net::internal::start_with_last_messages;
 use rota_membership_net::{Config, Handle, Keys, NetStatus, PeerAddresses, PrivilegeOutcome};
 use rota_node::internal::Input;
@@ -27,8 +27,9 @@ pub fn start(
 ) -> Result<Handle> {
     let config = config(roster, settings, incarnation, keys.heartbeat_keys())?;
     let sender = inputs.clone();
-    let last_message =
-        Box::new(move |node, dead: Incarnation| on_last_message(node, dead.boot, &sender));
+    let last_message = Box::new(move |node, dead: Incarnation| {
+        sender.send(LoopInput::Node(Input::LastMessage { node, boot: dead.boot }))
+    });
     let report = Box::new(move |report| inputs.send(LoopInput::Node(Input::Membership(report))));
     let handle = start_with_last_messages(config, report, last_message)
         .context("could not start heartbeats")?;
@@ -45,11 +46,6 @@ pub fn start(
     );
     links::log_missing_addresses(settings.listen_addresses());
     Ok(handle)
-}
-
-/// Called on the heartbeat thread when `node` reports that the daemon of this boot is dead and will not be restarted.
-fn on_last_message(node: NodeId, boot: BootId, _inputs: &InputSender) {
-    tracing::warn!(%boot, "node {node} sent its last message: its daemon is dead and will not be restarted");
 }
 
 /// The configuration of this node's heartbeats.
