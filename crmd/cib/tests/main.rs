@@ -7,6 +7,7 @@ mod changes;
 mod common;
 mod fixtures;
 mod malformed_input;
+mod movable_addresses;
 mod remote_nodes;
 mod rules;
 mod schema_upgrade;

@@ -3,6 +3,6 @@
 pub use crate::event::{Input, Output};
 pub use crate::event_loop::driver::{Driver, run_iteration};
 pub use crate::peers::{Evidence, Suspicion};
-pub use crate::protocol::internal::Timers;
+pub use crate::protocol::internal::{SUSPICION, Timers};
 pub use crate::report::build::{StatusBuilder, full_status, membership_status};
 pub use crate::state::observations::InterruptionRecord;

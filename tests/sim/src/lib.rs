@@ -9,6 +9,7 @@ pub mod agent_models;
 pub mod agent_options;
 mod agent_writes;
 pub mod agents;
+mod blips;
 pub mod bmc;
 pub mod chaos;
 pub mod checks;
@@ -19,6 +20,8 @@ mod daemon;
 pub mod disk;
 pub mod host;
 pub mod injected_bugs;
+#[doc(hidden)]
+pub mod internal;
 pub mod invariants;
 mod main_loop;
 mod manual_actions;

@@ -29,7 +29,7 @@ pub struct TieBreakerStore {
     /// The hosts that cannot reach the store.
     pub cut_off: BTreeSet<usize>,
     /// Whether the store fails and is slow at random, until all faults end.
-    is_unreliable: bool,
+    pub(crate) is_unreliable: bool,
     outage_until: Time,
     in_transit: Vec<Transit>,
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use rota_node::ClientRequest;
+use rota_node::internal::SUSPICION;
 
 use crate::chaos::FaultProfile;
 use crate::checks::Violation;
@@ -104,8 +105,8 @@ pub fn run(options: &RunOptions) -> Outcome {
     run_with_quorum(options, QuorumSetup::default())
 }
 
-/// Runs a seed with these quorum options.
-pub fn run_with_quorum(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
+/// The world of a seed, with a cluster that is configured and has settled.
+pub(crate) fn founded_world(options: &RunOptions, quorum: QuorumSetup) -> World {
     let setup = options.setup.clone().unwrap_or_else(|| ClusterSetup::from_seed(options.seed));
     let mut world = World::new(options.seed, setup);
     world.profile =
@@ -127,6 +128,15 @@ pub fn run_with_quorum(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
         world.run_for(SECOND);
     }
     world.configure_quorum(quorum);
+    if options.level >= SUSPICION && options.lost_after.is_none() {
+        world.expect_grace_period();
+    }
+    world
+}
+
+/// Runs a seed with these quorum options.
+pub fn run_with_quorum(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
+    let mut world = founded_world(options, quorum);
     let end = options.minutes * 60 * SECOND;
     world.start_faults();
     let until = options.until.unwrap_or(Time::MAX);

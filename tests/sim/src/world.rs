@@ -1,7 +1,7 @@
 //! The simulated world: hosts, networks and the event queue.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 
 use rota_fencing::{AttemptId, Reply};
 use rota_ids::{BootId, LinkId, MachineDigest, NodeId, NodeName};
@@ -192,6 +192,8 @@ pub struct World {
     pub(crate) operator: Option<crate::operator::OperatorState>,
     /// The inputs that wait for each host's main loop.
     pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::internal::Input>>,
+    /// The hosts whose BMCs answer every status query with "off".
+    pub(crate) reported_as_off: BTreeSet<usize>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -231,6 +233,7 @@ impl World {
             planning_time: None,
             operator: None,
             inputs: BTreeMap::new(),
+            reported_as_off: BTreeSet::new(),
             queue: BinaryHeap::new(),
             seq: 0,
             last_serial: 0,
@@ -449,7 +452,7 @@ impl World {
     /// Stops all software of a host for a while (SIGSTOP of everything, or a hypervisor's pause).
     pub fn pause(&mut self, host_index: usize, duration: Time) {
         let until = self.now + duration;
-        self.record_outage(host_index);
+        self.record_stall(host_index);
         self.hosts[host_index].paused_until = until;
         self.log(format!(
             "* {} stands still for {:.3} s",
@@ -470,7 +473,7 @@ impl World {
 
     /// Stops the main loop of a daemon for a while.
     pub fn hang(&mut self, host_index: usize, duration: Time) {
-        self.record_outage(host_index);
+        self.record_stall(host_index);
         self.hosts[host_index].hung_until = self.now + duration;
         self.log(format!(
             "* main loop of {} hangs {:.3} s",

@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod agent_faults;
+mod blips;
 mod changed_definitions;
 mod clone_notifications;
 mod common;
@@ -19,6 +20,7 @@ mod lost_history;
 mod membership;
 mod migrations;
 mod missing_agents;
+mod movable_address;
 mod node_lifecycle;
 mod operator_actions;
 mod pair_restarts;
@@ -33,6 +35,7 @@ mod seeds;
 mod single_faults;
 mod stale_dc_state;
 mod stale_probes;
+mod suspicion;
 mod tickets;
 mod tie_breaker;
 mod two_node_fencing;

@@ -8,6 +8,7 @@
 mod cluster;
 mod fence_race;
 mod handover;
+mod movable_address;
 mod two_nodes;
 mod weakened_rules;
 

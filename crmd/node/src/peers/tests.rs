@@ -101,7 +101,12 @@ fn a_witness_is_excluded_before_a_full_node() {
     let mut state = ClusterState::default();
     state.view.members = incarnations.into();
     let stays = |state: &ClusterState| {
-        let group = Peers::new(NodeId(1), on(1, 1)).best_group(&matrix, state, &members);
+        let group = Peers::new(NodeId(1), on(1, 1)).best_group(
+            &matrix,
+            state,
+            &members,
+            &Default::default(),
+        );
         group.expect("a majority").members.into_keys().map(|node| node.0).collect::<Vec<_>>()
     };
     assert_eq!(stays(&state), [1, 2], "who leads stays");

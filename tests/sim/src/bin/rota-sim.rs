@@ -7,6 +7,7 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
+use rota_sim::internal::{BlipRun, run_with_blips};
 use rota_sim::quorum::QuorumSetup;
 use rota_sim::run::{RunOptions, run_with_quorum};
 use rota_sim::setup::ClusterSetup;
@@ -111,6 +112,9 @@ struct Args {
     /// Operator actions and single faults, one at a time. Unjustified fencing, restarts and outages fail the seed.
     #[arg(long, conflicts_with_all = ["rough", "remotes", "disks", "walls", "regrets", "drivers", "lost_after", "migrates_apart"])]
     operator: bool,
+    /// Only short disturbances, and one real failure at the end. Any power-off or stop before it fails the seed.
+    #[arg(long, conflicts_with_all = ["rough", "operator", "disks", "walls", "regrets", "drivers"])]
+    blips: bool,
     /// Measure the cost of fleets with these numbers of remote nodes.
     #[arg(long, value_delimiter = ',')]
     fleets: Vec<usize>,
@@ -216,6 +220,7 @@ fn main() -> ExitCode {
     let mut quorum = QuorumSetup::default();
     (quorum.tie_breaker, quorum.last_man_standing) = (args.tie_breaker, args.last_man_standing);
     let run_seed = |options: &RunOptions| match (args.remotes, args.operator) {
+        _ if args.blips => run_with_blips(options, BlipRun { quorum, has_remotes: args.remotes }),
         (true, _) => remotes::run(options),
         (_, true) => operator::run(options),
         _ => run_with_quorum(options, quorum),

@@ -14,6 +14,12 @@ use crate::injected_bugs::InjectedBug;
 use crate::world::{BmcCommand, SimEvent, World};
 
 impl World {
+    /// Makes a host's BMC answer every status query with "off".
+    #[doc(hidden)]
+    pub fn report_as_off(&mut self, host_index: usize) {
+        self.reported_as_off.insert(host_index);
+    }
+
     /// Starts or monitors a fence device by testing whether its BMC answers.
     pub(super) fn monitor_fence_device(
         &mut self,
@@ -179,7 +185,7 @@ impl World {
                 Reply::On
             }
             Action::Status => {
-                if is_on {
+                if is_on && !self.reported_as_off.contains(&target) {
                     Reply::On
                 } else {
                     Reply::Off

@@ -75,6 +75,19 @@ impl World {
     /// Records a fault that may cost a host its membership.
     pub(crate) fn record_fence_cause(&mut self, host_index: usize) {
         self.expect.fencing.last_cause_at.insert(host_index, self.now);
+        self.expect.grace.last_cause_at.insert(host_index, self.now);
+    }
+
+    /// Records a fault that costs a host its membership only if it lasts.
+    fn record_interruption(&mut self, host_index: usize) {
+        self.expect.fencing.last_cause_at.insert(host_index, self.now);
+        self.observe_interruption(host_index);
+    }
+
+    /// Records that a host or its main loop has stalled.
+    pub(crate) fn record_stall(&mut self, host_index: usize) {
+        self.record_interruption(host_index);
+        self.expect.fencing.last_outage_at.insert(host_index, self.now);
     }
 
     /// Records a manual fencing request, which justifies any consequence.
@@ -83,7 +96,7 @@ impl World {
         self.expect.fencing.fence_requested_at.insert(host_index, self.now);
     }
 
-    /// Records that a host has crashed, lost power or stalled.
+    /// Records that a host has crashed or lost power.
     pub(crate) fn record_outage(&mut self, host_index: usize) {
         self.record_fence_cause(host_index);
         self.expect.fencing.last_outage_at.insert(host_index, self.now);
@@ -143,7 +156,7 @@ impl World {
     pub fn record_fenceable_hosts(&mut self) {
         self.record_connectivity();
         for host_index in self.fenceable_hosts() {
-            self.record_fence_cause(host_index);
+            self.record_interruption(host_index);
         }
     }
 
@@ -182,7 +195,7 @@ impl World {
         let fenceable = self.fenceable_hosts();
         for host_index in 0..self.hosts.len() {
             if fenceable.contains(&host_index) {
-                self.record_fence_cause(host_index);
+                self.record_interruption(host_index);
                 self.expect.fencing.faulty_since.entry(host_index).or_insert(self.now);
             } else {
                 self.expect.fencing.faulty_since.remove(&host_index);
@@ -242,9 +255,8 @@ impl World {
         let works = |host_index: &usize| self.hosts[*host_index].is_working(now);
         let working: Vec<usize> = (0..self.hosts.len()).filter(works).collect();
         let checker = &mut self.expect.fencing;
-        for (host_index, at) in
-            checker.last_cause_at.iter_mut().chain(&mut checker.fence_requested_at)
-        {
+        let causes = checker.last_cause_at.iter_mut().chain(&mut self.expect.grace.last_cause_at);
+        for (host_index, at) in causes.chain(&mut checker.fence_requested_at) {
             let is_bmc_faulty =
                 self.hosts[*host_index].card != crate::bmc::BmcBehaviour::Good || is_unreached;
             let is_alone = working == [*host_index];
@@ -305,6 +317,12 @@ impl World {
         let removed = self.expect.fencing.removed_at.get(&target);
         if removed.is_some_and(|at| requested_at > *at) && !was_asked {
             return self.record_violation(format!("n{} is shot, and is no node", target + 1));
+        }
+        if self.had_only_blips(target, requested_at.saturating_sub(FENCE_CAUSE_TTL))
+            && self.fenceable_failures(target, requested_at).is_empty()
+        {
+            return self
+                .record_violation(format!("n{} was fenced without a lasting fault", target + 1));
         }
         let last_cause = self.expect.fencing.last_cause_at.get(&target);
         let is_outside = self.fenceable_hosts().contains(&target);

@@ -19,6 +19,7 @@ mod fail_counts;
 mod fence_requests;
 mod fenceable_hosts;
 mod fencing;
+mod grace_period;
 mod idle;
 mod notify;
 mod ordering;
@@ -38,6 +39,7 @@ pub struct InvariantCheckers {
     last_inquorate_at: BTreeMap<usize, Time>,
     pending_notifications: Vec<notify::PendingNotification>,
     idle: idle::IdleChecker,
+    grace: grace_period::GraceChecker,
     fencing: fencing::FencingChecker,
     power_off: power_off::PowerOffChecker,
     fail_counts: fail_counts::FailCountChecker,

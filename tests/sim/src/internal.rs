@@ -1,0 +1,3 @@
+//! Items that only the workspace uses. They are not part of the public API.
+
+pub use crate::blips::{Blip, BlipRun, MOVABLE_ADDRESS, run_with_blips};

@@ -1,0 +1,228 @@
+//! What ends the wait for a suspect node, at the default settings.
+
+use rota_node::ClientRequest;
+use rota_node::ObservedPowerStatus;
+use rota_node::internal::{Input, SUSPICION, Timers};
+use rota_sim::bmc::BmcBehaviour;
+use rota_sim::client::ClientAction;
+use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::internal::Blip;
+use rota_sim::remotes::FENCE_DEVICE_ID;
+use rota_sim::world::World;
+
+use crate::common::{
+    add_constraints, assert_healthy, assert_within, log_tail, power_losses, set_isolated,
+    settled_world, settled_world_at, sole_host, vip_setup,
+};
+use crate::remotes::{cluster_with, two_hosts};
+
+/// A cluster whose address is on the DC or on another member, and that host.
+fn cluster(hosts: usize, is_on_dc: bool) -> (World, usize) {
+    let mut world = settled_world(vip_setup(hosts));
+    world.planning_max = 10 * MS;
+    let holder = (world.leaders()[0].0 + usize::from(!is_on_dc)) % hosts;
+    let node = world.name(holder);
+    add_constraints(
+        &mut world,
+        &format!("<rsc_location id='at' rsc='vip' node='{node}' score='INFINITY'/>"),
+    );
+    world.run_for(10 * SECOND);
+    assert_eq!(sole_host(&world, "vip"), holder);
+    (world, holder)
+}
+
+/// The time until a node is fenced.
+#[track_caller]
+fn time_to_fencing(world: &mut World) -> Time {
+    let (since, fenced) = (world.now, world.checks.fenced);
+    assert_within(world, 30 * SECOND, "no node was fenced", |it| it.checks.fenced > fenced);
+    world.now - since
+}
+
+fn status_queries(world: &World, since: Time) -> usize {
+    world
+        .story
+        .iter()
+        .filter(|(at, line)| *at >= since && line.contains("is told 'status'"))
+        .count()
+}
+
+#[test]
+fn a_host_that_its_bmc_reports_as_off_is_fenced_without_the_grace_period() {
+    for (hosts, is_on_dc) in [2, 3, 5].into_iter().flat_map(|hosts| [(hosts, false), (hosts, true)])
+    {
+        let (mut world, holder) = cluster(hosts, is_on_dc);
+        world.power_off(holder);
+        assert!(
+            time_to_fencing(&mut world) < 1_500 * MS,
+            "{hosts} {is_on_dc}\n{}",
+            log_tail(&world)
+        );
+    }
+}
+
+#[test]
+fn a_hung_or_isolated_host_is_fenced_when_the_detection_time_has_passed() {
+    for (is_hung, is_on_dc) in [(true, true), (true, false), (false, true), (false, false)] {
+        let (mut world, holder) = cluster(3, is_on_dc);
+        if is_hung {
+            world.pause(holder, 60 * SECOND);
+        } else {
+            set_isolated(&mut world, holder, true);
+        }
+        let time = time_to_fencing(&mut world);
+        assert!((7_900 * MS..9 * SECOND).contains(&time), "{time}\n{}", log_tail(&world));
+    }
+}
+
+#[test]
+fn a_reboot_ends_the_grace_period() {
+    let (mut world, holder) = cluster(3, false);
+    world.hosts[holder].card = BmcBehaviour::Dead;
+    world.power_off(holder);
+    world.power_on(holder, 2 * SECOND);
+    assert_within(&mut world, 5 * SECOND, "the address was not recovered", |it| {
+        it.active_hosts("vip").len() == 1
+    });
+}
+
+#[test]
+fn a_last_message_ends_the_grace_period_and_does_not_replace_fencing() {
+    let (mut world, holder) = cluster(3, false);
+    let (node, boot, since) =
+        (world.hosts[holder].id, world.hosts[holder].boot.unwrap(), world.now);
+    world.crash(holder, 600 * SECOND);
+    for peer in (0..3).filter(|peer| *peer != holder) {
+        world.push_input(peer, Input::LastMessage { node, boot });
+    }
+    assert!(time_to_fencing(&mut world) < 1_500 * MS, "{}", log_tail(&world));
+    assert_eq!(power_losses(&world, since), 1);
+}
+
+#[test]
+fn a_last_message_that_heartbeats_follow_is_no_evidence() {
+    let (mut world, holder) = cluster(3, false);
+    let (node, boot) = (world.hosts[holder].id, world.hosts[holder].boot.unwrap());
+    for peer in (0..3).filter(|peer| *peer != holder) {
+        world.push_input(peer, Input::LastMessage { node, boot });
+    }
+    world.run_for(2 * SECOND);
+    world.ride_out(Blip::Drop(holder), 6 * SECOND);
+    assert_healthy(&world);
+}
+
+#[test]
+fn off_from_a_bmc_that_never_reported_on_is_no_evidence() {
+    for hosts in [2, 3] {
+        let mut world = World::new(7, vip_setup(hosts));
+        (0..hosts).for_each(|host| world.report_as_off(host));
+        world.bootstrap();
+        world.run_for(60 * SECOND);
+        for host in 0..hosts {
+            world.ride_out(Blip::Drop(host), 6 * SECOND);
+            assert_healthy(&world);
+        }
+    }
+}
+
+#[test]
+fn a_faulty_bmc_harms_no_blip_and_its_query_delays_no_fencing() {
+    for behaviour in [BmcBehaviour::Dead, BmcBehaviour::Refusing, BmcBehaviour::Slow] {
+        let (mut world, holder) = cluster(3, false);
+        world.hosts[holder].card = behaviour;
+        world.ride_out(Blip::Drop(holder), 6 * SECOND);
+        world.run_for(120 * SECOND);
+        world.pause(holder, 60 * SECOND);
+        world.run_for(2 * SECOND);
+        world.hosts[holder].card = BmcBehaviour::Good;
+        assert!(time_to_fencing(&mut world) < 7 * SECOND, "{behaviour:?}\n{}", log_tail(&world));
+    }
+}
+
+#[test]
+fn a_flapping_link_causes_few_queries() {
+    let (mut world, holder) = cluster(3, false);
+    let since = world.now;
+    world.ride_out(Blip::Flap(holder, 600 * MS), 30 * SECOND);
+    assert_healthy(&world);
+    assert!((1..=7).contains(&status_queries(&world, since)), "{}", log_tail(&world));
+}
+
+#[test]
+fn a_node_that_is_heard_before_its_power_off_is_sent_is_not_fenced() {
+    for hosts in [2, 3] {
+        let (mut world, holder) = cluster(hosts, false);
+        for host in 1..=hosts {
+            world.edit_primitive(&format!("fence-n{host}"), |device| {
+                let mut delay = device.parameters[0].pairs[0].clone();
+                delay.id = Some(format!("{}-delay", device.id).into());
+                (delay.name, delay.value) = (Some("pcmk_delay_base".into()), Some("10s".into()));
+                device.parameters[0].pairs.push(delay);
+            });
+            world.run_for(5 * SECOND);
+        }
+        let since = world.now;
+        world.pause(holder, 11 * SECOND);
+        world.run_for(60 * SECOND);
+        assert_healthy(&world);
+        assert_eq!(power_losses(&world, since), 0, "{}", log_tail(&world));
+    }
+}
+
+#[test]
+fn a_lasting_partial_partition_costs_the_node_without_resources() {
+    for idle_offset in [1, 2] {
+        let (mut world, holder) = cluster(3, idle_offset == 1);
+        let (idle, since) = ((holder + 1) % 3, world.now);
+        world.net.cut(holder, idle, true);
+        world.net.cut(idle, holder, true);
+        time_to_fencing(&mut world);
+        assert!(
+            world.hosts[idle].off_by_card || world.hosts[idle].on_since > since,
+            "{}",
+            log_tail(&world)
+        );
+        assert_eq!((sole_host(&world, "vip"), power_losses(&world, since)), (holder, 1));
+    }
+}
+
+#[test]
+fn a_remote_node_that_its_bmc_reports_as_off_is_fenced_without_the_grace_period() {
+    for (is_off, seconds) in [(true, 0..4), (false, 8..13)] {
+        let mut world = cluster_with(two_hosts(), true);
+        let check = ObservedPowerStatus {
+            target: "r1".into(),
+            device: FENCE_DEVICE_ID.into(),
+            misleads: false,
+        };
+        world.push_input(0, Input::PowerStatus(vec![check]));
+        world.run_for(SECOND);
+        if is_off {
+            world.power_off_remote(0);
+        } else {
+            world.remotes.hosts[0].cut.fill(true);
+        }
+        let time = time_to_fencing(&mut world);
+        assert!(seconds.contains(&(time / SECOND)), "{time}\n{}", log_tail(&world));
+    }
+}
+
+#[test]
+fn finalizing_an_upgrade_changes_only_a_default_detection_time() {
+    for explicit in [None, Some(Timers::SHORT.detection())] {
+        let mut world = settled_world_at(SUSPICION - 1, vip_setup(3));
+        world.send_request(0, ClientAction::Change, ClientRequest::LostAfter(explicit));
+        for host in 0..3 {
+            world.run_for(10 * SECOND);
+            world.hosts[host].level = SUSPICION;
+            world.crash(host, 100 * MS);
+        }
+        world.run_for(10 * SECOND);
+        let timers = |world: &World| world.hosts[1].daemon.as_ref().unwrap().node.timers();
+        assert_eq!(timers(&world), Timers::SHORT);
+        world.send_request(0, ClientAction::Admin, ClientRequest::Finalize);
+        world.run_for(10 * SECOND);
+        assert_healthy(&world);
+        assert_eq!(timers(&world), explicit.map_or(Timers::DEFAULT, Timers::new));
+    }
+}
