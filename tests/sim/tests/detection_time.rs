@@ -72,19 +72,18 @@ fn a_pause_or_partition_within_the_detection_time_stops_nothing() {
 }
 
 #[test]
-fn a_dead_host_is_replaced_after_the_detection_time_and_not_before() {
+fn a_hung_host_is_replaced_after_the_detection_time_and_not_before() {
     for (hosts, time) in [(3, 200 * MS), (3, 10 * SECOND), (2, 200 * MS), (2, 20 * SECOND)] {
         let mut world = with_detection_time(cluster(hosts, 1), time);
         world.planning_max = 10 * MS;
         for _ in 0..2 {
             let (host, since) = (sole_host(&world, "vip"), world.now);
-            world.power_off(host);
+            world.pause(host, 60 * SECOND);
             world.run_for(time - 100 * MS);
-            assert_eq!(world.active_hosts("vip"), [0; 0], "{}", log_tail(&world));
+            assert_eq!(world.active_hosts("vip"), [host], "{}", log_tail(&world));
             assert_within(&mut world, 2 * SECOND, "nothing is recovered", |w| {
-                w.active_hosts("vip").len() == 1
+                w.active_hosts("vip").iter().any(|it| *it != host)
             });
-            world.power_on(host, 5 * SECOND);
             world.run_for(70 * SECOND);
             assert_healthy(&world);
             assert_eq!(power_losses(&world, since), 1, "{}", log_tail(&world));
@@ -225,15 +224,13 @@ fn without_fencing_a_shorter_time_is_refused_while_a_node_is_unreachable() {
 }
 
 #[test]
-fn a_stall_within_the_detection_time_causes_no_election_and_costs_no_quorum() {
+fn a_stall_within_the_detection_time_stops_nothing() {
     let mut world = with_detection_time(cluster(3, 1), 5 * SECOND);
-    let leaders = world.leaders();
-    for stalled in [vec![leaders[0].0], (0..3).filter(|host| *host != leaders[0].0).collect()] {
-        stalled.iter().for_each(|host| world.hang(*host, 2_800 * MS));
-        let awake = (0..3).find(|host| !stalled.contains(host)).unwrap();
-        let lost = world.run_until_true(10 * SECOND, |w| {
-            !w.hosts[awake].daemon.as_ref().unwrap().node.is_quorate()
-        });
-        assert!(!lost && world.leaders() == leaders, "{}", log_tail(&world));
+    let since = world.now;
+    for is_dc_stalled in [true, false] {
+        let dc = world.leaders()[0].0;
+        (0..3).filter(|host| (*host == dc) == is_dc_stalled).for_each(|host| world.hang(host, 4_500 * MS));
+        world.run_for(20 * SECOND);
+        assert_undisturbed(&world, since);
     }
 }
