@@ -91,6 +91,10 @@ pub const RACE_CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// after fencing this one.
 pub const QUORUM_GRACE: Duration = Duration::from_millis(1_500);
 
+/// How long before its watchdog expires a node without quorum begins to stop its resources. It includes the time to
+/// notice the loss of quorum.
+pub const WATCHDOG_STOP_TIME: Duration = Duration::from_millis(4_500);
+
 /// Replaces [`QUORUM_GRACE`] while a majority's heartbeats arrive and fencing is enabled. Slow disks on the other
 /// nodes, during a backup for example, delay the election and should not stop services on this node.
 pub const SLOW_DISKS_GRACE: Duration = Duration::from_secs(8);

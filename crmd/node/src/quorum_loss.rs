@@ -13,7 +13,7 @@ use crate::event::observer::ObserverEvent;
 use crate::event::{AgentOutcome, Now, Output, RunId};
 use crate::execution::Execution;
 use crate::fencing::Fencing;
-use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE};
+use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE, WATCHDOG_STOP_TIME};
 use crate::log_event::LogEvent;
 use crate::replica_health::{ReplicaHealth, STALL_TIMEOUT};
 use crate::shutdown::{Shutdown, answer_shutdown_requests};
@@ -36,6 +36,8 @@ pub(crate) struct Dependencies<'a> {
     pub fencing: &'a mut Fencing,
     pub shutdown: &'a mut Shutdown,
     pub health: &'a ReplicaHealth,
+    /// The timeout of this host's watchdog, if it is armed.
+    pub watchdog_timeout: Option<Duration>,
     pub voting: &'a Voting,
 }
 
@@ -87,7 +89,7 @@ impl QuorumLoss {
         cx: &mut Context<impl LogStore>,
         deps: Dependencies<'_>,
     ) {
-        let Dependencies { execution, fencing, shutdown, health, voting } = deps;
+        let Dependencies { execution, fencing, shutdown, health, voting, watchdog_timeout } = deps;
         let (is_leaving, was_alone) = (shutdown.is_requested(), self.is_alone());
         let leaves_during_stall = is_leaving
             && health.commit_stall().is_some_and(|it| it.has_lasted(cx.now.moment, STALL_TIMEOUT));
@@ -102,7 +104,7 @@ impl QuorumLoss {
             self.phase = Phase::Quorate;
             execution.quorum_confirmed();
         } else {
-            self.advance_without_quorum(is_leaving, cx, execution);
+            self.advance_without_quorum(is_leaving, watchdog_timeout, cx, execution);
         }
         if self.is_alone() || was_alone {
             self.report_missing_members(cx);
@@ -126,6 +128,7 @@ impl QuorumLoss {
     fn advance_without_quorum(
         &mut self,
         is_leaving: bool,
+        watchdog_timeout: Option<Duration>,
         cx: &mut Context<impl LogStore>,
         execution: &mut Execution,
     ) {
@@ -134,7 +137,7 @@ impl QuorumLoss {
             Phase::Unarmed if !execution.has_started_anything() => {}
             Phase::Unarmed | Phase::Quorate => self.phase = Phase::Waiting(cx.now.moment),
             Phase::Waiting(since)
-                if cx.now.moment.since(*since) < grace_period(is_leaving, cx)
+                if cx.now.moment.since(*since) < grace_period(is_leaving, watchdog_timeout, cx)
                     && !cx.is_fenced() => {}
             Phase::Waiting(_) => {
                 cx.log(LogEvent::QuorumLost);
@@ -193,13 +196,18 @@ fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
 }
 
 /// How long quorum may be absent before `no-quorum-policy` applies.
-fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
-    if is_leaving {
+fn grace_period(
+    is_leaving: bool,
+    watchdog_timeout: Option<Duration>,
+    cx: &Context<impl LogStore>,
+) -> Duration {
+    // A node that leaves during a blip would be fenced for the results that it could not report.
+    if is_leaving && cx.peers.suspect_members(&cx.state).is_empty() {
         return QUORUM_GRACE;
     }
     let is_reachable = |node| node == cx.config.me || cx.peers.is_reachable(node);
     let timers = cx.timers();
-    match cx.is_fencing_enabled() {
+    let grace = match cx.is_fencing_enabled() {
         // A reachable majority would fence this node before recovering its resources, so waiting is safe.
         true if cx.replica.members().is_quorum(is_reachable) => {
             SLOW_DISKS_GRACE + timers.sign_of_life_extension()
@@ -210,5 +218,8 @@ fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
         }
         // Neither the other nodes nor a two-node race react before the detection time has passed.
         _ => QUORUM_GRACE + timers.grace(),
-    }
+    };
+    // Stopping the resources is the only way to avoid a reset.
+    watchdog_timeout
+        .map_or(grace, |it| grace.min(it.saturating_sub(WATCHDOG_STOP_TIME).max(QUORUM_GRACE)))
 }

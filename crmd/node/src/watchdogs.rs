@@ -78,6 +78,11 @@ impl Watchdog {
             && execution.may_run_a_service()
     }
 
+    /// The device's actual timeout, which may be shorter than the one requested.
+    pub fn armed_timeout(&self) -> Option<Duration> {
+        self.device_timeout_s().map(|seconds| Duration::from_secs(seconds.into()))
+    }
+
     pub fn hold_request(&mut self, request: ActionRequest) {
         self.held_requests.push(request);
     }

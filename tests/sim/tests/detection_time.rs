@@ -229,7 +229,9 @@ fn a_stall_within_the_detection_time_stops_nothing() {
     let since = world.now;
     for is_dc_stalled in [true, false] {
         let dc = world.leaders()[0].0;
-        (0..3).filter(|host| (*host == dc) == is_dc_stalled).for_each(|host| world.hang(host, 4_500 * MS));
+        (0..3)
+            .filter(|host| (*host == dc) == is_dc_stalled)
+            .for_each(|host| world.hang(host, 4_500 * MS));
         world.run_for(20 * SECOND);
         assert_undisturbed(&world, since);
     }

@@ -14,8 +14,8 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, settled_world,
-    sole_host,
+    GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,
+    settled_world, sole_host,
 };
 
 fn cluster(spec: ResourceSpec) -> World {
@@ -266,13 +266,13 @@ fn a_dc_whose_heartbeats_are_blocked_does_not_stay_dc() {
 
 /// The DC must not wait for the others' next heartbeats to learn that they have lost it too.
 #[test]
-fn a_dead_host_is_declared_lost_as_soon_as_all_have_detected_it() {
+fn a_hung_host_is_declared_lost_as_soon_as_all_have_detected_it() {
     for later in [0, 17, 34] {
         let mut world = cluster(ResourceSpec::new("db", ResourceKind::Single));
         world.run_for(later * MS);
         let since = world.now;
-        world.power_off((world.leaders()[0].0 + 1) % 3);
-        world.run_for(SECOND);
+        world.pause((world.leaders()[0].0 + 1) % 3, 60 * SECOND);
+        world.run_for(GRACE + SECOND);
         let when = |pattern: &str| {
             let found = world.story.iter().find(|(at, line)| *at > since && line.contains(pattern));
             found.expect(pattern).0

@@ -84,7 +84,10 @@ fn a_follower_with_heartbeats_but_no_messages_is_fenced_and_its_services_recover
     let old = world.active_hosts(service)[0];
     block_messages(&mut world, old, true);
     let moved = |world: &World| world.active_hosts(service).iter().any(|host| *host != old);
-    assert!(world.run_until_true(10 * SECOND, moved), "{service} was not moved");
+    assert!(
+        world.run_until_true(SIGN_OF_LIFE_EXTENSION + 10 * SECOND, moved),
+        "{service} was not moved"
+    );
     assert_no_violation(&world);
     assert_eq!(power_losses(&world, old), 1);
     block_messages(&mut world, old, false);
@@ -114,7 +117,7 @@ fn a_leader_with_heartbeats_but_no_messages_does_not_block_the_others() {
     let old = leader(&world);
     block_messages(&mut world, old, true);
     let service = "db";
-    world.run_for(10 * SECOND);
+    world.run_for(SIGN_OF_LIFE_EXTENSION + 10 * SECOND);
     let at = world.active_hosts(service);
     assert!(at.iter().all(|host| *host != old), "{service} is at {at:?}");
     assert_no_violation(&world);
@@ -141,7 +144,9 @@ fn a_follower_that_gets_no_large_messages_is_lost_when_it_falls_behind() {
     }
     write_large_change(&mut world, first);
     assert!(
-        world.run_until_true(15 * SECOND, |world| power_losses(world, isolated) == 1),
+        world.run_until_true(SIGN_OF_LIFE_EXTENSION + 15 * SECOND, |world| power_losses(
+            world, isolated
+        ) == 1),
         "it stays"
     );
     world.run_for(60 * SECOND);
@@ -162,7 +167,10 @@ fn a_leader_whose_large_messages_are_lost_steps_down() {
     }
     write_large_change(&mut world, old);
     let another = |world: &World| world.leaders().iter().any(|(host, _)| *host != old);
-    assert!(world.run_until_true(20 * SECOND, another), "nobody else leads");
+    assert!(
+        world.run_until_true(SIGN_OF_LIFE_EXTENSION + 20 * SECOND, another),
+        "nobody else leads"
+    );
     assert_no_violation(&world);
     world.net.heal();
     world.run_for(90 * SECOND);

@@ -18,8 +18,8 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, settled_world,
-    sole_host,
+    GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,
+    settled_world, sole_host,
 };
 
 /// Three hosts and a service.
@@ -56,7 +56,7 @@ fn a_host_whose_fencing_failed_rejoins_without_a_reboot() {
         world.net.cut(host, other, true);
         world.net.cut(other, host, true);
     }
-    assert_within(&mut world, 5 * SECOND, "the loss", |world| !is_member(world, host));
+    assert_within(&mut world, GRACE + 5 * SECOND, "the loss", |world| !is_member(world, host));
     world.run_for(5 * SECOND);
     world.net.heal();
     assert_within(&mut world, 200 * SECOND, "the return", |world| is_member(world, host));
@@ -243,7 +243,7 @@ fn disabling_fencing_abandons_the_actions_of_a_lost_host() {
 
 /// A short network outage during a slow stop, after `systemctl stop`.
 #[test]
-fn a_shutdown_completes_after_a_short_network_outage() {
+fn a_shutdown_completes_after_a_network_outage() {
     let mut world = cluster();
     let host = db_host_as_follower(&mut world);
     world.hosts.iter_mut().for_each(|one| one.card = BmcBehaviour::Dead);
@@ -254,7 +254,7 @@ fn a_shutdown_completes_after_a_short_network_outage() {
         world.net.cut(host, other, true);
         world.net.cut(other, host, true);
     }
-    assert_within(&mut world, 2 * SECOND, "the loss", |world| !is_member(world, host));
+    assert_within(&mut world, GRACE + 2 * SECOND, "the loss", |world| !is_member(world, host));
     world.net.heal();
     let has_left = |world: &World| world.hosts[host].daemon.is_none();
     assert_within(&mut world, 60 * SECOND, "the goodbye", has_left);

@@ -201,7 +201,7 @@ fn a_restart_of_the_fencing_executor_does_not_cost_the_device_timeout() {
     let (mut world, executor, _) = with_delegated_fencing();
     world.crash(executor, 200 * MS);
     let took = wait_for_failover(&mut world, usize::MAX, 30 * SECOND);
-    assert!(took < 3 * SECOND, "took {} ms", took / MS);
+    assert!(took < 3 * SECOND, "took {} ms\n{}", took / MS, crate::common::log_tail(&world));
 }
 
 #[test]

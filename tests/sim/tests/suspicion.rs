@@ -153,12 +153,12 @@ fn a_node_that_is_heard_before_its_power_off_is_sent_is_not_fenced() {
     for hosts in [2, 3] {
         let (mut world, holder) = cluster(hosts, false);
         world.edit_primitive(&format!("fence-{}", world.name(holder)), |device| {
-                let mut delay = device.parameters[0].pairs[0].clone();
-                delay.id = Some(format!("{}-delay", device.id).into());
-                (delay.name, delay.value) = (Some("pcmk_delay_base".into()), Some("10s".into()));
-                device.parameters[0].pairs.push(delay);
-            });
-            world.run_for(5 * SECOND);
+            let mut delay = device.parameters[0].pairs[0].clone();
+            delay.id = Some(format!("{}-delay", device.id).into());
+            (delay.name, delay.value) = (Some("pcmk_delay_base".into()), Some("10s".into()));
+            device.parameters[0].pairs.push(delay);
+        });
+        world.run_for(5 * SECOND);
         let since = world.now;
         world.pause(holder, 11 * SECOND);
         world.run_for(60 * SECOND);

@@ -8,8 +8,8 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, set_isolated,
-    settled_world, shut_down, sole_host, status_of, unblock, vip_setup,
+    GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,
+    set_isolated, settled_world, shut_down, sole_host, status_of, unblock, vip_setup,
 };
 
 fn pair() -> World {
@@ -33,7 +33,7 @@ fn slow_each_of_twenty_splits_leaves_one_survivor() {
         world.net.cut(split % 2, 1 - split % 2, true);
         world.run_for(split as u64 * 60 * MS);
         set_isolated(&mut world, 0, true);
-        world.run_for(25 * SECOND);
+        world.run_for(GRACE + 43 * SECOND);
         assert_no_violation(&world);
         assert_eq!(quorate_hosts(&world), [sole_host(&world, "vip")], "{}", log_tail(&world));
         world.net.heal();
@@ -48,7 +48,7 @@ fn either_node_survives_the_power_cut_of_the_other() {
         let mut world = pair();
         let since = world.now;
         world.power_off(failed);
-        world.run_for(15 * SECOND);
+        world.run_for(GRACE + 33 * SECOND);
         assert_no_violation(&world);
         assert_eq!(
             (world.active_hosts("vip"), power_losses(&world, since)),
@@ -63,7 +63,7 @@ fn either_node_survives_the_power_cut_of_the_other() {
 fn an_outdated_node_that_boots_alone_waits_and_a_current_one_starts() {
     let mut world = pair();
     world.power_off(0);
-    world.run_for(15 * SECOND);
+    world.run_for(GRACE + 33 * SECOND);
     world.power_off(1);
     world.power_on(0, SECOND);
     world.run_for(60 * SECOND);

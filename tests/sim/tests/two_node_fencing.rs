@@ -12,8 +12,8 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, settled_world,
-    sole_host,
+    GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,
+    settled_world, sole_host,
 };
 
 fn two_node_cluster() -> World {
@@ -61,7 +61,7 @@ fn after_a_split_one_node_continues_without_stopping_anything() {
     let leader = world.leaders()[0].0;
     let since = world.now;
     set_link_cut(&mut world, true);
-    assert_within(&mut world, 4 * SECOND, "nothing is recovered", |w| {
+    assert_within(&mut world, GRACE + 4 * SECOND, "nothing is recovered", |w| {
         w.active_hosts("vip") == [leader] && w.active_hosts("db") == [leader]
     });
     let stops = world.story.iter().filter(|(at, line)| *at > since && line.contains("_stop_0"));
@@ -74,12 +74,12 @@ fn after_a_split_one_node_continues_without_stopping_anything() {
 
 /// It cannot reach the fence devices, so its turn need not be awaited.
 #[test]
-fn a_fully_disconnected_peer_is_fenced_without_delay() {
+fn a_fully_disconnected_peer_is_fenced_without_waiting_for_a_turn() {
     for host in [0, 1] {
         let mut world = pair_with_arp_check();
         set_link_cut(&mut world, true);
         world.net.no_bmc[host] = true;
-        assert_within(&mut world, SECOND, "nothing is recovered", |w| {
+        assert_within(&mut world, GRACE + SECOND, "nothing is recovered", |w| {
             w.active_hosts("vip") == [1 - host] && w.active_hosts("db") == [1 - host]
         });
         world.net.heal();
@@ -96,7 +96,7 @@ fn a_node_that_regains_the_bmc_network_does_not_fence_back() {
     world.hosts[leader].card = BmcBehaviour::Slow;
     set_link_cut(&mut world, true);
     world.net.no_bmc[leader] = true;
-    world.run_for(SECOND);
+    world.run_for(GRACE + SECOND);
     world.net.no_bmc[leader] = false;
     let boot = world.hosts[1 - leader].boot;
     world.run_for(10 * SECOND);
@@ -365,8 +365,9 @@ fn a_manual_confirmation_works_with_fencing_disabled() {
 fn a_daemon_killed_during_a_reboot_completes_it_after_its_restart() {
     for (host, is_killed_at_once) in [(0, true), (0, false), (1, true), (1, false)] {
         let mut world = two_node_cluster();
-        let since = world.now;
         world.pause(host, 600 * SECOND);
+        world.run_for(GRACE);
+        let since = world.now;
         let is_logged = |w: &World, pattern: &str| {
             w.story.iter().any(|(at, line)| *at > since && line.contains(pattern))
         };

@@ -11,8 +11,8 @@ use rota_sim::disk::SimDisk;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, set_isolated,
-    settled_world, shut_down, vip_setup,
+    GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,
+    set_isolated, settled_world, shut_down, vip_setup,
 };
 
 fn two_node_cluster() -> World {
@@ -62,7 +62,7 @@ fn the_arp_check_is_not_used_by_default() {
     let mut world = two_node_cluster();
     set_isolated(&mut world, 0, true);
     world.net.no_bmc[0] = true;
-    world.run_for(6 * SECOND);
+    world.run_for(GRACE + 6 * SECOND);
     assert!(world.hosts[0].boot.is_some(), "{}", log_tail(&world));
     assert_within(&mut world, 2 * SECOND, "n2 does not take over", |w| {
         w.active_hosts("vip") == [1]
@@ -74,7 +74,7 @@ fn the_cib_shows_a_lost_peer_as_unclean_before_the_race_is_decided() {
     let mut world = two_node_cluster();
     world.hosts[1].card = BmcBehaviour::Dead;
     world.power_off(1);
-    world.run_for(5 * SECOND);
+    world.run_for(GRACE + 5 * SECOND);
     let cib = node_snapshot(&world, 0).cib();
     let peer = cib.status.nodes.iter().find(|node| node.uname == "n2").unwrap();
     assert_eq!((peer.in_ccm.as_deref(), peer.expected.as_deref()), (Some("false"), Some("member")));

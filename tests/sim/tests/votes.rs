@@ -277,7 +277,7 @@ fn with_the_policy_fence_an_idle_node_without_quorum_is_reset() {
         world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
         let (idle, since) = ((sole_host(&world, "vip") + 1) % 3, world.now);
         set_isolated(&mut world, idle, true);
-        world.run_for(8 * SECOND);
+        world.run_for(16 * SECOND);
         assert_eq!(
             power_losses(&world, since),
             usize::from(policy == "fence"),

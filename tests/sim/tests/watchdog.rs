@@ -11,11 +11,11 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, settled_world,
-    sole_host,
+    GRACE, SIGN_OF_LIFE_EXTENSION, assert_healthy, assert_no_violation, assert_within, log_tail,
+    power_losses, settled_world, sole_host,
 };
 
-const WATCHDOG_TIMEOUT_S: u32 = 10;
+const WATCHDOG_TIMEOUT_S: u32 = 30;
 
 fn setup(hosts: usize) -> ClusterSetup {
     let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
@@ -50,7 +50,7 @@ fn isolate(world: &mut World, host: usize) {
 fn assert_moves_after_timeout(world: &mut World, holder: usize) {
     let since = world.now;
     let has_moved = |world: &World| world.active_hosts("vip").iter().any(|host| *host != holder);
-    assert_within(world, 14 * SECOND, "it is not recovered", has_moved);
+    assert_within(world, GRACE + 34 * SECOND, "it is not recovered", has_moved);
     assert!(world.now - since >= u64::from(WATCHDOG_TIMEOUT_S) * SECOND, "{}", log_tail(world));
 }
 
@@ -70,15 +70,15 @@ fn resources_are_recovered_from_a_host_that_lost_power_with_its_bmc() {
 #[test]
 fn a_stalled_host_is_reset_before_its_virtual_ip_moves() {
     let stalls: [fn(&mut World, usize); 3] = [
-        |world, host| world.pause(host, 60 * SECOND),
-        |world, host| world.hang(host, 60 * SECOND),
-        |world, host| world.crash(host, 60 * SECOND),
+        |world, host| world.pause(host, 90 * SECOND),
+        |world, host| world.hang(host, 90 * SECOND),
+        |world, host| world.crash(host, 90 * SECOND),
     ];
     for fault in stalls {
         let (mut world, holder) = cluster(setup(3));
         let since = world.now;
         fault(&mut world, holder);
-        assert_within(&mut world, 20 * SECOND, "it stays", |w| {
+        assert_within(&mut world, SIGN_OF_LIFE_EXTENSION + 40 * SECOND, "it stays", |w| {
             w.active_hosts("vip").iter().any(|p| *p != holder)
         });
         assert_eq!(power_losses(&world, since), 1, "{}", log_tail(&world));
@@ -121,7 +121,7 @@ fn a_watchdog_that_resets_nothing_is_found_by_the_checker() {
     let (mut world, holder) = cluster(ClusterSetup { no_quorum: Some("freeze"), ..setup(3) });
     world.bug = Some(InjectedBug::ToothlessWatchdog);
     isolate(&mut world, holder);
-    world.run_for(30 * SECOND);
+    world.run_for(60 * SECOND);
     assert!(world.violation.is_some_and(|found| found.what.contains("is held for off")));
 }
 
@@ -281,7 +281,7 @@ fn an_isolated_host_is_reset_if_a_resource_may_migrate_to_it() {
     let (mut world, holder) = cluster(ClusterSetup { migratable: true, pieces: None, ..setup(3) });
     let since = world.now;
     isolate(&mut world, holder);
-    world.run_for(9 * SECOND);
+    world.run_for(17 * SECOND);
     assert_eq!(power_losses(&world, since), 1, "{}", log_tail(&world));
 }
 
@@ -290,8 +290,8 @@ fn an_isolated_host_is_reset_if_a_resource_may_migrate_to_it() {
 fn a_fenced_node_with_running_resources_resets_without_waiting_for_its_watchdog() {
     let (mut world, holder) = cluster(setup(3));
     let (since, boot) = (world.now, world.hosts[holder].boot);
-    world.pause(holder, 2 * SECOND);
-    world.run_for(SECOND + SECOND / 2);
+    world.pause(holder, GRACE + 2 * SECOND);
+    world.run_for(GRACE + SECOND + SECOND / 2);
     let confirm =
         rota_node::ClientRequest::Confirm { target: world.name(holder), by: "root".into() };
     world.send_request((holder + 1) % 3, ClientAction::Change, confirm);

@@ -28,7 +28,7 @@ pub(super) fn propose_result(
 pub(super) fn lacks_majority(cx: &Context<impl LogStore>) -> bool {
     let members = cx.replica.members();
     members.voters.len() > 2
-        && !members.is_quorum(|node| node == cx.config.me || cx.peers.is_reachable(node))
+        && !members.is_quorum(|node| node == cx.config.me || cx.peers.sends_heartbeats(node))
 }
 
 /// The proof that a pending manual request has powered off its target, if no majority is left to commit that.

@@ -148,8 +148,16 @@ impl<S: LogStore> Node<S> {
     }
 
     fn advance_quorum_loss(&mut self, quorate: bool) {
+        let watchdog_timeout = self.watchdog.armed_timeout();
         let Self { cx, execution, fencing, shutdown, health, voting, .. } = self;
-        let deps = quorum_loss::Dependencies { execution, fencing, shutdown, health, voting };
+        let deps = quorum_loss::Dependencies {
+            execution,
+            fencing,
+            shutdown,
+            health,
+            voting,
+            watchdog_timeout,
+        };
         let was_alone = self.quorum_loss.is_alone();
         self.quorum_loss.advance(quorate, cx, deps);
         if was_alone && !self.quorum_loss.is_alone() {

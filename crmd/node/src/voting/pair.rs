@@ -179,9 +179,11 @@ impl Pair {
             }
             (true, known) => known,
         };
+        // A daemon that restarts during the grace period has to know when the silence began.
+        let split_since = self.split_since().or_else(|| peer.and_then(|it| end_of_grace(it, cx)));
         self.takeover = peer
             .filter(|it| !is_leaving && self.has_unbroken_boot(*it, cx))
-            .map(|_| SavedTakeover { split_since: self.split_since().map(Moment::elapsed) });
+            .map(|_| SavedTakeover { split_since: split_since.map(Moment::elapsed) });
     }
 
     /// Makes this node the only voter on an administrator's confirmation. Returns whether it did.
@@ -281,10 +283,16 @@ impl Pair {
 /// then, even if evidence or its host's own detection time has made one of them notice sooner.
 fn split_time(peer: NodeId, cx: &Context<impl LogStore>) -> Moment {
     let common = Timers::configured(cx.state.lost_after, cx.state.reached);
-    match cx.peers.suspicion_of(peer) {
-        Some((since, _)) => cx.now.moment.max(since + common.grace()),
+    match end_of_grace(peer, cx) {
+        Some(end) => cx.now.moment.max(end),
         None => cx.now.moment + common.detection().saturating_sub(cx.timers().detection()),
     }
+}
+
+/// When the cluster's detection time ends for a suspect peer.
+fn end_of_grace(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Moment> {
+    let common = Timers::configured(cx.state.lost_after, cx.state.reached);
+    cx.peers.suspicion_of(peer).map(|(since, _)| since + common.grace())
 }
 
 /// The other voter, if there are exactly two.

@@ -6,10 +6,16 @@ use rota_node::report::{StatusDraft, StatusReport};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
-use rota_sim::clock::{SECOND, Time};
+use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
+
+/// How long a node is suspect before it is lost, at the default settings.
+pub const GRACE: Time = 7_600 * MS;
+
+/// How much longer the cluster waits for a node whose heartbeats arrive.
+pub const SIGN_OF_LIFE_EXTENSION: Time = 27 * SECOND;
 
 /// A settled cluster without random faults.
 pub fn settled_world(setup: ClusterSetup) -> World {

@@ -7,6 +7,8 @@ use rota_sim::disk::SimDisk;
 use rota_sim::world::World;
 
 use super::*;
+use crate::common::GRACE;
+use crate::common::SIGN_OF_LIFE_EXTENSION;
 
 type Fault = fn(&mut World, usize);
 
@@ -151,8 +153,8 @@ fn assert_spared_after_stall(interrupt: fn(&mut Scenario, u64)) {
 #[test]
 fn a_hang_that_ends_during_a_stall_causes_no_fencing() {
     assert_spared_after_stall(|s, time| {
-        s.hang(N3, 2 * SECOND + time);
-        s.run_for(2 * SECOND);
+        s.hang(N3, SIGN_OF_LIFE_EXTENSION + 2 * SECOND + time);
+        s.run_for(SIGN_OF_LIFE_EXTENSION + 2 * SECOND);
         s.break_disks(&[N1, N2], World::stall_disk);
     });
 }
@@ -160,8 +162,9 @@ fn a_hang_that_ends_during_a_stall_causes_no_fencing() {
 #[test]
 fn an_isolation_that_ends_during_a_stall_causes_no_fencing() {
     assert_spared_after_stall(|s, time| {
-        s.break_disks(&[N1, N2], World::stall_disk);
         s.isolate(N3);
+        s.run_for(GRACE);
+        s.break_disks(&[N1, N2], World::stall_disk);
         s.run_for(time);
         s.reconnect(N3);
     });
@@ -171,7 +174,7 @@ fn an_isolation_that_ends_during_a_stall_causes_no_fencing() {
 fn message_loss_that_ends_during_a_stall_causes_no_fencing() {
     assert_spared_after_stall(|s, time| {
         s.net.message_faults_mut(N3, N1).cut = true;
-        s.run_for(2 * SECOND);
+        s.run_for(SIGN_OF_LIFE_EXTENSION + 2 * SECOND);
         s.break_disks(&[N1, N2], World::stall_disk);
         s.run_for(time);
         s.net.message_faults_mut(N3, N1).cut = false;
@@ -360,7 +363,9 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
         assert!(
             s.can_commit()
                 && s.active_hosts("db") == [N3]
-                && s.node(N2).members().voters.len() == 3
+                && s.node(N2).members().voters.len() == 3,
+            "{}",
+            crate::common::log_tail(s)
         );
         assert!(s.hosts.iter().map(|host| host.boot).eq(boots));
         Ok(())

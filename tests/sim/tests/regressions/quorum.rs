@@ -63,6 +63,7 @@ fn an_isolated_node_stops_its_resource_although_quorum_returned_briefly() {
 #[test]
 fn a_new_dc_asks_a_rejoining_node_for_its_pending_actions() {
     check_scenario(&ClusterSetup { hosts: 5, ..setup_with(db_primitive()) }, |s| {
+        s.shorten_detection_time();
         s.begin_slow_start(N3)?;
         s.break_fencing();
         s.pause(N3, 6 * SECOND);

@@ -154,6 +154,15 @@ impl Scenario {
         }
     }
 
+    /// For a scenario in which a node has to be lost while one of its agents runs.
+    pub fn shorten_detection_time(&mut self) {
+        let request = rota_node::ClientRequest::LostAfter(Some(
+            rota_node::internal::Timers::SHORT.detection(),
+        ));
+        self.send_request(N1, rota_sim::client::ClientAction::Change, request);
+        self.run_for(SECOND);
+    }
+
     #[track_caller]
     pub fn until_idle(&mut self) -> StepResult {
         self.run_for(SECOND);

@@ -137,6 +137,7 @@ impl FenceRace {
             let gives_way = self.arp_result == Some(IsolatedHost::Caller)
                 && now.since(at) < 2 * RACE_SECOND_SLOT_DELAY;
             !gives_way
+                && now >= began
                 && now.since(split.peer_lost) >= GRACE
                 && self.turn.is_due(now.since(began), now.since(at))
         })
