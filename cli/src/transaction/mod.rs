@@ -7,6 +7,7 @@ mod restart;
 mod temporary_constraints;
 pub mod verify;
 mod wait;
+mod watchdog_notice;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -177,6 +178,7 @@ fn report_and_wait(
     for message in &outcome.messages {
         eprintln!("{message}");
     }
+    watchdog_notice::warn_if_exceeded(client, &before.config, outcome);
     crate::output::print_block(&outcome.text);
     if let Some(node) = &outcome.new_node {
         let token = client.create_remote_token(node, crate::client::DEFAULT_TOKEN_LIFETIME)?;

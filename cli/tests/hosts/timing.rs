@@ -6,6 +6,8 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 use std::time::Duration;
 
+use nix::sys::signal::{Signal, kill};
+
 use super::{Cluster, ROTA};
 
 #[test]
@@ -68,4 +70,33 @@ fn setup_carries_a_long_token_over() {
     }
     hosts.run_ok_on("n1", &format!("{setup} token=20000"));
     assert!(hosts.run_ok_on("n1", "cluster config").contains("token: 20000"));
+}
+
+#[test]
+fn slow_an_interruption_is_shown_while_it_lasts_and_after_a_restart() {
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "property set stonith-enabled=false");
+    hosts.run_ok_on("n1", "cluster timing 60s");
+    let signal = |signal| {
+        hosts.daemon_pids("n3", "--config").into_iter().for_each(|pid| kill(pid, signal).unwrap());
+    };
+    signal(Signal::SIGSTOP);
+    let is_suspect = |line: &str| line.starts_with("  n3 ") && line.contains("SUSPECT");
+    hosts.wait_for_output("n1", "status", |output| output.lines().any(is_suspect));
+    std::thread::sleep(Duration::from_secs(3));
+    signal(Signal::SIGCONT);
+    hosts.wait_for_output("n2", "history", |output| output.contains("interruption: n3 was silent"));
+    hosts.wait_for_output("n1", "status", |output| !output.contains("SUSPECT"));
+    assert!(!hosts.run_ok_on("n2", "history --changes").contains("interruption"));
+    assert!(!hosts.run_on("n1", "health --no-forecast").1.contains("silent"));
+
+    hosts.run_ok_on("n1", "cluster stop --all");
+    hosts.run_ok_on("n1", "cluster start --all --wait=60");
+    let output = hosts.run_ok_on("n1", "cluster timing");
+    let is_listed = |line: &str| line.starts_with("  n3 ") && line.contains("longest recent one");
+    assert!(output.lines().any(is_listed), "{output}");
+    hosts.run_ok_on("n1", "cluster timing 4s");
+    let (code, output) = hosts.run_on("n1", "health --no-forecast");
+    assert!(code == 1 && output.contains("n3 was recently silent for"), "{output}");
 }

@@ -9,18 +9,44 @@ const SECRET: &str = "S3cr3tXYZ42";
 #[test]
 fn detection_time_is_set_in_rota_and_pcs_syntax() {
     let Some(cluster) = Cluster::start() else { return };
-    assert!(
-        cluster.run_ok("cluster timing").contains("400ms of silence, according to this host's")
-    );
+    assert!(cluster.run_ok("cluster timing").contains("8s of silence, by default"));
     assert!(cluster.run_ok("cluster timing 5s").contains("5s of silence, on all nodes"));
-    cluster.assert_fails("cluster timing 31s", "and 30 s");
+    assert!(cluster.run_ok("cluster timing 0.4s").contains("400ms of silence"));
+    assert!(cluster.run_ok("cluster timing 120s").contains("120s of silence"));
+    cluster.run_ok("cluster timing 5s");
+    cluster.assert_fails("cluster timing 121s", "and 120 s");
     cluster.assert_fails("cluster config update totem token=100", "between 200 ms");
     cluster.assert_fails("cluster config update totem token=3000 join=50", "Nothing was changed");
     assert!(cluster.run_ok("cluster config --config etc").contains("token: 5000"));
     assert!(cluster.run_ok("cluster config update totem token=1500").contains("1.5s"));
-    assert!(cluster.run_ok("cluster timing default").contains("400ms"));
+    assert!(cluster.run_ok("cluster timing default").contains("8s of silence"));
     let level = format!("is at feature level {}.", rota_protocol::level::LATEST);
     assert!(cluster.run_ok("upgrade status").contains(&level));
+}
+
+#[test]
+fn the_detection_time_in_effect_reaches_the_corosync_tools() {
+    let Some(cluster) = Cluster::with_tools() else { return };
+    let token = "corosync-cmapctl -g runtime.config.totem.token";
+    assert!(cluster.run_as_agent(token).1.contains("= 8000"));
+    assert!(cluster.run_ok("compat corosync.conf --dlm").contains("token: 19000"));
+
+    let Some(cluster) = Cluster::with_settings("timing.lost_after_ms = 900\n") else { return };
+    let output = cluster.run_ok("cluster timing");
+    assert!(output.contains("900ms of silence, according to this host's"), "{output}");
+}
+
+#[test]
+fn a_watchdog_wait_that_the_detection_time_lengthens_is_announced() {
+    let Some(cluster) = Cluster::start() else { return };
+    let set = |time: &str| cluster.run_ok(&format!("property set stonith-watchdog-timeout={time}"));
+    assert!(!set("30s").contains("will wait"));
+    let output = set("10s");
+    assert!(output.contains("watchdog fencing will wait 28s"), "{output}");
+    let output = cluster.run_ok("cluster timing");
+    assert!(output.contains("timeout is 12s, and watchdog fencing waits 28s, longer"), "{output}");
+    let output = cluster.run_ok("cluster timing 0.4s");
+    assert!(output.contains("timeout is 4s, and watchdog fencing waits 10s."), "{output}");
 }
 
 #[test]

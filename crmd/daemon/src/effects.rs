@@ -25,6 +25,7 @@ use crate::exit_codes::FATAL;
 use crate::fencing::arp_check::ArpCheck;
 use crate::fencing::devices::FenceDeviceRunner;
 use crate::fencing::watchdog;
+use crate::fencing::watchdog_timeout::WatchdogTimeout;
 use crate::file_queue::FileQueue;
 use crate::inputs::{InputSender, LoopInput, NodeReply};
 use crate::logging::events::EventLog;
@@ -67,6 +68,8 @@ pub struct EffectDispatcher {
     pub planner: SchedulerThread,
     /// The thread that computes state digests.
     pub digester: DigestWorker,
+    /// The watchdog device's timeout, for the status.
+    pub watchdog_timeout: WatchdogTimeout,
     /// The free-space monitor.
     pub disk: DiskSpace,
     /// Errors and latency of the Raft log's disk.

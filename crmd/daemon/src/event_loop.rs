@@ -10,7 +10,7 @@ use rota_ids::Moment;
 use rota_membership::Report;
 use rota_node::event_loop::BATCH_MAX;
 use rota_node::internal::{self, Driver, Input, Output};
-use rota_node::{Node, Now, RequestId};
+use rota_node::{HostAcknowledgement, Node, Now, RequestId};
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -124,6 +124,9 @@ impl Driver for EventLoop {
                     if let Input::Membership(report) = &input {
                         self.shutdown_complete |= matches!(report, Report::Departed);
                         self.effects.on_membership(report, self.node.state());
+                    }
+                    if let Input::HostAcknowledged(HostAcknowledgement::Watchdog(reply)) = &input {
+                        self.effects.watchdog_timeout.record(reply);
                     }
                     return Some(input);
                 }

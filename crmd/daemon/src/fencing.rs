@@ -8,3 +8,4 @@ pub mod reachability;
 pub mod readiness;
 pub mod session_pool;
 pub mod watchdog;
+pub mod watchdog_timeout;

@@ -19,6 +19,12 @@ pub enum HostWarning {
     )]
     HeartbeatKeysDiffer,
     #[error(
+        "the watchdog of {node} provides a timeout of only {actual_s} s, but the failure detection time of \
+         {detection_time:?} needs {needed_s} s, so a network interruption can reset {node}. Use another device, or \
+         shorten the time with 'rota cluster timing TIME'"
+    )]
+    WatchdogTooShort { node: NodeName, actual_s: u32, needed_s: u32, detection_time: Duration },
+    #[error(
         "{node} was lost and is reachable again. It rejoins after another {:.1} s of uninterrupted heartbeats; \
          the delay grows with each loss. If this recurs, check its links: 'rota status --full'",
         .delay.as_secs_f64()

@@ -9,7 +9,9 @@ use rota_events::history::{ConfigChange, HistoryEvent, HistoryRecorder, Record, 
 use rota_events::{AppliedEntry, LocalNode, LogUpdate};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, Text};
 use rota_node::entry::Entry;
+use rota_node::extension::Extension;
 use rota_node::{ObserverEvent, TransitionSummary};
+use rota_protocol::internal::Interruption;
 
 use crate::test_cluster::{TestCluster, first_incarnation};
 
@@ -394,5 +396,30 @@ fn outage_with_quorum_loss_is_dated_from_that_loss() {
     assert_eq!(
         (lost.at_ms, lost.what.to_string()),
         (30_000, "web became unavailable: n2 was lost".into())
+    );
+}
+
+#[test]
+fn interruptions_are_recorded_for_each_member_and_are_not_administrative() {
+    let mut fixture = HistoryFixture::new();
+    let silence = |node, count, millis| Interruption {
+        node: NodeId(node),
+        count,
+        longest: std::time::Duration::from_millis(millis),
+    };
+    let extension = Extension::Interruptions(vec![silence(2, 1, 2_100), silence(3, 4, 600)]);
+    let applied = fixture.cluster.set_members(&[1, 2, 3]);
+    let update = LogUpdate::Step(Box::new(AppliedEntry { is_done: true, ..applied }));
+    let state = fixture.cluster.watcher.state();
+    let records = fixture.recorder.records_for_extended(&update, Some(&extension), state, CLOCK);
+    let stored = records.iter().map(|it| Record::decode(&it.encode().unwrap()).unwrap().what);
+    let texts: Vec<_> =
+        stored.filter(|it| !it.is_administrative()).map(|it| it.to_string()).collect();
+    assert_eq!(
+        texts,
+        [
+            "interruption: n2 was silent for 2.1s, and remained a member",
+            "interruption: n3 was silent 4 times for up to 600ms, and remained a member",
+        ]
     );
 }

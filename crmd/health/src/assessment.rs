@@ -7,7 +7,7 @@ use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_policy::{Options, status_tree};
-use rota_status::internal::Status;
+use rota_status::internal::{FailureDetection, Margin, Status};
 use rota_status::votes::{TieBreakerReport, even_votes_warning};
 use rota_status::{NodeCondition, RemoteKind, split_remedy};
 
@@ -164,7 +164,11 @@ impl<'a> Assessment<'a> {
         // An even number of votes is a design choice. The forecast shows whether it matters.
         let advice = even_votes_warning(status.nodes.iter().filter(|node| node.votes).count());
         let problems = status.troubles.iter().filter(|it| Some(&it.what) != advice.as_ref());
-        absent.chain(problems.map(|problem| problem.what.to_string())).collect()
+        let interruptions = status.failure_detection.iter().flat_map(interruption_warnings);
+        absent
+            .chain(problems.map(|problem| problem.what.to_string()))
+            .chain(interruptions)
+            .collect()
     }
 
     fn explain_outage(&self, id: &Text, service: &Service) -> UnavailableService {
@@ -187,6 +191,22 @@ impl<'a> Assessment<'a> {
         };
         UnavailableService { resource: id.to_string(), reason }
     }
+}
+
+/// Warnings about the members that an interruption has nearly got fenced.
+fn interruption_warnings(detection: &FailureDetection) -> impl Iterator<Item = String> {
+    let limit = detection.time();
+    detection.longest_interruptions().filter_map(move |(node, silence)| {
+        let remedy = match Margin::of(silence, limit) {
+            Margin::Safe => return None,
+            Margin::Narrow(time) => format!(", or run 'rota cluster timing {time:?}'"),
+            Margin::NarrowAtMaximum => String::new(),
+        };
+        Some(format!(
+            "{node} was recently silent for {silence:?}, and counts as lost after {limit:?}. Check its network and \
+             host{remedy}"
+        ))
+    })
 }
 
 /// The nodes whose recorded resource states are not current.

@@ -164,3 +164,24 @@ fn a_service_in_a_guest_survives_only_if_its_virtual_machine_does() {
         assert_eq!(outage_counts(&assessment(&(status, cib), &FencingAbility::Power)), expected);
     }
 }
+
+#[test]
+fn an_interruption_above_three_quarters_of_the_detection_time_is_a_warning() {
+    let check = |duration_ms: u64, time_ms: u64| {
+        let mut trio = cluster(3, DB, "");
+        let n2 = json!({"count": 1, "longest_recent": {"duration_ms": duration_ms, "at": 0}});
+        let detection = json!({"time_ms": time_ms, "source": "cluster", "suspects": [], "interruptions": {"n2": n2}});
+        trio.0.failure_detection = Some(serde_json::from_value(detection).unwrap());
+        assessment(&trio, &FencingAbility::Power).current()
+    };
+    assert_eq!(check(6_000, 8_000).status, HealthLevel::Ok);
+    let near = check(6_020, 8_000);
+    assert_eq!(near.status, HealthLevel::Warning);
+    assert_eq!(
+        near.summary,
+        "n2 was recently silent for 6.02s, and counts as lost after 8s. Check its network and host, or run 'rota \
+         cluster timing 12.1s'"
+    );
+    assert!(check(80_000, 100_000).summary.ends_with("timing 120s'"));
+    assert!(check(100_000, 120_000).summary.ends_with("Check its network and host"));
+}

@@ -9,6 +9,7 @@ use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
+use rota_monitoring::internal::metrics_document;
 use rota_monitoring::metrics::{Counters, render_metrics, render_with_health};
 use rota_monitoring::{Config, LogObserver};
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
@@ -19,6 +20,7 @@ use rota_node::state::{ClusterState, FIRST_REMOTE_ID};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{Node, Now, ObserverEvent};
 use rota_replica::{LogIndex, MemStore, Replica, StoreId};
+use rota_status::internal::Status;
 use tokio::runtime::Runtime;
 
 /// One node, one service that has failed, one link.
@@ -199,6 +201,23 @@ fn probe_that_finds_a_running_service_is_not_counted_as_failed() {
         counted.collect::<Vec<_>>(),
         ["rota_operations_total{operation=\"start\",outcome=\"ok\"} 1"]
     );
+}
+
+#[test]
+fn suspects_and_interruptions_are_exported() {
+    let mut status: Status = serde_json::from_str(REPORT).unwrap();
+    let detection = r#"{"time_ms": 8000, "source": "default", "suspects": ["n1"],
+        "interruptions": {"n1": {"count": 3, "longest_recent": {"duration_ms": 6500, "at": 0}}}}"#;
+    status.failure_detection = Some(serde_json::from_str(detection).unwrap());
+    let page = metrics_document(&status, None, None, &Counters::default());
+    for line in [
+        r#"rota_failure_detection_seconds{cluster="shop"} 8.0"#,
+        r#"rota_node_suspect{cluster="shop",node="n1"} 1"#,
+        r#"rota_node_interruptions_total{cluster="shop",node="n1"} 3"#,
+        r#"rota_node_longest_interruption_seconds{cluster="shop",node="n1"} 6.5"#,
+    ] {
+        assert!(page.lines().any(|it| it == line), "{line}:\n{page}");
+    }
 }
 
 /// One job may scrape several clusters: the quorum of one would hide that another has none.

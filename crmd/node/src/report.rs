@@ -5,6 +5,7 @@ pub(crate) mod build;
 mod degraded;
 mod denials;
 mod disks;
+mod failure_detection;
 mod fencing_warnings;
 mod keys;
 mod masakari;

@@ -15,6 +15,7 @@ use crate::consensus::consistency::ReplicaStatus;
 use crate::consensus::stall::CommitStall;
 use crate::node::Node;
 use crate::protocol::entry::OperationResult;
+use crate::protocol::internal::Timers;
 use crate::protocol::pending_actions::PendingActions;
 use crate::remote::RemoteObservations;
 use crate::state::ClusterState;
@@ -56,6 +57,10 @@ pub struct StatusSnapshot {
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
     pub(crate) remotes: RemoteObservations,
+    /// The timeouts that follow from the failure detection time.
+    pub(crate) timers: Timers,
+    /// The members that are silent, but not lost yet.
+    pub(crate) suspects: BTreeSet<NodeId>,
     /// The tickets that this node treats as revoked, although the log may record them as granted.
     lost_tickets: BTreeSet<Text>,
 }
@@ -90,6 +95,8 @@ impl StatusSnapshot {
             obstacle: node.obstacle(),
             commit_stall: node.commit_stall().cloned(),
             remotes: node.remote_observations(),
+            timers: node.timers(),
+            suspects: node.suspects(),
             lost_tickets: node.lost_tickets(),
         }
     }

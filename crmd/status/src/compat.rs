@@ -2,8 +2,12 @@
 
 pub(crate) mod status_report;
 
-use rota_cib::zone::Zone;
+use std::time::Duration;
 
+use rota_cib::zone::Zone;
+use rota_ids::NodeName;
+
+use crate::history::HistoryEvent;
 use crate::history::availability::Outage;
 use crate::impact::FailureImpact;
 use crate::internal::Status;
@@ -62,6 +66,28 @@ impl FailureImpact {
     /// [`Self::assess`] for a report without its conditions.
     pub fn of(report: &StatusReport) -> Option<Self> {
         Status::from(report).impact()
+    }
+}
+
+/// The released [`HistoryEvent`] cannot gain a variant, so an interruption is stored as this attribute, with the value
+/// `MILLISECONDS` or `MILLISECONDS xCOUNT`. Older releases display it as such.
+const INTERRUPTION_ATTRIBUTE: &str = "#interruption (ms)";
+
+#[doc(hidden)]
+impl HistoryEvent {
+    /// The event that a member was silent `count` times without being lost.
+    pub fn interruption(node: NodeName, count: u32, longest: Duration) -> Self {
+        let repeats = if count > 1 { format!(" x{count}") } else { String::new() };
+        let value = format!("{}{repeats}", longest.as_millis());
+        Self::Attribute { node, name: INTERRUPTION_ATTRIBUTE.into(), value: Some(value.into()) }
+    }
+
+    /// The arguments of [`Self::interruption`], if that made this event.
+    pub fn as_interruption(&self) -> Option<(&NodeName, u32, Duration)> {
+        let Self::Attribute { node, name, value } = self else { return None };
+        let value = value.as_deref().filter(|_| name == INTERRUPTION_ATTRIBUTE)?;
+        let (millis, count) = value.split_once(" x").unwrap_or((value, "1"));
+        Some((node, count.parse().ok()?, Duration::from_millis(millis.parse().ok()?)))
     }
 }
 

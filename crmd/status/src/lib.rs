@@ -3,6 +3,7 @@
 //! Programs read these types as JSON, so fields are only ever added.
 
 mod compat;
+mod failure_detection;
 mod fencing;
 mod health;
 pub mod history;

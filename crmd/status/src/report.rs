@@ -7,6 +7,7 @@ use rota_protocol::extension::FenceCause;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::failure_detection::FailureDetection;
 use crate::votes::TieBreakerReport;
 use crate::{
     DatagramReport, FailureReport, FencingReport, KeysReport, LinkReport, NodeReport,
@@ -108,6 +109,10 @@ pub struct Status {
     /// The resources whose failed stops have caused fencing since their last cleanup.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub fencing_limited: BTreeSet<Text>,
+    /// The failure detection; none from a daemon up to release 0.3.0.
+    #[serde(default, deserialize_with = "default_if_unknown")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure_detection: Option<FailureDetection>,
 }
 
 /// A variant that only a newer daemon knows must not make the rest of the status unreadable.
@@ -168,7 +173,13 @@ impl Status {
             warned_nodes: BTreeSet::new(),
             failed_fencing_indices: BTreeSet::new(),
             fencing_limited: BTreeSet::new(),
+            failure_detection: None,
         }
+    }
+
+    /// Whether the node is silent, but not lost yet.
+    pub fn is_suspect(&self, node: &NodeName) -> bool {
+        self.failure_detection.as_ref().is_some_and(|it| it.suspects.contains(node))
     }
 
     /// The members, then the remote and guest nodes.

@@ -1,12 +1,11 @@
 //! `rota cluster timing` and `cluster config update`: the failure detection time and the link mode.
 
-use std::time::Duration;
+mod describe;
 
 use rota_protocol::cluster_settings::LinkMode;
-use rota_protocol::timing::LOST_AFTER_MAX;
-use rota_status::LinkReport;
+use rota_status::internal::{DetectionTimeSource, FailureDetection, Status};
+use rota_wire::admin::NewTiming;
 use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{AgreedReply, NewTiming};
 
 use crate::args::Command;
 use crate::args::CommandArgs;
@@ -20,7 +19,8 @@ pub const COMMANDS: &[Command] = &[
     Command::new(
         "cluster timing",
         "[TIME | default]",
-        "Show or set the failure detection time (200ms to 30s)",
+        "Show or set the failure detection time (0.2s to 120s)\n\nWithout a time, it also lists the interruptions that the \
+         cluster has ridden out.",
         run,
     ),
     Command::new(
@@ -78,13 +78,23 @@ fn set_failure_timeout(timeout_ms: Option<u64>) -> Result<(), Error> {
 
 /// Parses a time into milliseconds. The unit is required: Rota would assume seconds, and Corosync users milliseconds.
 fn parse_millis(arg: &str) -> Result<u64, Error> {
-    let timeout = rota_cib::value::parse_duration(arg).filter(|_| arg.ends_with('s'));
-    let millis = timeout.and_then(|timeout| u64::try_from(timeout.as_millis()).ok());
-    millis.filter(|_| !arg.contains('.')).ok_or_else(|| {
+    let millis = match arg.split_once('.') {
+        Some((seconds, rest)) => rest.strip_suffix('s').and_then(|it| decimal_millis(seconds, it)),
+        None => rota_cib::value::parse_duration(arg)
+            .filter(|_| arg.ends_with('s'))
+            .and_then(|time| u64::try_from(time.as_millis()).ok()),
+    };
+    millis.ok_or_else(|| {
         Error::Usage(format!(
-            "'{arg}': give a whole number with its unit, as 1500ms or 5s; or 'default'"
+            "'{arg}': give a time with its unit, as 400ms, 0.4s or 8s; or 'default'"
         ))
     })
+}
+
+/// Converts the digits before and after the decimal point of a number of seconds.
+fn decimal_millis(seconds: &str, fraction: &str) -> Option<u64> {
+    let is_valid = !seconds.is_empty() && (1..=3).contains(&fraction.len());
+    format!("{seconds}{fraction:0<3}").parse().ok().filter(|_| is_valid)
 }
 
 /// The changes that `cluster config update` requests.
@@ -131,71 +141,39 @@ fn parse_config_update(args: &[&str]) -> Result<ConfigUpdate, Error> {
     Ok(wanted)
 }
 
-/// Prints the failure detection time.
+/// Prints the failure detection time, and the timing of watchdog fencing.
 ///
 /// # Errors
 /// When the daemon does not answer.
 pub fn print_failure_timeout(client: &mut Client) -> Result<(), Error> {
-    out!("{}", describe_failure_timeout(&client.cluster_settings()?));
+    let status = client.status()?;
+    out!("{}", describe::settings(&failure_detection(client, &status)?, status.quorum));
     Ok(())
 }
 
-/// Prints the failure detection time and the longest recent heartbeat gap.
+/// Prints the settings, the interruptions, and whether the detection time is long enough for them.
 fn print_timing_advice(client: &mut Client) -> Result<(), Error> {
-    let cluster_settings = client.cluster_settings()?;
-    out!("{}", describe_failure_timeout(&cluster_settings));
-    let links = client.status_with_all_links()?.links;
-    let measured = links.iter().filter_map(|link| Some((link.longest_silence_ms?, link)));
-    if let Some((longest_gap, LinkReport { from, peer, .. })) = measured.max_by_key(|(ms, _)| *ms) {
-        let longest_gap = Duration::from_millis(longest_gap);
-        out!(
-            "The longest recent heartbeat gap was {longest_gap:?} ({peer}, measured by {from}). {}",
-            heartbeat_gap_advice(longest_gap, failure_timeout(&cluster_settings))
-        );
+    let status = client.status_with_all_links()?;
+    let detection = failure_detection(client, &status)?;
+    out!("{}", describe::settings(&detection, status.quorum));
+    for line in describe::observations(&detection, &status.links) {
+        out!("{line}");
     }
     Ok(())
 }
 
-/// Advises whether `timeout` is long enough, assuming that a heartbeat gap may reach twice `longest_gap`.
-fn heartbeat_gap_advice(longest_gap: Duration, timeout: Duration) -> String {
-    let wanted = (longest_gap * 2).min(LOST_AFTER_MAX);
-    if wanted <= timeout {
-        return "The failure detection time has a safe margin.".to_owned();
+/// The failure detection of the status, or what a daemon up to release 0.3.0 knows of it.
+fn failure_detection(client: &mut Client, status: &Status) -> Result<FailureDetection, Error> {
+    if let Some(detection) = &status.failure_detection {
+        return Ok(detection.clone());
     }
-    format!(
-        "Unless that was deliberate, a similar gap could get a healthy node fenced; for a safe margin: rota cluster \
-         timing {}ms",
-        wanted.as_millis().next_multiple_of(100)
-    )
-}
-
-fn failure_timeout(cluster_settings: &AgreedReply) -> Duration {
-    Duration::from_millis(
-        cluster_settings.lost_after_ms.unwrap_or(cluster_settings.own_lost_after_ms),
-    )
-}
-
-fn describe_failure_timeout(cluster_settings: &AgreedReply) -> String {
-    let timeout = failure_timeout(cluster_settings);
-    let origin = match cluster_settings.lost_after_ms {
-        Some(_) => "on all nodes",
-        None => {
-            "according to this host's settings; 'rota cluster timing TIME' sets it for all nodes"
-        }
+    let settings = client.cluster_settings()?;
+    let (time_ms, source) = match settings.lost_after_ms {
+        Some(time_ms) => (time_ms, DetectionTimeSource::Cluster),
+        None => (settings.own_lost_after_ms, DetectionTimeSource::Host),
     };
-    let mut text = format!("A node counts as lost after {timeout:?} of silence, {origin}.");
-    if let Some(seconds) =
-        cluster_settings.watchdog_s.filter(|seconds| timeout.as_secs() >= (*seconds).into())
-    {
-        text += &format!(
-            "\nAn isolated host is still reset by its watchdog after {seconds} s; raise stonith-watchdog-timeout to \
-             extend that."
-        );
-    }
-    if !cluster_settings.quorum {
-        text += "\nThis node has no quorum, so this value may be out of date.";
-    }
-    text
+    let (suspects, interruptions) = Default::default();
+    Ok(FailureDetection { time_ms, source, watchdog: None, suspects, interruptions })
 }
 
 #[cfg(test)]
@@ -232,36 +210,16 @@ mod tests {
     }
 
     #[test]
-    fn longer_timeout_is_advised_when_a_heartbeat_gap_exceeds_half_of_it() {
-        let hint = |longest_gap, timeout| {
-            heartbeat_gap_advice(Duration::from_millis(longest_gap), Duration::from_millis(timeout))
-        };
-        assert_eq!(
-            [hint(200, 400), hint(25_000, 30_000)],
-            ["The failure detection time has a safe margin."; 2]
-        );
-        assert!(hint(310, 400).ends_with("timing 700ms"));
-        assert!(hint(25_000, 400).ends_with("timing 30000ms"));
-    }
-
-    #[test]
-    fn time_requires_a_unit() {
-        assert_eq!(
-            [parse_millis("1500ms").ok(), parse_millis("5s").ok()],
-            [Some(1_500), Some(5_000)]
-        );
-        assert!(["3000", "1.5s", "soon"].iter().all(|word| parse_millis(word).is_err()));
-    }
-
-    #[test]
-    fn shorter_watchdog_timeout_is_mentioned() {
-        let with = |timeout_ms| {
-            describe_failure_timeout(&AgreedReply {
-                lost_after_ms: timeout_ms,
-                watchdog_s: Some(4),
-                ..AgreedReply::default()
-            })
-        };
-        assert!(with(Some(5_000)).contains("watchdog") && !with(Some(3_000)).contains("watchdog"));
+    fn time_requires_a_unit_and_may_have_a_fraction() {
+        for (word, millis) in
+            [("1500ms", 1_500), ("120s", 120_000), ("0.4s", 400), ("1.025s", 1_025)]
+        {
+            assert_eq!(parse_millis(word).ok(), Some(millis), "{word}");
+        }
+        for word in
+            ["3000", "0.4", "1.5ms", "1.s", ".s", "0.4005s", "1.-5s", "-0.4s", "1.2.3s", "soon"]
+        {
+            assert!(parse_millis(word).is_err(), "{word}");
+        }
     }
 }

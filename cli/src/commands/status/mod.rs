@@ -150,11 +150,12 @@ fn write_text(out: &mut StyledText, full_report: &Status, report: &Status) -> st
     write_problems(out, &list_status_problems(report))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
+        let suspect_colour = report.is_suspect(&node.name).then_some(Colour::Yellow);
         writeln!(
-            out.in_colour(describe::node_colour(node)),
+            out.in_colour(describe::node_colour(node).or(suspect_colour)),
             "  {:<16} {}",
             node.name.as_str(),
-            describe_node(node)
+            describe_member_or_remote(node, Some(report))
         )?;
     }
     remote_nodes::write_remote_nodes(out, report)?;

@@ -19,7 +19,9 @@ const REMOTE_AGENT: &str = "ocf:pacemaker:remote";
 /// The state of a member, or of a remote node with its gateway and failed networks.
 pub(crate) fn describe_member_or_remote(node: &NodeReport, report: Option<&Status>) -> String {
     let remote = report.and_then(|report| report.remotes.iter().find(|it| it.node.id == node.id));
-    remote.map_or_else(|| describe_node(node), describe_remote)
+    let text = remote.map_or_else(|| describe_node(node), describe_remote);
+    let is_suspect = node.state.is_member() && report.is_some_and(|it| it.is_suspect(&node.name));
+    if is_suspect { text + ", SUSPECT: not responding" } else { text }
 }
 
 fn describe_remote(remote: &RemoteReport) -> String {

@@ -11,6 +11,7 @@ use rota_node::level::{KEY_ROTATION, LATEST};
 use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, Node};
+use rota_protocol::internal::Timers;
 use rota_store::BackgroundLog;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
@@ -110,7 +111,7 @@ pub fn cluster_settings_reply(
             .collect(),
         lost_after_ms: state.lost_after.map(millis),
         own_lost_after_ms: millis(
-            local_lost_after.unwrap_or(rota_membership::Timing::default().silence),
+            Timers::configured(local_lost_after, state.feature_level()).detection(),
         ),
         watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
         level: state.feature_level(),

@@ -15,7 +15,7 @@ use rota_node::planner::{SchedulerHistory, SchedulerRunId};
 use rota_node::state::ClusterState;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
-use rota_status::internal::Status as ClusterStatus;
+use rota_status::internal::{DetectionTimeSource, Status as ClusterStatus};
 use rota_status::{ResourceReport, SchedulerContext};
 use rota_wire::admin::StatusReply;
 use tonic::metadata::MetadataValue;
@@ -24,6 +24,7 @@ use tonic::{Response, Status};
 use crate::access::UserAccess;
 use crate::config;
 use crate::fencing::reachability::{self, DeviceChecker};
+use crate::fencing::watchdog_timeout::WatchdogTimeout;
 use crate::inputs::InputSender;
 use crate::peer::connections::PeerConnections;
 use crate::peer::exclusion::ExclusionTracker;
@@ -60,6 +61,8 @@ pub struct StatusReporter {
     pub checker: DeviceChecker,
     /// The disk space monitor, used for low-space warnings.
     pub disk: DiskSpace,
+    /// The watchdog device's timeout, used to warn if it is too short.
+    pub watchdog_timeout: WatchdogTimeout,
     /// The cached reasons why resources are stopped; initially empty.
     pub reasons: ReasonCache,
     /// The cached simulations of health checks; initially empty.
@@ -143,7 +146,7 @@ impl StatusReporter {
         report
     }
 
-    /// Adds this host's links to the report, and returns the warnings that are not in the cluster state.
+    /// Adds this host's links and timing to the report, and returns the warnings that are not in the cluster state.
     fn inspect_host(
         &self,
         report: &mut ClusterStatus,
@@ -154,6 +157,13 @@ impl StatusReporter {
         if let Some(net) = heartbeat::status(&self.heartbeat) {
             warnings = link_status::add_link_status(report, &snapshot.state, &net);
         }
+        if let Some(detection) = &mut report.failure_detection
+            && detection.source == DetectionTimeSource::Default
+            && self.settings.timing.lost_after().is_some()
+        {
+            detection.source = DetectionTimeSource::Host;
+        }
+        warnings.extend(self.watchdog_timeout.warning(report));
         let via = &report.via;
         self.exclusion.findings().add_warnings(&mut warnings, report, &snapshot.state);
         self.disk.warn_if_low(&mut warnings, via);

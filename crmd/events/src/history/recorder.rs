@@ -189,6 +189,7 @@ impl HistoryRecorder {
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
         all.extend(fencing_or_admin_event(applied, extension, state));
+        all.extend(interruption_events(extension.filter(|_| applied.is_done), state));
         all.extend(audit_event(applied, extension, state));
         all.extend(self.tickets.record(applied, extension, &state.cib));
         // Skip fail count attributes, because failures have history records of their own.
@@ -443,6 +444,16 @@ fn transition_id(entry: &Entry) -> Option<TransitionId> {
     let number = parts.next()?.parse().ok()?;
     let term = u64::from_str_radix(parts.nth(1)?.rsplit('-').next()?, 16).ok()?;
     Some(TransitionId { term, number })
+}
+
+/// The records of the members that were silent without being lost.
+fn interruption_events(extension: Option<&Extension>, state: &ClusterState) -> Vec<HistoryEvent> {
+    let Some(Extension::Interruptions(all)) = extension else { return Vec::new() };
+    all.iter()
+        .filter_map(|it| {
+            Some(HistoryEvent::interruption(state.name_of(it.node)?.clone(), it.count, it.longest))
+        })
+        .collect()
 }
 
 /// The record for a fencing event or an administrative request.

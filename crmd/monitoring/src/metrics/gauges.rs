@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
 
+use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
-use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 use rota_health::{HealthReport, NodeLoss};
-use rota_ids::strip_instance_suffix;
+use rota_ids::{NodeName, strip_instance_suffix};
 use rota_node::consistency::ReplicaStatus;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::Status;
-use rota_status::{LinkReport, NodeCondition, ResourceReport};
+use rota_status::internal::{FailureDetection, Status};
+use rota_status::{LinkReport, NodeCondition, NodeReport, ResourceReport};
 
 use super::Labels;
 
@@ -30,6 +31,9 @@ pub fn build_gauges(
     add_resource_gauges(&mut gauges, report);
     add_fencing_gauges(&mut gauges, report);
     add_link_gauges(&mut gauges, &report.links);
+    if let Some(detection) = &report.failure_detection {
+        add_detection_metrics(&mut gauges, detection, &report.nodes);
+    }
     if let Some(snapshot) = snapshot {
         add_replica_gauges(&mut gauges, snapshot);
         add_evacuation_gauges(&mut gauges, snapshot);
@@ -118,6 +122,38 @@ fn add_node_gauges(gauges: &mut GaugeRegistry, report: &Status) {
         "remote_fencing_withheld",
         "Remote nodes that are unreachable and are not being fenced",
         saturating_i64(withheld.count()),
+    );
+}
+
+fn add_detection_metrics(
+    gauges: &mut GaugeRegistry,
+    detection: &FailureDetection,
+    members: &[NodeReport],
+) {
+    let help = "The silence after which a node is lost";
+    gauges.0.register(
+        "failure_detection_seconds",
+        help,
+        ConstGauge::new(detection.time().as_secs_f64()),
+    );
+    let labels = |node: &NodeName| vec![("node", node.to_string())];
+    let suspects =
+        members.iter().map(|it| (labels(&it.name), detection.suspects.contains(&it.name).into()));
+    gauges.add_family("node_suspect", "Whether a member is silent, but not lost yet", suspects);
+    let longest =
+        detection.longest_interruptions().map(|(node, it)| (labels(node), it.as_secs_f64()));
+    let help = "The longest recent silence that ended before the member was lost";
+    gauges.add_float_family("node_longest_interruption_seconds", help, longest);
+    // Start every series at 0, or `increase()` would miss the first interruption.
+    let counts = Family::<Labels, Counter>::default();
+    for member in members {
+        let count = detection.interruptions.get(&member.name).map_or(0, |it| it.count);
+        counts.get_or_create(&labels(&member.name)).inc_by(count);
+    }
+    gauges.0.register(
+        "node_interruptions",
+        "Silences that ended before the member was lost",
+        counts,
     );
 }
 

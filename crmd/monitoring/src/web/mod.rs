@@ -98,6 +98,9 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
 
 /// A record's category for the web UI.
 fn event_category(event: &HistoryEvent) -> Value {
+    if let Some((node, ..)) = event.as_interruption() {
+        return json!({ "is": "node", "node": node, "joined": true });
+    }
     match event {
         HistoryEvent::Configured(_) => json!({ "is": "change" }),
         HistoryEvent::Operation { operation, .. } => {

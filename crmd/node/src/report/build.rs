@@ -8,6 +8,7 @@ use rota_fencing::{DeviceProof, FenceGoal, Outcome, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_status::split_remedy;
 
+use super::failure_detection::failure_detection;
 use super::warning::Warning;
 use super::{
     FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport, SchedulerContext,
@@ -55,6 +56,7 @@ fn brief_report(
         pending: snapshot.doings.descriptions(),
         keys: keys::keys_report(state),
         restraint: context,
+        failure_detection: Some(failure_detection(snapshot, now)),
         ..Status::empty(state.name.clone(), local_node.clone())
     }
 }

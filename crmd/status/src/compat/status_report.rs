@@ -274,6 +274,7 @@ impl Status {
             unreported_fencings,
             tickets,
             unknown_resources,
+            failure_detection: None,
         }
     }
 
@@ -314,6 +315,7 @@ impl Status {
             unreported_fencings: _,
             tickets: _,
             unknown_resources: _,
+            failure_detection: _,
         } = self;
         (
             StatusReport {

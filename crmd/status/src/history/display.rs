@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
 use rota_cib::change::{ConfigSection, Edit, Item};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::{REDACTED, contains_secret};
-use rota_ids::Text;
+use rota_ids::{NodeName, Text};
 
 use rota_protocol::cluster_settings::ClusterSetting;
 
@@ -40,6 +41,9 @@ impl HistoryEvent {
 
 impl fmt::Display for HistoryEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some((node, count, longest)) = self.as_interruption() {
+            return write_interruption(f, node, count, longest);
+        }
         match self {
             Self::Configured(change) => write!(f, "{change}"),
             Self::Operation { operation, .. } => f.write_str(&operation.describe()),
@@ -70,7 +74,7 @@ impl fmt::Display for HistoryEvent {
                 write!(f, "timing: failure detection time set to {ms} ms")
             }
             Self::Timing { lost_after_ms: None } => {
-                write!(f, "timing: failure detection time reset to each host's setting")
+                write!(f, "timing: failure detection time reset to the default")
             }
             Self::Agreed { common: ClusterSetting::Name(name) } => {
                 write!(f, "cluster renamed to {name}")
@@ -100,6 +104,16 @@ impl fmt::Display for HistoryEvent {
             }
         }
     }
+}
+
+fn write_interruption(
+    f: &mut fmt::Formatter<'_>,
+    node: &NodeName,
+    count: u32,
+    longest: Duration,
+) -> fmt::Result {
+    let times = if count > 1 { format!("{count} times for up to") } else { "for".to_owned() };
+    write!(f, "interruption: {node} was silent {times} {longest:?}, and remained a member")
 }
 
 impl fmt::Display for ConfigChange {

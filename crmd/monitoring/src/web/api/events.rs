@@ -44,8 +44,9 @@ enum EventKind {
 }
 
 impl EventKind {
-    const fn of(event: &HistoryEvent) -> Self {
+    fn of(event: &HistoryEvent) -> Self {
         match event {
+            _ if event.as_interruption().is_some() => Self::Membership,
             HistoryEvent::Configured(_) => Self::Configuration,
             HistoryEvent::Timing { .. }
             | HistoryEvent::Agreed { .. }

@@ -1,0 +1,55 @@
+//! The failure detection's part of the status.
+
+use std::time::Duration;
+
+use rota_cib::query::property_by_aliases;
+use rota_ids::WallTime;
+use rota_status::internal::{
+    DetectionTimeSource, FailureDetection, Interruptions, RecordedInterruption, WatchdogTiming,
+};
+
+use crate::protocol::watchdog;
+use crate::status_snapshot::StatusSnapshot;
+
+/// The node's failure detection. The daemon corrects the source if its settings have a detection time.
+pub(super) fn failure_detection(snapshot: &StatusSnapshot, now: WallTime) -> FailureDetection {
+    let state = &snapshot.state;
+    let interruptions = state.interruptions().map(|(node, record)| {
+        let longest_recent = record
+            .longest_recent(now)
+            .map(|(duration, at)| RecordedInterruption { duration_ms: millis(duration), at });
+        (node.clone(), Interruptions { count: record.count, longest_recent })
+    });
+    FailureDetection {
+        time_ms: millis(snapshot.timers.detection()),
+        source: match state.lost_after {
+            Some(_) => DetectionTimeSource::Cluster,
+            None => DetectionTimeSource::Default,
+        },
+        watchdog: watchdog_timing(snapshot, now),
+        suspects: snapshot.suspects.iter().filter_map(|it| state.name_of(*it).cloned()).collect(),
+        interruptions: interruptions.collect(),
+    }
+}
+
+/// Ignores maintenance mode, during which a migration sets the property.
+fn watchdog_timing(snapshot: &StatusSnapshot, now: WallTime) -> Option<WatchdogTiming> {
+    let value = property_by_aliases(
+        &snapshot.state.cib,
+        &watchdog::TIMEOUT_PROPERTIES,
+        now,
+        &snapshot.zone,
+    )?;
+    let configured = watchdog::parse_fencing_wait(&value)?;
+    let timeout_s =
+        watchdog::timeout_for_wait(configured).max(snapshot.timers.watchdog_timeout_min_s());
+    Some(WatchdogTiming {
+        timeout_s,
+        wait_ms: millis(watchdog::reset_delay(timeout_s).max(configured)),
+        configured_wait_ms: millis(configured),
+    })
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
