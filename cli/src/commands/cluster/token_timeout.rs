@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use rota_protocol::internal::Timers;
 use rota_protocol::timing::LOST_AFTER_MAX;
 use rota_wire::admin::NewTiming;
 use rota_wire::admin::alter_request::What;
@@ -10,7 +11,7 @@ use rota_wire::admin::alter_request::What;
 use crate::client::Client;
 use crate::error::Error;
 
-const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(8);
+const DEFAULT_DETECTION_TIME: Duration = Timers::DEFAULT.detection();
 
 /// The defaults of Corosync 3.1, in milliseconds (corosync.conf(5)).
 const DEFAULT_TOKEN_MS: u64 = 3_000;
