@@ -27,10 +27,8 @@ fn log(hosts: &Cluster, host: &str) -> String {
 }
 
 fn wait_until_received(hosts: &Cluster) {
-    let boot = fs::read_to_string(hosts.path("n2/state/boot")).unwrap();
-    let is_logged =
-        |line: &str| line.contains("node 2 sent its last message") && line.contains(&boot[..16]);
-    hosts.wait_for_output("n1", "--version", |_| log(hosts, "n1").lines().any(is_logged));
+    let lost = "n2 counts as lost: its host has announced that its daemon is dead";
+    hosts.wait_for_output("n1", "status nodes", |_| log(hosts, "n1").contains(lost));
 }
 
 #[test]
@@ -61,6 +59,7 @@ fn slow_the_supervisor_sends_it_only_for_a_daemon_that_stays_down() {
 fn slow_a_crash_kernel_sends_it_and_systemd_only_without_a_restart() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     hosts.set_up_two_nodes();
+    hosts.run_ok_on("n1", "cluster timing 20s");
     hosts.run_ok_on("n1", "cluster keys rotate");
     hosts.power_cut("n2");
     fs::remove_dir_all(hosts.path("n2/run")).unwrap();

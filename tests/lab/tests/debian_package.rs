@@ -170,8 +170,11 @@ fn the_unit_sends_a_last_message_at_a_shutdown_but_not_at_a_restart() {
         let is_back = || Ok(host.sh("rota status").is_ok_and(|it| it.contains("has quorum")));
         wait_until(&restart, Duration::from_secs(60), is_back).expect("it is restarted");
     }
-    let is_received = || Ok(peer.sh("journalctl -u rotad")?.contains("sent its last message"));
-    assert!(!is_received().expect("the journal"));
+    assert!(
+        !host.sh("journalctl -u rotad").expect("the journal").contains("sent the last message")
+    );
+    peer.sh("rota wait").expect("the node has rejoined");
+    let is_received = || Ok(peer.sh("journalctl -u rotad")?.contains("its daemon is dead"));
     // The command may be killed before it returns.
     let _ = host.sh("systemctl --no-block poweroff");
     wait_until("the last message", Duration::from_secs(60), is_received).expect("it arrives");
