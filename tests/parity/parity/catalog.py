@@ -194,9 +194,10 @@ NAMED = (
     commands("tag", "tag create both app other", "resource disable both"),
 )
 
-#: One scenario of each shape.
+#: One scenario of each shape, and one with blips.
 QUICK = (
     "clone/disable/healthy/on-fail=restart/idle",
+    "disturbance/brief/3-members/1-link",
     "group/move/healthy/on-fail=block/idle",
     "migratable/recreate/start-rc8/on-fail=standby/idle",
     "primitive/move/stop-slow/on-fail=stop/busy",
