@@ -13,7 +13,7 @@ use crate::event::observer::ObserverEvent;
 use crate::event::{AgentOutcome, Now, Output, RunId};
 use crate::execution::Execution;
 use crate::fencing::Fencing;
-use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE, WATCHDOG_STOP_TIME};
+use crate::limits::{BLIP_ATTRIBUTE_TIMEOUT, QUORUM_GRACE, SLOW_DISKS_GRACE, WATCHDOG_STOP_TIME};
 use crate::log_event::LogEvent;
 use crate::replica_health::{ReplicaHealth, STALL_TIMEOUT};
 use crate::shutdown::{Shutdown, answer_shutdown_requests};
@@ -138,7 +138,12 @@ impl QuorumLoss {
             Phase::Unarmed | Phase::Quorate => self.phase = Phase::Waiting(cx.now.moment),
             Phase::Waiting(since)
                 if cx.now.moment.since(*since) < grace_period(is_leaving, watchdog_timeout, cx)
-                    && !cx.is_fenced() => {}
+                    && !cx.is_fenced() =>
+            {
+                if cx.now.moment.since(*since) >= BLIP_ATTRIBUTE_TIMEOUT {
+                    cx.refuse_transient_writes();
+                }
+            }
             Phase::Waiting(_) => {
                 cx.log(LogEvent::QuorumLost);
                 let mut transition = LocalTransition::new(is_leaving, cx, execution);

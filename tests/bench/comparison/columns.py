@@ -8,9 +8,9 @@ from lab import built
 from .clusters import Cluster
 from .keepalived import Keepalived
 from .pacemaker import Pacemaker, TunedPacemaker
-from .rota import QuorumRota, Rota
+from .rota import Rota, SuspicionRota
 
-ROTA_DEFAULT_DETECTION_MS = 400
+ROTA_SUSPICION_MS = 400
 #: Keepalived's detection time with advert_int 0.1.
 VRRP_TUNED_DETECTION_MS = 300
 
@@ -20,16 +20,13 @@ def for_column(column: str, detection_ms: int | None, with_remote: bool) -> Clus
     programs, lab_tool = built()
     name, _, directory = column.partition("=")
     cluster: Cluster
-    if column in ("rota", "rota-quorum") or (name and directory):
+    if column in ("rota", "rota-suspicion") or (name and directory):
         programs = os.path.realpath(directory or programs)
-        if name.endswith("-quorum"):
-            cluster = QuorumRota(programs, detection_ms or VRRP_TUNED_DETECTION_MS)
-        else:
-            cluster = Rota(programs, detection_ms)
+        cluster = (SuspicionRota if name.endswith("-suspicion") else Rota)(programs, detection_ms)
     elif column == "pacemaker":
         cluster = Pacemaker()
     elif column == "pacemaker-tuned":
-        cluster = TunedPacemaker(detection_ms or ROTA_DEFAULT_DETECTION_MS)
+        cluster = TunedPacemaker(detection_ms or ROTA_SUSPICION_MS)
     elif column == "keepalived":
         cluster = Keepalived(None)
     elif column == "keepalived-tuned":

@@ -23,7 +23,8 @@ def split(cluster: Rota, lost: str, outage: Outage) -> dict[str, float]:
             raise RuntimeError(f"no member logged '{pattern}' between the power cut and the start of the virtual IP")
         return found
 
-    detection = min(times(f"{lost} is lost")) - outage.start
+    detected = "(is|counts as) lost" if cluster.waits_for_fencing else "is suspect"
+    detection = min(times(f"{lost} {detected}")) - outage.start
     bmc = 0.0
     if cluster.waits_for_fencing:
         # A later call powers the host on again, and does not delay the recovery.

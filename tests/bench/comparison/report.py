@@ -96,5 +96,5 @@ class Report:
     def _against_keepalived(self) -> Iterator[list[str]]:
         reference = self._value("keepalived-tuned", "power-cut", "outage")
         for column in self._results:
-            if reference and column.endswith("-quorum") and (outage := self._value(column, "power-cut", "outage")):
+            if reference and column.endswith("-suspicion") and (outage := self._value(column, "power-cut", "outage")):
                 yield [column, f"{rounded(outage / reference)}×"]

@@ -81,8 +81,8 @@ class Rota(ResourceManager, stacks.Rota):
         return json.loads(self.lab.run(member, self.words("rota status --output-format json")))
 
 
-class QuorumRota(Rota):
+class SuspicionRota(Rota):
     """Moves the virtual IP without waiting for fencing, as in docs/from-keepalived.md."""
 
-    vip_options = "meta requires=quorum"
+    vip_options = "meta move-on-suspicion=true"
     waits_for_fencing = False

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from . import costs, failovers, growth
 from .clusters import Cluster, ResourceManager
 from .measurement import Runs, Sizes
-from .rota import QuorumRota, Rota
+from .rota import Rota, SuspicionRota
 
 
 class Row(NamedTuple):
@@ -21,11 +21,11 @@ class Scenario(NamedTuple):
     measure: Callable[[Any, Sizes], Runs]
     cluster_type: type[Cluster]
     rows: list[Row]
-    #: Whether requires=quorum can change the result. If not, such a column would only repeat another.
+    #: Whether move-on-suspicion can change the result. If not, such a column would only repeat another.
     depends_on_fencing: bool = False
 
     def applies_to(self, cluster: Cluster) -> bool:
-        is_repetition = isinstance(cluster, QuorumRota) and not self.depends_on_fencing
+        is_repetition = isinstance(cluster, SuspicionRota) and not self.depends_on_fencing
         return isinstance(cluster, self.cluster_type) and not is_repetition
 
 

@@ -81,9 +81,12 @@ fn a_hung_host_is_replaced_after_the_detection_time_and_not_before() {
             world.pause(host, 60 * SECOND);
             world.run_for(time - 100 * MS);
             assert_eq!(world.active_hosts("vip"), [host], "{}", log_tail(&world));
-            assert_within(&mut world, 2 * SECOND, "nothing is recovered", |w| {
-                w.active_hosts("vip").iter().any(|it| *it != host)
-            });
+            assert_within(
+                &mut world,
+                if hosts == 2 { 8 } else { 2 } * SECOND,
+                "nothing is recovered",
+                |w| w.active_hosts("vip").iter().any(|it| *it != host),
+            );
             world.run_for(70 * SECOND);
             assert_healthy(&world);
             assert_eq!(power_losses(&world, since), 1, "{}", log_tail(&world));

@@ -46,6 +46,7 @@ fn a_power_cut_is_recovered_as_fast_in_small_and_large_clusters() {
     let sizes = std::env::var("ROTA_SIM_HOSTS").unwrap_or_else(|_| "3,9".to_owned());
     for hosts in sizes.split(',').map(|size| size.parse::<usize>().unwrap()) {
         let mut world = cluster_of_size(hosts);
+        world.planning_max = 10 * MS;
         let (idle, busy) = (
             traffic_in_one_second(&mut world, 0),
             traffic_in_one_second(&mut world, CHANGES_PER_SECOND),

@@ -9,6 +9,8 @@ use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
+use crate::common::SIGN_OF_LIFE_EXTENSION;
+
 /// A settled cluster of this size.
 fn cluster_of(hosts: usize) -> World {
     let mut world = World::new(7, ClusterSetup { hosts, ..ClusterSetup::SMALL });

@@ -31,7 +31,9 @@ fn restart_cases(no_quorum: Option<&'static str>) -> impl Iterator<Item = World>
         .map(|word| [(word, RuntimeState::Preserved), (word, RuntimeState::Lost)]);
     ways.into_iter().flatten().map(move |(discovery, memory)| {
         println!("resource-discovery={discovery}, memory {memory:?}");
-        let pg = ResourceSpec::promotable("pg", AgentModel::Stateful);
+        // The default timeout, because its monitor writes an attribute, which waits for quorum.
+        let pg =
+            ResourceSpec { timeout_s: 20, ..ResourceSpec::promotable("pg", AgentModel::Stateful) };
         let setup = ClusterSetup::from_resources(
             vec![ResourceSpec::new("vip", ResourceKind::Single), pg],
             Vec::new(),

@@ -70,6 +70,8 @@ fn the_only_candidate_for_promotion_is_retried_with_back_off() {
         ..ResourceSpec::promotable("db", AgentModel::Stateful)
     };
     let mut world = cluster(vec![db], Vec::new());
+    // A slow scheduler run would end the series of attempts.
+    world.planning_max = SECOND / 10;
     // A score written during the demotion would trigger that transition anyway.
     world.setup.pieces.as_mut().unwrap().pieces[0].character = AgentModel::Plain;
     let old = promoted_host(&world);

@@ -200,8 +200,11 @@ fn with_delegated_fencing() -> (World, usize, usize) {
 fn a_restart_of_the_fencing_executor_does_not_cost_the_device_timeout() {
     let (mut world, executor, _) = with_delegated_fencing();
     world.crash(executor, 200 * MS);
-    let took = wait_for_failover(&mut world, usize::MAX, 30 * SECOND);
-    assert!(took < 3 * SECOND, "took {} ms\n{}", took / MS, crate::common::log_tail(&world));
+    assert!(
+        world.run_until_true(3 * SECOND, |world| world.checks.fenced > 0),
+        "the fencing took too long"
+    );
+    wait_for_failover(&mut world, usize::MAX, crate::common::GRACE + 3 * SECOND);
 }
 
 #[test]

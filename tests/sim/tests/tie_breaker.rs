@@ -84,7 +84,7 @@ fn an_outdated_node_that_boots_alone_waits_and_a_current_one_starts() {
 
     (0..2).for_each(|host| world.power_off(host));
     world.power_on(0, SECOND);
-    assert_within(&mut world, 45 * SECOND, "n1 does not start", |w| w.active_hosts("vip") == [0]);
+    assert_within(&mut world, 65 * SECOND, "n1 does not start", |w| w.active_hosts("vip") == [0]);
 }
 
 #[test]

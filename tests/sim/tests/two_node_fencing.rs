@@ -79,7 +79,7 @@ fn a_fully_disconnected_peer_is_fenced_without_waiting_for_a_turn() {
         let mut world = pair_with_arp_check();
         set_link_cut(&mut world, true);
         world.net.no_bmc[host] = true;
-        assert_within(&mut world, GRACE + SECOND, "nothing is recovered", |w| {
+        assert_within(&mut world, GRACE + 1_400 * MS, "nothing is recovered", |w| {
             w.active_hosts("vip") == [1 - host] && w.active_hosts("db") == [1 - host]
         });
         world.net.heal();

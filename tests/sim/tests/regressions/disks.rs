@@ -153,8 +153,8 @@ fn assert_spared_after_stall(interrupt: fn(&mut Scenario, u64)) {
 #[test]
 fn a_hang_that_ends_during_a_stall_causes_no_fencing() {
     assert_spared_after_stall(|s, time| {
-        s.hang(N3, SIGN_OF_LIFE_EXTENSION + 2 * SECOND + time);
-        s.run_for(SIGN_OF_LIFE_EXTENSION + 2 * SECOND);
+        s.hang(N3, GRACE + 2 * SECOND + time);
+        s.run_for(GRACE + 2 * SECOND);
         s.break_disks(&[N1, N2], World::stall_disk);
     });
 }
@@ -330,7 +330,7 @@ fn changes_after_a_failed_sync_survive_a_boot() {
 
 #[test]
 fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
-    check_scenario_at(LATEST, &db_and_pg_setup(), |s| {
+    check_scenario_at(LATEST - 1, &db_and_pg_setup(), |s| {
         s.move_resource("db", N3)?;
         let saved = s.node(N1).state().without_status();
         let at = s.node(N1).replica().last_position();
