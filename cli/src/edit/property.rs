@@ -154,11 +154,9 @@ fn explain_watchdog_timeout(session: &mut EditSession<'_>, pairs: &[(&str, &str)
     let set = pairs.iter().filter(|(name, _)| watchdog::TIMEOUT_PROPERTIES.contains(name));
     for wait in set.filter_map(|(_, value)| watchdog::parse_fencing_wait(value)) {
         session.add_message(format!(
-            "each node arms its watchdog: a node that runs resources is reset {} s after it loses the cluster, and \
-             they are recovered after {} s (at least {}). 'rota status' shows which are armed",
-            watchdog::timeout_for_wait(wait),
+            "each node arms its watchdog: a node that runs resources is reset if it loses the cluster, and they are \
+             recovered after at least {} s. 'rota cluster timing' shows the times, and 'rota status' the armed watchdogs",
             wait.as_secs(),
-            watchdog::WAIT_MIN.as_secs(),
         ));
     }
 }

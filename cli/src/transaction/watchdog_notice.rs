@@ -2,15 +2,17 @@
 
 use std::time::Duration;
 
+use rota_cib::change::Edit;
 use rota_cib::{Config, Text};
 use rota_protocol::watchdog::TIMEOUT_PROPERTIES;
 
 use crate::client::Client;
 use crate::edit::Outcome;
 
-/// Prints the effective wait, if the committed command has changed the property to less.
+/// Prints the effective wait, if the committed command has set the property to less.
 pub(super) fn warn_if_exceeded(client: &mut Client, before: &Config, outcome: &Outcome) {
-    if outcome.config.as_ref().is_none_or(|after| timeout_value(after) == timeout_value(before)) {
+    let is_changed = |after| timeout_value(after) != timeout_value(before);
+    if !outcome.edits.iter().any(sets_timeout) && !outcome.config.as_ref().is_some_and(is_changed) {
         return;
     }
     // The change is committed, so a failed query must not fail the command.
@@ -26,6 +28,11 @@ pub(super) fn warn_if_exceeded(client: &mut Client, before: &Config, outcome: &O
             watchdog.timeout_s
         );
     }
+}
+
+fn sets_timeout(edit: &Edit) -> bool {
+    let Edit::SetProperties { values, .. } = edit else { return false };
+    values.iter().any(|(name, _)| TIMEOUT_PROPERTIES.contains(&name.as_str()))
 }
 
 fn timeout_value(config: &Config) -> Option<&Text> {

@@ -137,7 +137,7 @@ fn the_next_step_depends_on_the_failure() {
     let pair = impact_text(&|report| {
         report.nodes.pop();
         report.quorum = false;
-        report.warnings = vec!["maintenance mode: …".into()];
+        report.maintenance_mode = true;
         (report.resources[0].agent, report.resources[0].disabled) = ("stonith:x".into(), true);
     });
     let pair = pair.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -32,11 +32,14 @@ fn the_systemd_watchdog_follows_the_detection_time() {
             break microseconds.trim().to_owned();
         }
     };
-    assert_eq!(next_timeout(), "10000000");
+    // The unit's 10 s, and the 7.6 s for which a node is suspect by default.
+    let mut current = next_timeout();
+    assert_eq!(current, "17600000");
     hosts.wait_for_output("n1", "status", |output| output.contains("has quorum"));
-    for (time, expected) in [("20400ms", "30000000"), ("default", "10000000")] {
+    for (time, expected) in [("20400ms", "30000000"), ("default", "17600000")] {
         hosts.run_ok_on("n1", &format!("cluster timing {time}"));
-        assert_eq!(next_timeout(), expected);
+        current = std::iter::repeat_with(next_timeout).find(|new| *new != current).unwrap();
+        assert_eq!(current, expected);
     }
     daemon.kill().unwrap();
     daemon.wait().unwrap();
@@ -77,6 +80,7 @@ fn slow_an_interruption_is_shown_while_it_lasts_and_after_a_restart() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     hosts.set_up_three_nodes();
     hosts.run_ok_on("n1", "property set stonith-enabled=false");
+    hosts.wait_for_output("n1", "compat corosync.conf --dlm", |it| it.contains("token: 19000"));
     hosts.run_ok_on("n1", "cluster timing 60s");
     let signal = |signal| {
         hosts.daemon_pids("n3", "--config").into_iter().for_each(|pid| kill(pid, signal).unwrap());

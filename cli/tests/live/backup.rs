@@ -29,7 +29,6 @@ fn the_detection_time_in_effect_reaches_the_corosync_tools() {
     let Some(cluster) = Cluster::with_tools() else { return };
     let token = "corosync-cmapctl -g runtime.config.totem.token";
     assert!(cluster.run_as_agent(token).1.contains("= 8000"));
-    assert!(cluster.run_ok("compat corosync.conf --dlm").contains("token: 19000"));
 
     let Some(cluster) = Cluster::with_settings("timing.lost_after_ms = 900\n") else { return };
     let output = cluster.run_ok("cluster timing");

@@ -99,7 +99,7 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
 /// A record's category for the web UI.
 fn event_category(event: &HistoryEvent) -> Value {
     if let Some((node, ..)) = event.as_interruption() {
-        return json!({ "is": "node", "node": node, "joined": true });
+        return json!({ "is": "node", "node": node, "joined": false });
     }
     match event {
         HistoryEvent::Configured(_) => json!({ "is": "change" }),
