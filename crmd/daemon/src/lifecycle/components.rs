@@ -99,8 +99,7 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
     let saved = SavedConfigurations::from_directory(&directory)?;
     let observer =
         observer::start(&directory, &settings, incarnation, inputs.clone(), Arc::clone(&counters))?;
-    let scheduler_inputs =
-        SchedulerInputStore::new(state_dir.join("plans"), directory.store_key()?.map(Into::into));
+    let scheduler_inputs = scheduler_input_store(&directory, &settings)?;
     tokio::spawn(checker.clone().run_periodic_checks());
     tokio::spawn(session_pool::maintain_ipmi_sessions(inputs.clone(), me));
     tokio::spawn(exclusion.clone().abstain_while_excluded(inputs.clone()));
@@ -161,6 +160,14 @@ fn serve_clients(
     };
     admin::server::serve(settings, handlers, saved)?;
     Ok(())
+}
+
+fn scheduler_input_store(
+    directory: &ConfigDir,
+    settings: &Settings,
+) -> Result<SchedulerInputStore> {
+    let key = directory.store_key()?.map(Into::into);
+    Ok(SchedulerInputStore::new(settings.state_dir.join("plans"), key))
 }
 
 fn build_reporter(

@@ -203,6 +203,40 @@ impl Conditions {
 impl Status {
     /// Joins a released report and its conditions.
     pub fn from_released(report: &StatusReport, conditions: &Conditions) -> Self {
+        let Conditions {
+            maintenance_mode,
+            lacks_fence_device,
+            powered_peer,
+            awaited_nodes,
+            is_awaited_node_wiped,
+            tie_breaker,
+            warned_nodes,
+            failed_fencing_indices,
+            fencing_limited,
+            fencing_causes,
+            unreported_fencings,
+            tickets,
+            unknown_resources,
+        } = conditions.clone();
+        Self {
+            maintenance_mode,
+            lacks_fence_device,
+            powered_peer,
+            awaited_nodes,
+            is_awaited_node_wiped,
+            tie_breaker,
+            warned_nodes,
+            failed_fencing_indices,
+            fencing_limited,
+            fencing_causes,
+            unreported_fencings,
+            tickets,
+            unknown_resources,
+            ..Self::without_conditions(report)
+        }
+    }
+
+    fn without_conditions(report: &StatusReport) -> Self {
         let StatusReport {
             cluster,
             via,
@@ -225,24 +259,7 @@ impl Status {
             keys,
             restraint,
         } = report.clone();
-        let Conditions {
-            maintenance_mode,
-            lacks_fence_device,
-            powered_peer,
-            awaited_nodes,
-            is_awaited_node_wiped,
-            tie_breaker,
-            warned_nodes,
-            failed_fencing_indices,
-            fencing_limited,
-            fencing_causes,
-            unreported_fencings,
-            tickets,
-            unknown_resources,
-        } = conditions.clone();
         Self {
-            cluster,
-            via,
             dc,
             quorum,
             fencing,
@@ -261,20 +278,7 @@ impl Status {
             datagrams,
             keys,
             restraint,
-            maintenance_mode,
-            lacks_fence_device,
-            powered_peer,
-            awaited_nodes,
-            is_awaited_node_wiped,
-            tie_breaker,
-            warned_nodes,
-            failed_fencing_indices,
-            fencing_limited,
-            fencing_causes,
-            unreported_fencings,
-            tickets,
-            unknown_resources,
-            failure_detection: None,
+            ..Self::empty(cluster, via)
         }
     }
 
