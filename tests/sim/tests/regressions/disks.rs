@@ -330,7 +330,7 @@ fn changes_after_a_failed_sync_survive_a_boot() {
 
 #[test]
 fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
-    check_scenario_at(LATEST - 1, &db_and_pg_setup(), |s| {
+    check_scenario_at(LATEST, &db_and_pg_setup(), |s| {
         s.move_resource("db", N3)?;
         let saved = s.node(N1).state().without_status();
         let at = s.node(N1).replica().last_position();
@@ -358,6 +358,8 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
             [N1, N3].iter().all(|it| matches!(restore(s, *it), Err(RestoreError::NotNewest(_))))
         );
         s.hosts[N1].run.services.active.insert("db".into());
+        // The new instance table learns of these services only from its probes.
+        s.hosts.iter_mut().for_each(|host| host.run.services.activated.clear());
         restore(s, N2).unwrap();
         s.run_for(20 * SECOND);
         assert!(
