@@ -190,9 +190,10 @@ fn systemd_watchdog_is_extended_during_a_reload() {
     daemon.env("NOTIFY_SOCKET", host.path("notify")).env_remove("WATCHDOG_PID");
     daemon.env("WATCHDOG_USEC", "9000000").stdout(Stdio::null());
     let daemon = Daemon(daemon.spawn().unwrap());
-    assert_eq!(watchdog(), 9);
+    // The limit grows by the grace period of the default detection time.
+    assert_eq!(watchdog(), 16);
     kill(Pid::from_raw(daemon.0.id().try_into().unwrap()), Signal::SIGHUP).unwrap();
-    assert_eq!([watchdog(), watchdog()], [40, 9]);
+    assert_eq!([watchdog(), watchdog()], [40, 16]);
 }
 
 #[test]

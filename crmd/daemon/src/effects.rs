@@ -137,7 +137,9 @@ impl EffectDispatcher {
             }
             Output::RunDevice(order) => self.fence_devices.run(*order),
             Output::CancelDevice(attempt) => self.fence_devices.cancel(attempt),
-            Output::CheckArp { race, peer, devices } => self.arp_check.run(race, peer, &devices),
+            Output::CheckArp { race, peer, devices, grace } => {
+                self.arp_check.run(race, peer, &devices, grace)
+            }
             // The client may have disconnected.
             Output::Reply { request, reply } => {
                 drop(clients.remove(&request).map(|it| it.send(reply)))

@@ -93,11 +93,11 @@ pub const QUORUM_GRACE: Duration = Duration::from_millis(1_500);
 
 /// How long writes of transient attributes wait for quorum to return. It outlasts a blip, and not the usual timeout of
 /// the monitor that writes them.
-pub const BLIP_ATTRIBUTE_TIMEOUT: Duration = Duration::from_secs(9);
+pub(crate) const BLIP_ATTRIBUTE_TIMEOUT: Duration = Duration::from_secs(9);
 
 /// How long before its watchdog expires a node without quorum begins to stop its resources. It includes the time to
 /// notice the loss of quorum.
-pub const WATCHDOG_STOP_TIME: Duration = Duration::from_millis(4_500);
+pub(crate) const WATCHDOG_STOP_TIME: Duration = Duration::from_millis(4_500);
 
 /// Replaces [`QUORUM_GRACE`] while a majority's heartbeats arrive and fencing is enabled. Slow disks on the other
 /// nodes, during a backup for example, delay the election and should not stop services on this node.

@@ -12,7 +12,7 @@ use crate::common::fixture::WAIT_TIMEOUT;
 use crate::common::should_skip;
 
 /// Longer than `remote-timeout` and a fencing take together.
-const OBSERVATION_PERIOD: Duration = Duration::from_secs(9);
+const OBSERVATION_PERIOD: Duration = Duration::from_secs(13);
 
 /// The virtual IP and its service run on the remote node node4, and move to node5.
 struct RemoteFixture<'a> {

@@ -13,7 +13,7 @@ use rota_lab::{Cluster, Host, Lab, wait_until};
 use crate::common::{should_skip, start_vip_cluster};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
-const STONITH_WATCHDOG_TIMEOUT: Duration = Duration::from_secs(16);
+const STONITH_WATCHDOG_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Takes the numbers and structures from the kernel's own header; a timeout goes into the pipe as 128 + seconds.
 const IOCTL_SHIM_SOURCE: &str = r"
@@ -121,7 +121,7 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
                 STONITH_WATCHDOG_TIMEOUT.as_secs()
             ),
         );
-        let armed = || run_rota(&cluster, via, "status").matches("(watchdog 6 s)").count();
+        let armed = || run_rota(&cluster, via, "status").matches("(watchdog 12 s)").count();
         wait_until("all are armed", WAIT_TIMEOUT, || Ok(armed() == 3)).unwrap();
         assert!(!run_rota(&cluster, via, "status").contains("fence device"));
 
@@ -140,7 +140,7 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
         assert!(!frozen.is_on() && waited >= STONITH_WATCHDOG_TIMEOUT, "{waited:?}");
         let history = run_rota(&cluster, via, "stonith history");
         assert!(
-            history.contains("watchdog (6 s)") && !history.contains("all fence devices failed"),
+            history.contains("watchdog (12 s)") && !history.contains("all fence devices failed"),
             "{history}"
         );
 

@@ -79,7 +79,7 @@ impl ArpCheck {
 
     /// Runs the check if a dry run covered the same peer and devices. The result arrives as an
     /// event.
-    pub fn run(&self, race: AttemptId, peer: NodeId, devices: &BTreeSet<Text>) {
+    pub fn run(&self, race: AttemptId, peer: NodeId, devices: &BTreeSet<Text>, grace: Duration) {
         let fits = |targets: &ArpTargets| targets.peer == peer && targets.device_names == *devices;
         let Some(targets) = self.targets().clone().filter(fits) else { return };
         let inputs = self.inputs.clone();
@@ -91,7 +91,7 @@ impl ArpCheck {
             let isolated = find_isolated_host(
                 &rounds,
                 &targets.device_addresses,
-                targets.all_replied_at.map(|at| at.elapsed()),
+                targets.all_replied_at.map(|at| at.elapsed().saturating_sub(grace)),
             );
             tracing::info!(answered = ?rounds, cut_off = ?isolated, "ARP reachability check finished");
             if let Some(isolated) = isolated {

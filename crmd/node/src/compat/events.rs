@@ -241,7 +241,7 @@ impl From<Effect> for Output {
             Effect::RunDevice(it) => Self::RunDevice(it),
             Effect::CancelDevice(it) => Self::CancelDevice(it),
             Effect::RollCall { race, rival, devices } => {
-                Self::CheckArp { race, peer: rival, devices }
+                Self::CheckArp { race, peer: rival, devices, grace: std::time::Duration::ZERO }
             }
             Effect::Remote { stream, message } => Self::Remote { stream, message },
             Effect::CheckNetworks(it) => Self::CheckNetworks(it),
@@ -282,7 +282,7 @@ pub(super) fn to_effect(output: Output) -> Option<Effect> {
         Output::RecordDivergence(it) => Effect::Diverged(it),
         Output::RunDevice(it) => Effect::RunDevice(it),
         Output::CancelDevice(it) => Effect::CancelDevice(it),
-        Output::CheckArp { race, peer: rival, devices } => {
+        Output::CheckArp { race, peer: rival, devices, grace: _ } => {
             Effect::RollCall { race, rival, devices }
         }
         Output::Remote { stream, message } => Effect::Remote { stream, message },

@@ -69,6 +69,8 @@ pub enum Output {
         peer: NodeId,
         /// The addresses of the devices.
         devices: std::collections::BTreeSet<Text>,
+        /// How long the peer may have been suspect, during which no dry run could succeed.
+        grace: std::time::Duration,
     },
     /// Send a message to a remote node, and close the stream if the message is final.
     Remote {

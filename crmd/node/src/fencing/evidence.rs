@@ -97,11 +97,10 @@ impl PowerEvidence {
         }
         // Fencing needs the BMC's sessions.
         let is_lost = |node: &NodeId| cx.state.is_lost(*node) || cx.peers.is_lost(*node);
-        let preempted: Vec<_> = self
-            .queries
-            .extract_if(.., |node, _| is_lost(node) && !suspects.contains(node))
-            .collect();
-        for (_, query) in preempted {
+        let preempted =
+            self.queries.keys().filter(|node| is_lost(node) && !suspects.contains(node));
+        let preempted: Vec<NodeId> = preempted.copied().collect();
+        for query in preempted.iter().filter_map(|node| self.queries.remove(node)) {
             let running = query.replies.iter().filter(|(_, (_, reply))| reply.is_none());
             running.for_each(|(attempt, _)| runner.cancel(cx.config.me, *attempt, cx));
         }

@@ -119,8 +119,8 @@ impl Peers {
         suspects: &BTreeSet<NodeId>,
     ) -> Vec<(NodeId, Suspicion)> {
         let mut changes = Vec::new();
-        let heard: Vec<_> =
-            self.silences.suspects.extract_if(.., |peer, _| !suspects.contains(peer)).collect();
+        let heard = self.silences.suspects.iter().filter(|(peer, _)| !suspects.contains(peer));
+        let heard: Vec<_> = heard.map(|(peer, suspect)| (*peer, *suspect)).collect();
         for (peer, Suspect { incarnation, since, evidence }) in heard {
             if evidence.is_some() {
                 self.statuses.insert(peer, PeerStatus::Reachable(incarnation));

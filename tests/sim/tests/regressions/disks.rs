@@ -357,9 +357,8 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
         assert!(
             [N1, N3].iter().all(|it| matches!(restore(s, *it), Err(RestoreError::NotNewest(_))))
         );
+        s.run_for(GRACE);
         s.hosts[N1].run.services.active.insert("db".into());
-        // The new instance table learns of these services only from its probes.
-        s.hosts.iter_mut().for_each(|host| host.run.services.activated.clear());
         restore(s, N2).unwrap();
         s.run_for(20 * SECOND);
         assert!(

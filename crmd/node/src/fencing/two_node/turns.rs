@@ -79,6 +79,6 @@ pub(super) fn start_arp_check(race: AttemptId, peer: NodeId, cx: &mut Context<im
         && !devices.iter().any(|device| delays(device) || device.acts_asynchronously())
         && let Some(devices) = arp_check::device_addresses(&devices)
     {
-        cx.outputs.push(Output::CheckArp { race, peer, devices });
+        cx.outputs.push(Output::CheckArp { race, peer, devices, grace: cx.timers().grace() });
     }
 }
