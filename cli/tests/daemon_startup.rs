@@ -193,7 +193,8 @@ fn systemd_watchdog_is_extended_during_a_reload() {
     // The limit grows by the grace period of the default detection time.
     assert_eq!(watchdog(), 16);
     kill(Pid::from_raw(daemon.0.id().try_into().unwrap()), Signal::SIGHUP).unwrap();
-    assert_eq!([watchdog(), watchdog()], [40, 16]);
+    let mut limits = std::iter::repeat_with(watchdog).skip_while(|it| *it == 16);
+    assert_eq!([limits.next(), limits.next()], [Some(47), Some(16)]);
 }
 
 #[test]

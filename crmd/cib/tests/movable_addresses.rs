@@ -68,3 +68,17 @@ fn anything_but_an_ungrouped_address_is_refused() {
         assert_eq!(judge(&resources, ""), (false, true), "{resources}");
     }
 }
+
+#[test]
+fn a_policy_that_keeps_or_strands_the_duplicate_is_refused() {
+    for policy in ["stop_start", "stop_only", "stop_unexpected", "block"] {
+        let pair =
+            format!("<nvpair id='a' name='multiple-active' value='{policy}'/></meta_attributes>");
+        let address = opted_in("vip", "IPaddr2").replace("</meta_attributes>", &pair);
+        assert_eq!(
+            judge(&address, ""),
+            (policy == "stop_start", policy != "stop_start"),
+            "{policy}"
+        );
+    }
+}

@@ -155,6 +155,7 @@ impl Membership {
         });
         MemberHealth {
             lost: cx.peers.lost_members(&cx.state),
+            silent: cx.peers.silent_members(&cx.state),
             unreachable,
             lagging: catching_up
                 .map(|it| it.node)

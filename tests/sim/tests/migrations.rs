@@ -369,3 +369,30 @@ fn the_target_is_probed_when_a_failure_on_the_source_expires() {
     let before = wrong_at(PROMPT_MIGRATION_PROBES - 1);
     assert!(before.iter().any(|one| one.contains("vm is active on")), "{before:?}");
 }
+
+#[test]
+fn a_migration_waits_while_its_target_is_suspect() {
+    let mut world = cluster(vec![migratable_vm()], Vec::new());
+    world.planning_max = 10 * MS;
+    let dc = world.leaders()[0].0;
+    let prefer = |world: &mut World, host: usize, score: u32| {
+        let xml = format!(
+            "<rsc_location id='at-{score}' rsc='vm' node='{}' score='{score}'/>",
+            world.name(host)
+        );
+        let edits = crate::common::constraint_edits(world, &xml);
+        let change = Change::Configure(Configure { edits, ..Configure::default() });
+        world.send_request(dc, ClientAction::Admin, rota_node::ClientRequest::Change(change));
+    };
+    prefer(&mut world, dc, 100);
+    world.run_for(10 * SECOND);
+    let (target, since) = ((dc + 1) % 3, world.now);
+    world.pause(target, 5 * SECOND);
+    world.run_for(SECOND);
+    prefer(&mut world, target, 1_000);
+    world.run_for(3 * SECOND);
+    assert!(!is_logged(&world, since, "begins vm_migrate_to"), "{}", log_tail(&world));
+    assert_within(&mut world, 5 * SECOND, "it does not migrate", |it| {
+        it.active_hosts("vm") == [target]
+    });
+}

@@ -1,5 +1,6 @@
 //! An address with `move-on-suspicion`.
 
+use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::internal::MOVABLE_ADDRESS;
@@ -67,4 +68,21 @@ fn the_address_stays_up_while_its_former_host_is_fenced_or_cannot_be() {
         assert!(!world.run_until_true(9 * SECOND, is_down), "{}", log_tail(&world));
         assert_eq!(world.checks.not_admitted, 0, "{}", log_tail(&world));
     }
+}
+
+#[test]
+fn the_address_stays_on_a_suspect_that_is_in_maintenance() {
+    let (mut world, holder) = cluster(false);
+    world.submit_change(Change::SetAttribute(AttributeChange {
+        node: world.hosts[holder].id.to_string().into(),
+        name: "maintenance".into(),
+        value: NewValue::Set("true".into()),
+        lifetime: Lifetime::Forever,
+        kind: AttributeKind::Plain,
+        set: None,
+    }));
+    world.run_for(5 * SECOND);
+    world.pause(holder, 3 * SECOND);
+    let has_moved = |it: &World| it.active_hosts(MOVABLE_ADDRESS) != [holder];
+    assert!(!world.run_until_true(10 * SECOND, has_moved), "{}", log_tail(&world));
 }

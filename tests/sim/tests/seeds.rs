@@ -55,6 +55,7 @@ fn regression_seeds_pass_short_runs_with_options() {
         "--hosts 4 --last-man-standing --minutes 5 --seed 7829000 --until 160",
         "--hosts 2 --tie-breaker --watchdog 10 --minutes 5 --seed 8704222 --until 120",
         "--hosts 3 --walls --regrets --seed 270208932 --until 380",
+        "--hosts 3 --moving --minutes 5 --seed 930015 --until 125",
     ]);
 }
 

@@ -62,6 +62,17 @@ fn a_host_that_its_bmc_reports_as_off_is_fenced_without_the_grace_period() {
 }
 
 #[test]
+fn evidence_counts_on_daemons_that_have_just_restarted() {
+    let (mut world, dc) = cluster(3, true);
+    for follower in [(dc + 1) % 3, (dc + 2) % 3] {
+        world.crash(follower, 100 * MS);
+        world.run_for(2 * SECOND);
+    }
+    world.power_off(dc);
+    assert!(time_to_fencing(&mut world) < 1_500 * MS, "{}", log_tail(&world));
+}
+
+#[test]
 fn a_hung_or_isolated_host_is_fenced_when_the_detection_time_has_passed() {
     for (is_hung, is_on_dc) in [(true, true), (true, false), (false, true), (false, false)] {
         let (mut world, holder) = cluster(3, is_on_dc);

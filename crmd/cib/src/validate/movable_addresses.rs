@@ -22,6 +22,7 @@ const ADDRESS_AGENTS: [(&str, &str); 4] =
 /// The addresses that have opted in, and for which that is safe.
 pub fn movable_addresses(config: &Config) -> BTreeSet<Text> {
     let mut addresses = opted_in(config);
+    addresses.retain(|it| restarts_duplicates(it, config));
     // An address may be tied to another one that turns out not to be movable.
     while let Some(id) =
         addresses.iter().find(|it| obstacle(it, &addresses, config).is_some()).cloned()
@@ -43,10 +44,18 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
         }
     });
     for id in &addresses {
+        if !restarts_duplicates(id, config) {
+            refuse(
+                id,
+                "with a multiple-active other than stop_start, here or in the resource defaults,",
+            );
+        }
         if let Some(constraint) = obstacle(id, &addresses, config) {
             refuse(
                 id,
-                &format!("for an address that the constraint '{constraint}' ties to a service"),
+                &format!(
+                    "with the constraint '{constraint}', which ties the address to a resource that waits for fencing,"
+                ),
             );
         }
     }
@@ -66,6 +75,21 @@ fn opted_in(config: &Config) -> BTreeSet<Text> {
         _ => None,
     });
     addresses.collect()
+}
+
+/// Whether the scheduler answers a duplicate by stopping both instances and starting one, which announces the address.
+fn restarts_duplicates(address: &Text, config: &Config) -> bool {
+    let values = |sets: &[NvSet]| -> Vec<bool> {
+        sets.iter()
+            .filter_map(|set| set.get("multiple-active"))
+            .map(|it| it == "stop_start")
+            .collect()
+    };
+    let own = match config.top_level_resource(address) {
+        Some(Resource::Primitive(primitive)) => values(&primitive.meta),
+        _ => Vec::new(),
+    };
+    !if own.is_empty() { values(&config.rsc_defaults) } else { own }.contains(&false)
 }
 
 fn is_address(primitive: &Primitive) -> bool {

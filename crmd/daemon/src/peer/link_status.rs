@@ -35,7 +35,9 @@ pub fn add_link_status(
         if peer.has_twin {
             warnings.push(HostWarning::DuplicateNode { node: name.clone() });
         }
-        if peer.standing == PeerLiveness::Heard {
+        // With all links down, the peer is suspect.
+        let has_link_up = report.links.iter().any(|link| link.peer == *name && link.up);
+        if peer.standing == PeerLiveness::Heard && has_link_up {
             let down = report.links.iter().filter(|link| link.peer == *name && !link.up);
             warnings.extend(down.map(|link| HostWarning::LinkDown { link: link.clone() }));
         }

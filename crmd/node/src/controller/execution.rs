@@ -162,11 +162,7 @@ impl Controller {
                     &self.requests,
                     state,
                 ),
-                lost_dependencies: LostDependencies::new(
-                    &self.health.lost,
-                    others.relations(),
-                    state,
-                ),
+                lost_dependencies: LostDependencies::new(&self.health, others.relations(), state),
                 migration_targets,
                 guard: RefCell::new(guard),
                 delayed_targets: RefCell::default(),

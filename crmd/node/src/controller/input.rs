@@ -73,6 +73,8 @@ pub(crate) enum Input<'a> {
 pub(crate) struct MemberHealth {
     /// Members that this node's failure detector has declared lost.
     pub lost: BTreeSet<NodeId>,
+    /// Members that are suspect or lost, or have rebooted.
+    pub silent: BTreeSet<NodeId>,
     /// Members that send no heartbeats, or whose watchdog is about to expire.
     pub unreachable: BTreeSet<NodeId>,
     /// Members that lag behind the Raft log or do not acknowledge it, and so count towards no majority.

@@ -26,7 +26,7 @@ enum PendingWork {
     #[error("fencing of {target}")]
     Fencing { target: NodeName },
     #[error(
-        "{key} (waiting: this action is ordered after a resource that ran on {node}, which is unreachable)"
+        "{key} (waiting: this action depends on {node} or on a resource that ran there, and that node is unreachable)"
     )]
     AwaitsLostNode { key: Text, node: NodeName },
     #[error("{key} ({delay})")]
@@ -79,7 +79,7 @@ impl Controller {
         let current = current.map(|action| (action, reasons.for_action(action)));
         // Show no reason for actions of older transitions: only the current transition's reasons are kept.
         let older = self.transitions.unfinished().flat_map(|(_, executor)| executor.waiting());
-        let lost = LostDependencies::new(&self.health.lost, self.transitions.relations(), state);
+        let lost = LostDependencies::new(&self.health, self.transitions.relations(), state);
         for (action, reason) in current.chain(older.map(|action| (action, None))) {
             let Some(key) = cib::action_key(action) else { continue };
             let work = match (lost.blocking_node(action), self.throttle.describe_delay(action)) {

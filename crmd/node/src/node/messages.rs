@@ -44,6 +44,8 @@ impl<S: LogStore> Node<S> {
                 self.step_controller([ToController::RequestRefused { id, newest }])
             }
             Message::Sync { token } => self.execution.answer_sync(from, token, cx),
+            // A new boot cannot answer for the member that it replaces.
+            Message::Synced { .. } if cx.peers.has_rebooted(from, &cx.state) => {}
             Message::Synced { term, mut in_flight } => {
                 in_flight.retain(|request| !self.execution.has_committed_result(request.id));
                 self.step_controller([ToController::Synced { from, term, in_flight }]);

@@ -197,12 +197,23 @@ impl Peers {
 
     /// The members that are suspect or lost, or have rebooted, before a new membership records that.
     pub fn silent_members(&self, state: &ClusterState) -> BTreeSet<NodeId> {
-        let is_silent = |(node, member): &(&NodeId, &Incarnation)| {
-            self.silences.is_suspect(**node)
-                || self.is_lost(**node)
-                || self.incarnation_of(**node).is_some_and(|it| it.boot != member.boot)
+        let is_silent = |node: &NodeId| {
+            self.silences.is_suspect(*node)
+                || self.is_lost(*node)
+                || self.has_rebooted(*node, state)
         };
-        state.view.members.iter().filter(is_silent).map(|(node, _)| *node).collect()
+        state.view.members.keys().copied().filter(is_silent).collect()
+    }
+
+    /// Whether a member's heartbeats come from another boot than the one in the membership.
+    pub fn has_rebooted(&self, peer: NodeId, state: &ClusterState) -> bool {
+        let incarnations = self.incarnation_of(peer).zip(state.view.members.get(&peer));
+        incarnations.is_some_and(|(heard, member)| heard.boot != member.boot)
+    }
+
+    /// Whether the peer counts as lost on evidence, so that waiting for it is pointless.
+    pub fn has_evidence_against(&self, peer: NodeId) -> bool {
+        self.silences.dead.contains_key(&peer)
     }
 
     /// When a peer became suspect, and the evidence of its death.

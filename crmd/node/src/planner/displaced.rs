@@ -35,7 +35,16 @@ impl DisplacedAddresses {
             table.rows_of(address).any(|(key, row)| key.node == node && row.may_be_active())
         };
         let mut addresses = rota_cib::internal::movable_addresses(&state.cib.config);
-        addresses.retain(|address| absent().any(|node| may_have(node, address)));
+        // Nothing could stop the duplicate on a node in maintenance.
+        let is_in_maintenance = |node: NodeId| {
+            state
+                .name_of(node)
+                .is_some_and(|name| rota_cib::query::is_in_maintenance(&state.cib, name))
+        };
+        addresses.retain(|address| {
+            let mut holders = absent().filter(|node| may_have(*node, address)).peekable();
+            holders.peek().is_some() && !holders.any(is_in_maintenance)
+        });
         let is_needed =
             silent.iter().any(|node| addresses.iter().any(|address| may_have(*node, address)));
         let suspects = silent

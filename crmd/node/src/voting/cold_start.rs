@@ -95,7 +95,12 @@ impl ColdStart {
         let detection_time = Timers::SHORT.detection() + cx.timers().grace();
         self.is_regrouping =
             self.majority_regained_at.is_some_and(|at| now.since(at) < detection_time)
-                && cx.state.view.members.keys().any(|node| !rows.contains_key(node));
+                && cx
+                    .state
+                    .view
+                    .members
+                    .keys()
+                    .any(|node| !rows.contains_key(node) && !cx.peers.has_evidence_against(*node));
     }
 }
 

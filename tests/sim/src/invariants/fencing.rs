@@ -71,6 +71,13 @@ pub(super) struct FencingChecker {
     messages_ok_at: BTreeMap<(usize, usize), Time>,
 }
 
+impl FencingChecker {
+    /// Whether the network has kept a host from some peer's heartbeats since then.
+    pub(super) fn has_broken_link(&self, host: usize, since: Time) -> bool {
+        self.heartbeats_ok_at.iter().any(|((from, _), at)| *from == host && *at <= since)
+    }
+}
+
 impl World {
     /// Records a fault that may cost a host its membership.
     pub(crate) fn record_fence_cause(&mut self, host_index: usize) {

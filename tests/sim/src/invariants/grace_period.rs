@@ -33,7 +33,10 @@ impl World {
         let ongoing = checker.interruptions.get(&host).filter(|(_, last)| now <= last + GAP_MAX);
         let since = ongoing.map_or(now, |(since, _)| *since);
         checker.interruptions.insert(host, (since, now));
-        if now >= since + GRACE_PERIOD || self.hosts[host].daemon.is_none() {
+        // Either end of a broken link may be removed, even if the other one was isolated at first.
+        let has_broken_link =
+            self.expect.fencing.has_broken_link(host, now.saturating_sub(GRACE_PERIOD));
+        if now >= since + GRACE_PERIOD || has_broken_link || self.hosts[host].daemon.is_none() {
             checker.last_cause_at.insert(host, now);
         }
     }

@@ -134,6 +134,12 @@ pub fn set_isolated(world: &mut World, host: usize, cut: bool) {
 
 /// Adds constraints, given as XML.
 pub fn add_constraints(world: &mut World, constraints: &str) {
+    let edits = constraint_edits(world, constraints);
+    world.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
+}
+
+/// The edits that add these constraints.
+pub fn constraint_edits(world: &World, constraints: &str) -> Vec<Edit> {
     let document = format!(
         "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
     );
@@ -141,8 +147,7 @@ pub fn add_constraints(world: &mut World, constraints: &str) {
     let before = world.cib().expect("a leader").config.clone();
     let mut after = before.clone();
     after.constraints.extend(more);
-    let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
-    world.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
+    rota_cib::change::diff(&before, &after)
 }
 
 /// The last feature level at which actions are sent as messages, as in a cluster that is being upgraded.
