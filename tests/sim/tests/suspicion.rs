@@ -73,6 +73,17 @@ fn evidence_counts_on_daemons_that_have_just_restarted() {
 }
 
 #[test]
+fn a_power_cut_soon_after_the_last_one_is_noticed_as_fast() {
+    let (mut world, holder) = cluster(3, false);
+    for _ in 0..2 {
+        world.power_off(holder);
+        assert!(time_to_fencing(&mut world) < 1_500 * MS, "{}", log_tail(&world));
+        world.power_on(holder, SECOND);
+        world.run_for(2 * SECOND);
+    }
+}
+
+#[test]
 fn a_hung_or_isolated_host_is_fenced_when_the_detection_time_has_passed() {
     for (is_hung, is_on_dc) in [(true, true), (true, false), (false, true), (false, false)] {
         let (mut world, holder) = cluster(3, is_on_dc);

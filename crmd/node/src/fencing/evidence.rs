@@ -186,6 +186,8 @@ impl PowerEvidence {
             && combine_replies(&query.target, &query.replies, cx) == Some(PowerStatus::Off)
         {
             self.powered_off.insert(node);
+            // The node's next boot may fail at once.
+            self.paused_until.remove(&node);
         }
         if query.replies.values().all(|(_, reply)| reply.is_some()) {
             self.queries.remove(&node);
