@@ -47,7 +47,7 @@ class Report:
         )
         self._table("Growth, as the ratio of two medians.", ["Measurement", "Column", "Ratio"], self._growth())
         self._table(
-            "The median outage after a member's power cut, at equal detection time and without waiting for fencing.",
+            "The median outage after a member's power cut, without waiting for fencing.",
             ["Column", "Ratio to keepalived-tuned"],
             self._against_keepalived(),
         )
