@@ -57,7 +57,7 @@ side-by-side      full           failover, latency, memory and CPU, compared wit
 soak              full           lab: an hour of mixed faults on five members and two remote nodes, under a writer
 model             full           the models of instances, remote nodes and votes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
-sweep             full           7,000 simulator seeds, and 1,000 with remote nodes
+sweep             full           9,000 simulator seeds, and 1,000 with remote nodes
 advisories        -              RustSec advisories (downloads the database)"
 
 # suites_in MODE: the names of the suites that a mode runs, in order.
