@@ -140,7 +140,8 @@ impl QuorumLoss {
                 if cx.now.moment.since(*since) < grace_period(is_leaving, watchdog_timeout, cx)
                     && !cx.is_fenced() =>
             {
-                if cx.now.moment.since(*since) >= BLIP_ATTRIBUTE_TIMEOUT {
+                // A shutdown request is a transient attribute too, and is answered when the wait ends.
+                if !is_leaving && cx.now.moment.since(*since) >= BLIP_ATTRIBUTE_TIMEOUT {
                     cx.refuse_transient_writes();
                 }
             }

@@ -84,6 +84,23 @@ fn a_power_cut_soon_after_the_last_one_is_noticed_as_fast() {
 }
 
 #[test]
+fn a_daemon_that_has_just_started_does_not_wait_for_a_dc_that_shuts_down() {
+    for hosts in [2, 3] {
+        let (mut world, dc) = cluster(hosts, true);
+        for follower in (0..hosts).filter(|host| *host != dc) {
+            world.crash(follower, 100 * MS);
+            world.run_for(SECOND);
+        }
+        crate::common::shut_down(&mut world, dc);
+        let is_removed = |it: &World| {
+            let peer = it.hosts[(dc + 1) % hosts].daemon.as_ref().unwrap();
+            !peer.node.state().view.members.contains_key(&it.hosts[dc].id)
+        };
+        assert_within(&mut world, SECOND, "the DC stays a member", is_removed);
+    }
+}
+
+#[test]
 fn a_hung_or_isolated_host_is_fenced_when_the_detection_time_has_passed() {
     for (is_hung, is_on_dc) in [(true, true), (true, false), (false, true), (false, false)] {
         let (mut world, holder) = cluster(3, is_on_dc);

@@ -120,6 +120,12 @@ impl ArpCheck {
             let Ok(found) = timeout(DRY_RUN_INTERVAL, dry_run(&peers, peer, snapshot)).await else {
                 continue;
             };
+            // A failure during the peer's silence must not erase the baseline that the fence race needs.
+            let has_peer =
+                self.inputs.query(|node| node.is_quorate() && node.suspects().is_empty());
+            if has_peer.await != Some(true) {
+                continue;
+            }
             let result = found.as_ref().map_err(|reason| *reason).and_then(|targets| {
                 targets.all_replied_at.map(drop).ok_or(ArpCheckError::NoArpReply)
             });

@@ -1,7 +1,7 @@
 //! Routes the messages of peers.
 
 use rota_executor::action_request::ActionRequest;
-use rota_ids::NodeId;
+use rota_ids::{NodeId, Term};
 use rota_replica::{LogIndex, LogStore, StoreId};
 
 use super::Node;
@@ -44,12 +44,7 @@ impl<S: LogStore> Node<S> {
                 self.step_controller([ToController::RequestRefused { id, newest }])
             }
             Message::Sync { token } => self.execution.answer_sync(from, token, cx),
-            // A new boot cannot answer for the member that it replaces.
-            Message::Synced { .. } if cx.peers.has_rebooted(from, &cx.state) => {}
-            Message::Synced { term, mut in_flight } => {
-                in_flight.retain(|request| !self.execution.has_committed_result(request.id));
-                self.step_controller([ToController::Synced { from, term, in_flight }]);
-            }
+            Message::Synced { term, in_flight } => self.route_sync_reply(from, term, in_flight),
             Message::RunDevice(request) if request.token < self.execution.newest_token() => {}
             Message::RunDevice(request) => {
                 self.execution.raise_token(request.token);
@@ -117,6 +112,15 @@ impl<S: LogStore> Node<S> {
                 );
             }
         }
+    }
+
+    fn route_sync_reply(&mut self, from: NodeId, term: Term, mut in_flight: Vec<ActionRequest>) {
+        // A new boot cannot answer for the member that it replaces.
+        if self.cx.peers.has_rebooted(from, &self.cx.state) {
+            return;
+        }
+        in_flight.retain(|request| !self.execution.has_committed_result(request.id));
+        self.step_controller([ToController::Synced { from, term, in_flight }]);
     }
 }
 

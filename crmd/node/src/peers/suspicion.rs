@@ -211,9 +211,10 @@ impl Peers {
         incarnations.is_some_and(|(heard, member)| heard.boot != member.boot)
     }
 
-    /// Whether the peer counts as lost on evidence, so that waiting for it is pointless.
-    pub fn has_evidence_against(&self, peer: NodeId) -> bool {
+    /// Whether the peer has shut down or counts as lost on evidence, so that waiting for it is pointless.
+    pub fn is_known_to_be_down(&self, peer: NodeId) -> bool {
         self.silences.dead.contains_key(&peer)
+            || matches!(self.statuses.get(&peer), Some(PeerStatus::Left(_)))
     }
 
     /// When a peer became suspect, and the evidence of its death.

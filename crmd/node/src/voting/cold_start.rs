@@ -100,7 +100,7 @@ impl ColdStart {
                     .view
                     .members
                     .keys()
-                    .any(|node| !rows.contains_key(node) && !cx.peers.has_evidence_against(*node));
+                    .any(|node| !rows.contains_key(node) && !cx.peers.is_known_to_be_down(*node));
     }
 }
 

@@ -52,6 +52,8 @@ impl World {
         order: FenceDeviceRequest,
     ) {
         let attempt = order.attempt;
+        // Attempt IDs repeat after a reboot, and a cancellation may have come too late for its command.
+        self.cancelled_bmc_commands.remove(&(host_index, attempt));
         let Some(target) = self.index_by_name(&order.target) else {
             return self.send_remote_bmc_command(host_index, daemon_serial, order);
         };
