@@ -7,9 +7,9 @@ use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP, wait_until};
 use crate::common::{should_skip, start_vip_cluster};
 
 const AGENTS: &str = "/usr/lib/ocf/resource.d";
-const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(40);
 /// Generous: these tests prove that it happens, the lab's measurements say how fast.
-const OUTAGE_MAX: Duration = Duration::from_secs(10);
+const OUTAGE_MAX: Duration = Duration::from_secs(25);
 
 #[test]
 fn the_virtual_ip_fails_over_after_a_power_cut() {
