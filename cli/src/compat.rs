@@ -109,6 +109,17 @@ pub(crate) mod plain_status {
     pub fn page(args: &CommandArgs<'_>) -> Result<String, Error> {
         Ok(crate::commands::status::render_styled_page(args)?.into_plain())
     }
+
+    /// The status and its conditions, as the released types.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn fetch_status(
+        client: &mut crate::client::Client,
+    ) -> Result<(rota_status::StatusReport, rota_status::Conditions), crate::error::Error> {
+        crate::commands::status::load_status(client)
+            .map(rota_status::internal::Status::into_released)
+    }
 }
 
 pub(crate) mod status_report {

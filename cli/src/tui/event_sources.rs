@@ -102,7 +102,7 @@ fn poll_status(events: &Sender<Event>, wake: &Receiver<()>) {
 
 fn fetch_report(client: &mut Option<Client>) -> Result<Status, Error> {
     let mut connected = client.take().map_or_else(Client::connect, Ok)?;
-    let report = status::fetch_status(&mut connected)?;
+    let report = status::load_status(&mut connected)?;
     *client = Some(connected);
     Ok(report)
 }

@@ -81,7 +81,7 @@ impl<S: LogStore> Context<S> {
     }
 
     /// Whether the heartbeats of a Raft majority arrive here.
-    pub fn hears_majority(&self) -> bool {
+    pub fn reaches_majority(&self) -> bool {
         self.replica
             .members()
             .is_quorum(|node| node == self.config.me || self.peers.sends_heartbeats(node))

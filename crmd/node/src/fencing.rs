@@ -430,12 +430,12 @@ impl Fencing {
         }
     }
 
-    /// One node asks about each suspect: the DC while it hears a majority, or the other node of a pair.
+    /// One node asks about each suspect: the DC while it reaches a majority, or the other node of a pair.
     fn query_suspects(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
         let mut suspects = cx.peers.suspect_members(&cx.state);
         suspects.extend(deps.remotes.suspects());
         if !suspects.is_empty() {
-            let is_dc = deps.controller.is_some() && cx.hears_majority();
+            let is_dc = deps.controller.is_some() && cx.reaches_majority();
             let schedules_fencing = cib::schedules_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
             suspects.retain(|node| schedules_fencing && (is_dc || is_other_voter(*node, cx)));
         }

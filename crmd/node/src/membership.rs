@@ -301,7 +301,7 @@ pub(crate) fn replace_absent_leader(
             ..
         } if leader == Some(peer) => (peer, peer),
         // An isolated node could not win, and would only ignore its leader once the network is back.
-        Report::Quiet(ref suspects) if cx.hears_majority() => match leader {
+        Report::Quiet(ref suspects) if cx.reaches_majority() => match leader {
             Some(leader) if suspects.contains(&leader) => (leader, leader),
             Some(_) => return Ok(()),
             None => (NodeId(0), cx.config.me),

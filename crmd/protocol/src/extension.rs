@@ -36,7 +36,7 @@ pub enum Extension {
     AbsentAtColdStart(Vec<NodeId>, Incarnation),
     /// Adds the tie-breaker of a pair, or removes it. The text names the user.
     QuorumDevice(Option<Box<QuorumDevice>>, Text),
-    /// Members were silent, and were heard again before they were lost.
+    /// Members were silent, and were reachable again before they were lost.
     #[doc(hidden)]
     Interruptions(Vec<Interruption>),
     /// Fence devices have reported another power status for running nodes than the log records.

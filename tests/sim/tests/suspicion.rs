@@ -188,7 +188,7 @@ fn a_flapping_link_causes_few_queries() {
 }
 
 #[test]
-fn a_node_that_is_heard_before_its_power_off_is_sent_is_not_fenced() {
+fn a_node_that_returns_before_its_power_off_is_sent_is_not_fenced() {
     for hosts in [2, 3] {
         let (mut world, holder) = cluster(hosts, false);
         world.edit_primitive(&format!("fence-{}", world.name(holder)), |device| {

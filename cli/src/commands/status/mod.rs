@@ -49,7 +49,7 @@ pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, 
     match words.value("--output-format").unwrap_or("text") {
         "json" if what.is_none() => Ok((client.status_json()? + "\n").into()),
         "text" => {
-            let mut report = fetch_status(&mut client)?;
+            let mut report = load_status(&mut client)?;
             let whole = report.clone();
             what.map_or(Ok(()), |what| filter::filter_report(&mut report, what))?;
             if words.has_option("--hide-inactive") {
@@ -72,7 +72,7 @@ pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, 
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn fetch_status(client: &mut Client) -> Result<Status, Error> {
+pub(crate) fn load_status(client: &mut Client) -> Result<Status, Error> {
     let mut report = client.status()?;
     let needs_no_reason = |resource: &ResourceReport| {
         resource.role != "Stopped" && resource.managed && !resource.blocked

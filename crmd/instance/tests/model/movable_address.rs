@@ -1,7 +1,7 @@
 //! An address with `move-on-suspicion`, over the production table and admission check.
 //!
 //! The scheduler dispatches any admitted start or stop. A suspect host goes on running what was dispatched to it, and
-//! its reports are logged when it is heard again.
+//! its reports are logged when it is reachable again.
 
 use rota_instance::{ActiveLimit, Event, Intent, IntentId, Limits, OcfCode, Op};
 use stateright::{Checker, Model, Property};
@@ -16,7 +16,7 @@ enum Weakening {
     MovesWithoutOptIn,
     /// The table records the suspect's instance as stopped.
     ForgetsTheSuspect,
-    /// A host stays disregarded after it is heard again.
+    /// A host stays disregarded after it is reachable again.
     DisregardsAfterReturn,
 }
 
@@ -47,7 +47,7 @@ enum Action {
     Run(usize),
     LogReport(usize),
     Silence(usize),
-    Hear(usize),
+    Resume(usize),
 }
 
 impl State {
@@ -92,7 +92,8 @@ impl Model for AddressModel {
         for host in HOSTS {
             actions.extend([Op::Start, Op::Stop].map(|op| Action::Dispatch(host, op)));
             actions.extend(
-                [Action::Run, Action::LogReport, Action::Silence, Action::Hear].map(|it| it(host)),
+                [Action::Run, Action::LogReport, Action::Silence, Action::Resume]
+                    .map(|it| it(host)),
             );
         }
     }
@@ -136,7 +137,7 @@ impl Model for AddressModel {
                     next.table.rows.remove(&instance_key(host));
                 }
             }
-            Action::Hear(host) => next.hosts[host].is_suspect = false,
+            Action::Resume(host) => next.hosts[host].is_suspect = false,
         }
         (next != *state).then_some(next)
     }

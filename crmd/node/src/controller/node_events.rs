@@ -169,7 +169,7 @@ impl Controller {
         }
     }
 
-    /// Reschedules when an address has to leave a suspect, and when that node is heard again.
+    /// Reschedules when an address has to leave a suspect, and when that node is reachable again.
     pub(crate) fn set_displaced(
         &mut self,
         displaced: DisplacedAddresses,

@@ -53,7 +53,7 @@ enum Purpose {
     /// Whether the devices report a running member as on.
     Reading,
     Suspicion,
-    /// The suspect was heard again. The query runs on, because a cancelled one can leave a session open on the BMC.
+    /// The suspect was reachable again. The query runs on, because a cancelled one can leave a session open on the BMC.
     Obsolete,
 }
 
@@ -142,7 +142,7 @@ impl PowerEvidence {
             if devices.is_empty() || self.read_with.get(&node) == Some(&fingerprints) {
                 continue;
             }
-            if self.may_query(node) && is_heard(node, cx) {
+            if self.may_query(node) && is_reachable(node, cx) {
                 self.read_with.insert(node, fingerprints);
                 self.start(
                     node,
@@ -263,6 +263,6 @@ fn power_devices(
     if is_useful { devices } else { Vec::new() }
 }
 
-fn is_heard(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+fn is_reachable(node: NodeId, cx: &Context<impl LogStore>) -> bool {
     node == cx.config.me || cx.peers.sends_heartbeats(node)
 }

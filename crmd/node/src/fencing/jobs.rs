@@ -397,7 +397,7 @@ impl Jobs {
     }
 }
 
-/// Whether a lost node is heard again and may yet rejoin, or has rejoined and the next transition will cancel its fencing.
+/// Whether a lost node is reachable again and may yet rejoin, or has rejoined and the next transition will cancel its fencing.
 fn is_rejoining(target: &NodeName, cx: &Context<impl LogStore>, controller: &Controller) -> bool {
     cx.state.node_named(target).is_some_and(|node| match cx.state.is_online(node.id) {
         true => !controller.is_transition_current(),

@@ -1,7 +1,7 @@
 //! Suspect peers: those that are silent, but not yet for the detection time.
 //!
 //! Suspicion starts only harmless work. Evidence of a suspect's death makes it count as lost at once, which leads to
-//! its fencing as any loss does. A peer that is heard again is reachable again, whatever the evidence said.
+//! its fencing as any loss does. A peer whose heartbeats resume is reachable again, whatever the evidence said.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -13,7 +13,7 @@ use super::{PeerStatus, Peers};
 use crate::protocol::internal::Timers;
 use crate::state::ClusterState;
 
-/// How long a peer that was lost for its silence has to rejoin once it is heard again. It covers a probation and
+/// How long a peer that was lost for its silence has to rejoin once it is reachable again. It covers a probation and
 /// catching up with the log.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -36,7 +36,7 @@ pub enum Evidence {
 pub enum Suspicion {
     /// The node has become suspect.
     Began,
-    /// The node was heard again after a silence of this length.
+    /// The node was reachable again after a silence of this length.
     Ended(Duration),
     /// The node counts as lost.
     Confirmed(Evidence),
@@ -77,7 +77,7 @@ pub(super) struct Silences {
     /// The incarnations that evidence has removed from the reachability matrix, which may still list them.
     dead: BTreeMap<NodeId, Incarnation>,
     last_messages: BTreeMap<NodeId, (BootId, Moment)>,
-    /// The peers that were last lost for their silence, and when they were heard again.
+    /// The peers that were last lost for their silence, and when they were reachable again.
     resumed_at: BTreeMap<NodeId, Option<Moment>>,
 }
 
@@ -222,7 +222,7 @@ impl Peers {
         self.silences.suspects.get(&peer).map(|it| (it.since, it.evidence))
     }
 
-    /// Whether a peer that was lost for its silence is heard again, and may yet rejoin. Each loss grants that time once.
+    /// Whether a peer that was lost for its silence is reachable again, and may yet rejoin. Each loss grants that time once.
     pub fn is_returning(&self, peer: NodeId, now: Moment) -> bool {
         let resumed_at = self.silences.resumed_at.get(&peer).copied().flatten();
         resumed_at.is_some_and(|at| now.since(at) < REJOIN_TIMEOUT)

@@ -1,7 +1,7 @@
 //! Moves the addresses that have opted in away from suspect nodes.
 //!
 //! The scheduler is shown such an address as stopped on the suspect, and banned from it. The instance table keeps the
-//! truth, so when the node is heard again the address is active twice, and is recovered as any resource is then.
+//! truth, so when the node is reachable again the address is active twice, and is recovered as any resource is then.
 
 use std::collections::BTreeSet;
 
