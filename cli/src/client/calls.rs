@@ -55,6 +55,11 @@ impl Client {
         self.write_timeout = timeout.filter(|timeout| !timeout.is_zero());
     }
 
+    /// Lets one of two nodes accept attribute writes provisionally while it waits for its peer.
+    pub(crate) const fn identify_as_tool(&mut self) {
+        self.is_tool = true;
+    }
+
     /// Lets changes wait past the daemon's commit timeout while a two-node cluster fences its lost node.
     pub const fn await_fencing(&mut self) {
         self.awaits_fencing = true;

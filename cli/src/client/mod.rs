@@ -23,6 +23,7 @@ use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
 use rota_fencing::coverage::CoverageReport;
+use rota_protocol::internal::TOOL_KEY;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_status::internal::Status;
@@ -81,6 +82,8 @@ pub struct Client {
     write_timeout: Option<Duration>,
     /// Whether changes wait for pending two-node fencing; see [`Client::await_fencing`].
     awaits_fencing: bool,
+    /// See [`Client::identify_as_tool`].
+    is_tool: bool,
     /// The CIB version that this command's first commit produced; see [`linked_commits`].
     first_commit_version: Option<Version>,
 }
@@ -142,6 +145,7 @@ impl Client {
             socket,
             write_timeout: None,
             awaits_fencing: false,
+            is_tool: false,
             first_commit_version: None,
         })
     }
@@ -185,6 +189,9 @@ impl Client {
     pub fn commit_change(&mut self, change: &Change) -> Result<Version, Error> {
         let change = change.encode().map_err(encode_error)?;
         let mut request = tonic::Request::new(ChangeRequest { change });
+        if self.is_tool {
+            request.metadata_mut().insert(TOOL_KEY, MetadataValue::from_static("1"));
+        }
         if self.awaits_fencing {
             request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
         }

@@ -87,6 +87,7 @@ impl CibSource {
     /// When the daemon does not answer.
     pub fn connect() -> Result<Self, Failure> {
         let mut client = Client::connect_to(&socket_path())?;
+        client.identify_as_tool();
         // Let changes wait for pending fencing: DRBD runs its fence handler only once, and suspends I/O permanently if
         // it fails. Agents get an error instead, so that their operation does not time out.
         if std::env::var_os("OCF_RESOURCE_INSTANCE").is_none() {

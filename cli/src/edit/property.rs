@@ -4,8 +4,13 @@ use std::collections::BTreeMap;
 
 use rota_cib::Config;
 use rota_cib::change::Edit;
+use rota_cib::internal::FENCING_TURN;
+use rota_cib::node::NodeKind;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{CLUSTER, OptionSpec, find as find_option, suggest};
+use rota_cib::value::parse_bool;
+use rota_fencing::two_node::SLOT;
+use rota_ids::Text;
 use rota_protocol::watchdog;
 
 use super::command::{CibCommand, CibScope};
@@ -112,6 +117,7 @@ pub(super) fn set_properties(
     quorum::check_preferred_nodes(session, &pairs)?;
     ignored_options::warn_about_ignored(session, &pairs);
     explain_watchdog_timeout(session, &pairs);
+    check_pair_properties(session, &pairs)?;
     if pairs.iter().any(|(name, _)| *name == "cluster-name") {
         session.add_message(
             "warning: only rules and agents see that name; 'rota cluster rename NAME' renames the cluster"
@@ -146,6 +152,33 @@ pub(super) fn set_properties(
     }
     let values = pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     session.outcome.edits.push(Edit::SetProperties { set: DEFAULT_SET_ID.into(), values });
+    Ok(())
+}
+
+/// Refuses a turn that is too short for a fence race, and warns if a pair is to run without fencing.
+fn check_pair_properties(
+    session: &mut EditSession<'_>,
+    pairs: &[(&str, &str)],
+) -> Result<(), UserError> {
+    let given: Vec<(Text, Text)> =
+        pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+    if FENCING_TURN.get(&given).is_some_and(|turn| turn < SLOT) {
+        session.fail_unless_forced(format!(
+            "a fencing-turn below {0}s is extended to {0}s",
+            SLOT.as_secs()
+        ))?;
+    }
+    let members = session.config.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));
+    let is_disabled = |(name, value): &(&str, &str)| {
+        ["stonith-enabled", "fencing-enabled"].contains(name) && parse_bool(value) == Some(false)
+    };
+    if members.count() == 2 && pairs.iter().any(is_disabled) {
+        session.add_message(
+            "warning: without fencing, two nodes that lose contact both take over all resources, which can destroy \
+             shared or replicated data. Afterwards, the configuration changes of only one node are kept"
+                .to_owned(),
+        );
+    }
     Ok(())
 }
 

@@ -40,7 +40,7 @@ pub struct TypedOption<T> {
 }
 
 impl<T> TypedOption<T> {
-    const fn new(
+    pub(crate) const fn new(
         table: &'static [OptionSpec],
         names: &'static [&'static str],
         parse: fn(&OptionSpec, &str) -> Option<T>,
@@ -93,7 +93,7 @@ fn integer_value(_: &OptionSpec, text: &str) -> Option<i64> {
     lenient_integer(text)
 }
 
-fn duration_value(_: &OptionSpec, text: &str) -> Option<Duration> {
+pub(crate) fn duration_value(_: &OptionSpec, text: &str) -> Option<Duration> {
     parse_duration(text)
 }
 

@@ -44,7 +44,10 @@ use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
 use crate::storage::versions;
 use crate::tie_breaker::TieBreakerClient;
-use rota_host::{runtime, systemd};
+use rota_host::{files, runtime, systemd};
+
+/// The file in the state directory that holds the attribute writes which are accepted, but not committed.
+pub(crate) const PROVISIONAL_WRITES_FILE: &str = "provisional-writes";
 
 /// Owns the I/O components and routes each of the node's effects to one of them.
 pub struct EffectDispatcher {
@@ -179,6 +182,10 @@ impl EffectDispatcher {
                 return Some(ExitCode::from(FATAL));
             }
             Output::Log(event) => self.event_log.log_event(&event, state),
+            Output::LogNotice(notice) => tracing::warn!("{notice}"),
+            Output::SaveProvisionalWrites { serial, content } => {
+                self.save_provisional_writes(serial, content)
+            }
             Output::LogSuspicion(node, step) => tracing::info!("{node} {step}"),
             Output::Observe(event, extension) => {
                 self.observe(event, extension.map(|it| *it), state)
@@ -215,6 +222,15 @@ impl EffectDispatcher {
     fn write_state(&self, write: impl FnOnce(&Path) + Send + 'static) {
         let dir = self.settings.state_dir.clone();
         self.files.submit(move || write(&dir));
+    }
+
+    fn save_provisional_writes(&self, serial: u64, content: Vec<u8>) {
+        let inputs = self.inputs.clone();
+        self.write_state(move |dir| {
+            let saved = files::replace_durably(&dir.join(PROVISIONAL_WRITES_FILE), &content);
+            let error = saved.err().map(|error| format!("{error:#}").into());
+            inputs.send(LoopInput::Node(Input::ProvisionalWritesSaved(serial, error)));
+        });
     }
 
     fn update_settings(&self, edit: impl FnOnce(&mut Settings) + Send + 'static) {

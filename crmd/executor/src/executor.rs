@@ -75,6 +75,8 @@ pub struct Executor {
     is_dirty: bool,
     slots: BTreeMap<Text, Box<InstanceSlot>>,
     calls: BTreeMap<RunId, AgentCall>,
+    /// The failed agent calls that are repeated once all operations may start.
+    suspended: BTreeMap<RunId, (Text, AgentOutcome)>,
     last_run: RunId,
     permit: ExecutionPermit,
     /// The oldest fencing token with which a start, promotion or migration may still begin.
@@ -100,6 +102,7 @@ impl Executor {
             is_dirty: true,
             slots: BTreeMap::new(),
             calls: BTreeMap::new(),
+            suspended: BTreeMap::new(),
             last_run,
             permit: ExecutionPermit::Nothing,
             min_token: FencingToken::default(),
@@ -185,6 +188,7 @@ impl Executor {
             let lost = AgentOutcome { status: ExecStatus::Lost, ..AgentOutcome::immediate(now, 1) };
             self.on_call_finished(now, run, lost);
         }
+        self.resume_suspended(now);
         while self.next_wake().is_some_and(|at| at <= now.moment) {
             self.changed_instances.extend(self.wakeups.pop_first().map(|(_, instance)| instance));
         }
@@ -244,6 +248,39 @@ impl Executor {
             outcome.started = WallTime(started);
         }
         self.handle_result(now, &instance, outcome);
+    }
+
+    /// Disregards the failure of an agent call that the cluster itself has held up. A monitor runs again at its next
+    /// interval. Another call is repeated when all operations may start, and fails if the node declines activations.
+    #[doc(hidden)]
+    pub fn repeat_call(&mut self, run: RunId, outcome: AgentOutcome) {
+        let Some(AgentCall { instance, .. }) = self.calls.remove(&run) else { return };
+        if self.persistent.jobs.contains_key(&instance) {
+            self.suspended.insert(run, (instance, outcome));
+        } else {
+            self.slots.entry(instance.clone()).or_default().monitor = None;
+            self.outputs.push(Output::Forget(run));
+            self.changed_instances.insert(instance);
+        }
+    }
+
+    fn resume_suspended(&mut self, now: Now) {
+        if self.permit == ExecutionPermit::DeferActivations {
+            return;
+        }
+        for (run, (instance, outcome)) in std::mem::take(&mut self.suspended) {
+            self.outputs.push(Output::Forget(run));
+            let (next_run, may_repeat) =
+                (self.next_run_id(), self.permit == ExecutionPermit::Everything);
+            match self.current_job(&instance) {
+                Some(job) if may_repeat => {
+                    job.run = next_run;
+                    self.is_dirty = true;
+                    self.call_agent(now, &instance);
+                }
+                _ => self.handle_result(now, &instance, outcome),
+            }
+        }
     }
 
     /// The resource instance that a running agent call acts on.

@@ -45,19 +45,10 @@ impl Assessment<'_> {
         if (total, remaining) != (2, 1) {
             return Some(format!("{remaining} of {total} votes remain, and it takes {needed}"));
         }
-        if let Some(tie_breaker) = &self.tie_breaker {
-            let blocked =
-                voters().filter(is_working).find(|it| !tie_breaker.is_usable_by(&it.name));
-            return blocked.map(|node| format!("{} cannot use the tie-breaker", node.name));
-        }
-        // The survivor of two keeps its resources for as long as it tries to power off its peer.
-        let has_power_device = matches!(
-            self.fencing.get(&lost.name),
-            Some(FencingAbility::Power | FencingAbility::Failing(_))
-        );
-        (!self.status.fencing || !has_power_device).then(|| {
-            "one of two nodes can continue only with power fencing or a tie-breaker".to_owned()
-        })
+        // Without a tie-breaker, the survivor of two keeps its resources whether or not it can fence its peer.
+        let tie_breaker = self.tie_breaker.as_ref()?;
+        let blocked = voters().filter(is_working).find(|it| !tie_breaker.is_usable_by(&it.name));
+        blocked.map(|node| format!("{} cannot use the tie-breaker", node.name))
     }
 
     fn fencing_problem(&self, lost: &NodeReport) -> Option<String> {
@@ -67,7 +58,13 @@ impl Assessment<'_> {
         if self.is_maintenance_mode {
             return Some("the cluster is in maintenance mode".to_owned());
         }
+        let needs_power_off = lost.votes
+            && self.tie_breaker.is_none()
+            && self.status.nodes.iter().filter(|node| node.votes).count() == 2;
         match self.fencing.get(&lost.name) {
+            Some(FencingAbility::Fabric) | None if needs_power_off => Some(
+                "one of two nodes can continue only with power fencing or a tie-breaker".to_owned(),
+            ),
             _ if lost.watchdog_s.is_some() => None,
             Some(FencingAbility::Power | FencingAbility::Fabric) => None,
             Some(FencingAbility::Failing(reason)) => Some(reason.clone()),

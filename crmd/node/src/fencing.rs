@@ -26,6 +26,7 @@ use std::collections::BTreeSet;
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{AttemptId, Event, FenceCause, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
+use rota_membership::internal::Means;
 use rota_replica::{LogIndex, LogStore};
 use rota_status::PendingFencing;
 use rota_transition::FenceAction;
@@ -53,7 +54,7 @@ pub use power_on::SavedPowerOns;
 pub(crate) use power_status::PowerStatus;
 pub use progress::progress;
 pub(crate) use results::uncommitted_proof;
-pub(crate) use two_node::RaceTarget;
+pub(crate) use two_node::{RaceTarget, Turns, turn_length};
 
 /// An event for [`Fencing::step`].
 pub(crate) enum Input<'a> {
@@ -252,24 +253,19 @@ impl Fencing {
         }
     }
 
-    /// Whether a two-node fence race is under way. Resources stay up without quorum, since the peer must fence first.
-    pub fn is_racing(&self) -> bool {
-        self.two_node.is_racing()
-    }
-
     /// The progress of the two-node fence race, for the status report.
     pub fn race_progress(&self, state: &ClusterState) -> Option<PendingFencing> {
         self.two_node.progress(state)
     }
 
-    /// Whether a device could decide a two-node fence race against this peer.
-    pub fn can_win_race(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-        self.two_node.has_device_for(peer, cx)
+    /// How this node could fence its only peer.
+    pub fn means_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Means {
+        self.two_node.means_against(peer, cx)
     }
 
-    /// Whether the configuration favours this node over its only peer.
-    pub fn is_preferred_survivor(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-        self.two_node.is_preferred_survivor(peer, cx)
+    /// The turns of a fence race against this peer.
+    pub fn turns_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Turns {
+        self.two_node.turns_against(peer, cx)
     }
 
     /// Whether this node has powered off this incarnation of its only peer. The log may not have that yet.

@@ -29,6 +29,7 @@ mod node;
 mod peers;
 pub mod planner;
 mod proposer;
+mod provisional;
 mod quorum_loss;
 mod remote;
 mod replica_health;

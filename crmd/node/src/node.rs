@@ -15,7 +15,7 @@ use crate::activity::{ActivityReports, IdleWaiters};
 use crate::context::Context;
 use crate::controller::{self, Controller, ControllerRequest, DcContext};
 use crate::dampening::DampeningTimers;
-use crate::event::{HostAcknowledgement, Input, Now, Output, RunId};
+use crate::event::{AgentOutcome, HostAcknowledgement, Input, Now, Output, RunId};
 use crate::execution::Execution;
 use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
@@ -23,6 +23,7 @@ use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
+use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
 use crate::replica_health::ReplicaHealth;
@@ -40,6 +41,7 @@ pub struct Node<S: LogStore> {
     cx: Context<S>,
     health: ReplicaHealth,
     proposer: Proposer,
+    provisional: ProvisionalWrites,
     membership: Membership,
     voting: Voting,
     /// The transition controller, which exists only while this node is the DC.
@@ -68,6 +70,7 @@ impl<S: LogStore> Node<S> {
         Self {
             health: ReplicaHealth::new(&cx.config),
             proposer: Proposer::default(),
+            provisional: ProvisionalWrites::default(),
             membership: Membership::default(),
             voting: Voting::new(execution.saved_takeover(), &mut cx),
             controller: None,
@@ -125,11 +128,7 @@ impl<S: LogStore> Node<S> {
                 cx.peers.receive_last_message(now.moment, node, boot)
             }
             Input::HostDetectionTime(time) => cx.host_detection_time = Some(time),
-            Input::AgentEnded { run, outcome } => {
-                self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
-                self.tickets.agent_ended(now, run, &outcome, &self.execution);
-                self.execution.agent_ended(run, outcome, cx);
-            }
+            Input::AgentEnded { run, outcome } => self.route_agent_result(run, outcome),
             Input::MayHaveExited(resource) => self.execution.monitor_now(&resource, cx),
             Input::DeviceEnded { attempt, reply } => {
                 self.step_fencing(fencing::Input::LocalReply(attempt, reply))
@@ -145,6 +144,11 @@ impl<S: LogStore> Node<S> {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
             Input::Request { id, request } => self.route_client_request(id, request),
+            Input::ProvisionalWrites(bytes) => self.provisional.load(&bytes, cx),
+            Input::ProvisionalWritesSaved(serial, error) => {
+                self.provisional.save_ended(serial, error.as_ref(), cx)
+            }
+            Input::Removed(is_removed) => self.step_voting(voting::Input::Removed(is_removed)),
             Input::TieBreakerReplied(key, result) => {
                 self.step_voting(voting::Input::Exchanged(key, result))
             }
@@ -210,13 +214,21 @@ impl<S: LogStore> Node<S> {
                 break;
             }
         }
-        self.execution.save_takeover(self.voting.takeover_to_save());
+        self.execution
+            .save_takeover(self.voting.takeover_to_save().filter(|_| !self.shutdown.is_leaving()));
         self.execution.finish_flush(self.fencing.power_ons_to_save(&self.cx), &mut self.cx);
         self.write_snapshot()?;
         self.step_membership(membership::Input::Sending);
         let mut outputs = std::mem::take(&mut self.cx.outputs);
         upgrade::fit_messages_to_level(&mut outputs, &self.cx, &self.health);
         Ok(outputs)
+    }
+
+    fn route_agent_result(&mut self, run: RunId, outcome: AgentOutcome) {
+        let now = self.cx.now;
+        self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
+        self.tickets.agent_ended(now, run, &outcome, &self.execution);
+        self.execution.agent_ended(run, outcome, &mut self.cx);
     }
 
     fn route_acknowledgement(&mut self, acknowledgement: HostAcknowledgement) {

@@ -96,8 +96,7 @@ impl QuorumLoss {
         let keeps_resources = !leaves_during_stall
             && (quorate
                 || is_about_to_rejoin(cx)
-                || fencing.is_racing()
-                || voting.awaits_tie_breaker(cx)
+                || voting.wait().is_some_and(|it| it.keeps_resources)
                 || self.keeps_resources_during_stall(cx, health));
         if keeps_resources {
             cx.outputs.extend(was_alone.then_some(Output::Log(LogEvent::QuorumBack)));

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::NodeId;
+use rota_ids::{Moment, NodeId};
 use rota_replica::{LogIndex, LogStore, Role};
 
 use crate::consensus::consistency::{Consistency, Reachable, ReplicaStatus};
@@ -29,11 +29,17 @@ pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct ReplicaHealth {
     consistency: Consistency,
     stall: Option<CommitStall>,
+    /// The voter whose disk alone causes the stall, and since when.
+    sole_stalled: Option<(NodeId, Moment)>,
 }
 
 impl ReplicaHealth {
     pub fn new(config: &Config) -> Self {
-        Self { consistency: Consistency::new(config.me, config.life), stall: None }
+        Self {
+            consistency: Consistency::new(config.me, config.life),
+            stall: None,
+            sole_stalled: None,
+        }
     }
 
     pub const fn own_status(&self) -> &ReplicaStatus {
@@ -154,11 +160,12 @@ impl ReplicaHealth {
         statuses.into_iter().flatten().filter(|(_, it)| it.disk_stalled).collect()
     }
 
-    /// Whether a recovery is overdue, and only the disk of this peer prevents it.
+    /// Whether a recovery is overdue, and only the disk of this peer has prevented it for that long.
     pub fn blocks_recovery(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
         let mut statuses = self.peer_status(peer, cx).into_iter().chain([self.own_status()]);
-        self.stall.as_ref().is_some_and(|stall| stall.is_caused_by(peer))
-            && statuses.any(|status| status.recovery_overdue)
+        self.sole_stalled.is_some_and(|(node, since)| {
+            node == peer && cx.now.moment.since(since) >= STALL_TIMEOUT
+        }) && statuses.any(|status| status.recovery_overdue)
     }
 
     pub fn check_disks(&mut self, cx: &mut Context<impl LogStore>) {
@@ -169,6 +176,9 @@ impl ReplicaHealth {
             self.consistency.update(|own| (own.disk_stalled, own.recovery_overdue) = flags);
         }
         self.stall = self.consistency.has_stalled_disk().then(|| self.detect_stall(cx)).flatten();
+        let cause = self.stall.as_ref().and_then(CommitStall::sole_cause);
+        let known = self.sole_stalled.filter(|(node, _)| Some(*node) == cause);
+        self.sole_stalled = known.or(cause.map(|node| (node, cx.now.moment)));
         if let Some(stall) = &self.stall {
             answer_attribute_writes(stall, cx);
         } else if cx.replica.withholds_entries() && !cx.replica.is_sole_voter() {

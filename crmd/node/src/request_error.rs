@@ -16,6 +16,10 @@ pub(crate) enum RequestError {
     Finalize(#[from] FinalizeError),
     #[error("{NO_QUORUM_MESSAGE}")]
     TransientWithoutQuorum,
+    #[error("this node has no quorum, and could not save the attribute provisionally: {0}")]
+    ProvisionalWriteFailed(Text),
+    #[error("this host was removed from the cluster, so it must not continue alone")]
+    HostRemoved,
     #[error("{NO_SUCH_TOKEN}")]
     InvalidToken,
     #[error("{0} is not a node; 'rota status' lists them")]

@@ -70,6 +70,11 @@ impl Shutdown {
         matches!(self.phase, Phase::HandingOver { .. } | Phase::Done)
     }
 
+    /// Whether the shutdown is requested or under way.
+    pub const fn is_leaving(&self) -> bool {
+        self.is_requested || self.is_departing()
+    }
+
     pub fn is_done(&self) -> bool {
         self.phase == Phase::Done
     }

@@ -344,6 +344,18 @@ impl ClusterState {
         (AppliedEntry { id, answer: Some(answer), news: state_changes }, error)
     }
 
+    /// Applies an attribute write to a copy of the state, for readers that must see it before it is committed.
+    pub(crate) fn apply_uncommitted(
+        &mut self,
+        entry: &Entry,
+        at: WallTime,
+    ) -> Result<(), ApplyError> {
+        let version = self.cib.header.version;
+        rules::apply(self, entry, at, &mut Vec::new())?;
+        Arc::make_mut(&mut self.cib).header.version = version;
+        Ok(())
+    }
+
     /// The state as bytes, for a snapshot.
     ///
     /// # Errors

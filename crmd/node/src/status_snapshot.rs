@@ -52,6 +52,8 @@ pub struct StatusSnapshot {
     uncommitted_results: Vec<OperationResult>,
     /// Whether a two-node fence race is undecided.
     pub(crate) is_in_fence_race: bool,
+    /// How many attribute writes in `state` are not committed.
+    pub(crate) provisional_writes: usize,
     /// The absent nodes that keep this node from gaining quorum, and the reason.
     pub(crate) obstacle: Option<Obstacle>,
     /// Why nothing can be committed, if disks are the cause.
@@ -80,7 +82,7 @@ impl StatusSnapshot {
         let is_consistent = |id: &NodeId| replicas.get(id).is_none_or(|status| !status.diverged);
         Self {
             departed: departed.map(|(peer, _)| peer).collect(),
-            state: node.state().clone(),
+            state: node.readable_state(),
             leader: node.leader().filter(is_consistent),
             quorum,
             term: node.replica().term(),
@@ -91,7 +93,8 @@ impl StatusSnapshot {
             zone: node.zone().clone(),
             replicas,
             uncommitted_results,
-            is_in_fence_race: node.is_in_fence_race(),
+            is_in_fence_race: node.serves_without_peer(),
+            provisional_writes: node.provisional_write_count(),
             obstacle: node.obstacle(),
             commit_stall: node.commit_stall().cloned(),
             remotes: node.remote_observations(),

@@ -3,18 +3,17 @@
 //! | This node is | It needs | Module |
 //! |---|---|---|
 //! | the leader | to keep the votes on the configured nodes that are online | [`voters`] |
-//! | one of two voters, without its peer | fencing, a tie-breaker or a confirmation | [`pair`] |
-//! | the only voter, after a reboot | to rule out that a peer has a newer Raft log | [`sole_voter`] |
+//! | one of at most two voters, without its peer | to rule out that the peer has continued alone | [`pair`] |
 //! | in a cluster whose members have all restarted | to wait for the absent nodes | [`cold_start`] |
 //!
-//! The first three exclude each other, and the [`Phase`] is derived from the Raft configuration in every round. A node
-//! that cannot go on has an [`Obstacle`], which the status reports with the command that removes it.
+//! A node that cannot go on has an [`Obstacle`], which the status reports with the command that removes it.
 
+mod absence;
 mod cold_start;
+mod forks;
 mod obstacle;
 mod pair;
 mod roster;
-mod sole_voter;
 mod tie_breaker;
 mod voters;
 
@@ -24,13 +23,13 @@ use std::time::Duration;
 use rota_fencing::two_node::LogState;
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
-use rota_membership::tie_breaker::Demand;
+use rota_membership::internal::{Claim, Finding, Reason, Wait};
 use rota_replica::{LogStore, StoreId};
 
 use crate::context::Context;
 use crate::event::Output;
 use crate::execution::SavedTakeover;
-use crate::fencing::{Fencing, RaceTarget};
+use crate::fencing::{Fencing, PowerStatus, RaceTarget};
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::message::Message;
 use crate::protocol::quorum_device::{DeviceKey, ExchangeResult};
@@ -38,20 +37,16 @@ use crate::replica_health::ReplicaHealth;
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
 use cold_start::ColdStart;
-use pair::Pair;
+use pair::{Pair, Waiting};
 use roster::Introductions;
-use sole_voter::SoleVoter;
 use tie_breaker::TieBreaker;
 use voters::VoterChanges;
 
-pub(crate) use obstacle::{Obstacle, WaitReason};
+pub(crate) use obstacle::Obstacle;
 pub(crate) use voters::removal_must_wait;
 
 /// How long a node waits before it reports an obstacle. A running peer responds sooner.
 const REPORT_AFTER: Duration = Duration::from_secs(2);
-
-/// How long a node keeps its resources while the tie-breaker has not decided.
-const CLAIM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An event for [`Voting::step`].
 pub(crate) enum Input {
@@ -71,6 +66,8 @@ pub(crate) enum Input {
     LogReply(NodeId, LogState),
     /// The result of the last exchange with the tie-breaker with this key.
     Exchanged(DeviceKey, ExchangeResult),
+    /// Whether a peer rejects this node as removed from the cluster.
+    Removed(bool),
 }
 
 /// The other components that voting consults.
@@ -92,39 +89,13 @@ pub(crate) struct FencingOrders {
     pub power_queries: BTreeSet<NodeId>,
 }
 
-/// What keeps this node from voting as usual.
-#[derive(Clone, Debug, PartialEq)]
-enum Phase {
-    /// Nothing does, or only a majority can help.
-    Voting,
-    /// This node is one of two voters, and fences the other.
-    Fencing(RaceTarget),
-    /// This node claims the tie-breaker against this peer.
-    Claiming(NodeId, WaitReason),
-    /// This node waits for these peers. The reason concerns the first.
-    Waiting(Vec<NodeId>, Option<WaitReason>),
-}
-
-impl Phase {
-    fn absent_peers(&self) -> &[NodeId] {
-        match self {
-            Self::Voting => &[],
-            Self::Fencing(RaceTarget { node, .. }) | Self::Claiming(node, _) => {
-                std::slice::from_ref(node)
-            }
-            Self::Waiting(peers, _) => peers,
-        }
-    }
-}
-
 /// This node's part in deciding the voters.
 pub(crate) struct Voting {
-    phase: Phase,
-    /// When the phase last changed from [`Phase::Voting`].
+    waiting: Option<Waiting>,
+    /// When the wait began.
     blocked_since: Moment,
-    logged_obstacle: Option<Obstacle>,
+    obstacle: Option<Obstacle>,
     pair: Pair,
-    sole_voter: SoleVoter,
     tie_breaker: TieBreaker,
     cold_start: ColdStart,
     voters: VoterChanges,
@@ -135,11 +106,10 @@ impl Voting {
     /// `takeover` is what the previous daemon of this boot has saved.
     pub fn new(takeover: Option<SavedTakeover>, cx: &mut Context<impl LogStore>) -> Self {
         Self {
-            phase: Phase::Voting,
+            waiting: None,
             blocked_since: cx.now.moment,
-            logged_obstacle: None,
-            pair: Pair::new(takeover, cx.now.moment),
-            sole_voter: SoleVoter::new(cx),
+            obstacle: None,
+            pair: Pair::new(takeover, cx),
             tie_breaker: TieBreaker::default(),
             cold_start: ColdStart::default(),
             voters: VoterChanges::default(),
@@ -161,54 +131,45 @@ impl Voting {
             }
             Input::StoreIsNew(from, _) => voters::reject_stale_store(from, cx),
             Input::StoreIsStale(from, minimum) => voters::renumber_store(from, minimum, cx),
-            Input::LogQuery(peer) => {
-                cx.send(peer, Message::LogState(self.sole_voter.log_state(cx)))
-            }
-            Input::LogReply(peer, theirs) => self.sole_voter.compare_logs(peer, theirs, cx),
+            Input::LogQuery(peer) => cx.send(peer, Message::LogState(self.pair.log_state(cx))),
+            Input::LogReply(peer, theirs) => self.pair.compare_logs(peer, theirs, cx),
+            Input::Removed(is_removed) => self.pair.set_removed(is_removed),
             Input::Exchanged(key, result) => {
                 self.tie_breaker.exchange_ended(key, result, cx.now.moment)
             }
         }
     }
 
-    /// Derives the phase, and takes the steps that are due.
+    /// Decides whether this node continues alone, and takes the steps that are due.
     pub fn advance(
         &mut self,
         cx: &mut Context<impl LogStore>,
         deps: Dependencies<'_>,
     ) -> FencingOrders {
         self.tie_breaker.follow_configuration(cx);
-        let (phase, claim) = match self.pair.advance(cx, &deps, &self.tie_breaker) {
-            pair::Progress::Continued => {
-                self.sole_voter.allow_election(cx);
-                (Phase::Voting, None)
-            }
-            pair::Progress::Blocked(phase, claim) => (phase, claim),
-            pair::Progress::NotNeeded => {
-                self.sole_voter.advance(cx, deps.fencing, &self.tie_breaker)
-            }
-        };
-        if self.phase == Phase::Voting {
+        if self.waiting.is_none() {
             self.blocked_since = cx.now.moment;
         }
-        self.phase = phase;
-        let holds = self.is_in_charge_alone(cx).then_some(Demand::Hold);
-        self.tie_breaker.advance(holds.or(claim), cx, deps.health);
-        self.log_obstacle(cx);
+        self.waiting = self.pair.advance(cx, &deps, &self.tie_breaker);
+        let (is_in_charge, claim) =
+            (self.is_in_charge_alone(cx), self.wait().and_then(|it| it.claim));
+        self.tie_breaker.advance(is_in_charge, claim, cx, deps.health);
+        forks::advance(is_in_charge, cx, deps.health);
 
         let mut power_queries = self.cold_start.advance(cx, &deps);
-        if let Phase::Waiting(peers, _) = &self.phase
+        if let Some(Waiting { peers, wait: Wait { claim: None, .. }, .. }) = &self.waiting
             && cx.replica.is_sole_voter()
             && cx.is_fencing_enabled()
+            && !self.pair.is_removed()
         {
             power_queries
                 .extend(peers.iter().filter(|it| cx.peers.heartbeat_incarnation(**it).is_none()));
         }
+        self.update_obstacle(cx, deps.fencing);
         self.voters.advance(cx, &deps);
         voters::request_raft_membership(cx);
         roster::introduce_self(cx, deps.health);
-        let race = if let Phase::Fencing(target) = self.phase { Some(target) } else { None };
-        FencingOrders { race, power_queries }
+        FencingOrders { race: self.waiting.as_ref().and_then(|it| it.race), power_queries }
     }
 
     /// Handles an administrator's confirmation that a node is off, if this node is waiting for it. The Raft log records
@@ -218,24 +179,24 @@ impl Voting {
         target: &NodeName,
         administrator: &Text,
         cx: &mut Context<impl LogStore>,
+        deps: &Dependencies<'_>,
     ) -> Option<Option<Verdict>> {
         let node = cx.state.node_named(target)?.id;
-        let blocks_votes = self.phase.absent_peers().contains(&node);
+        let blocks_votes = self.waiting.as_ref().is_some_and(|it| it.peers.contains(&node));
         let is_wiped = blocks_votes && self.pair.wiped_store(cx.now.moment).is_some();
         let is_alive = cx.peers.heartbeat_incarnation(node).is_some();
         if !blocks_votes && !self.cold_start.awaited().contains(&node) || is_alive && !is_wiped {
             return None;
         }
-        if blocks_votes && cx.replica.is_sole_voter() {
-            self.sole_voter.clear_peer(node);
-        } else if blocks_votes {
-            self.pair.continue_on_confirmation(node, cx).then_some(())?;
-            self.sole_voter.allow_election(cx);
+        if blocks_votes {
+            self.pair.confirm(node);
+            self.waiting = self.pair.advance(cx, deps, &self.tie_breaker);
+            cx.replica.is_sole_voter().then_some(())?;
         }
         let proof = Proof::Administrator { who: administrator.clone() };
         let lost = if is_alive { None } else { propose_loss(node, cx) };
         let verdict = lost.map(|it| Verdict::new(target.clone(), Some(it), proof));
-        if self.phase.absent_peers().len() > 1 {
+        if self.waiting.is_some() {
             // Nothing is committed before the other peers are confirmed too.
             cx.propose_all(verdict.map(Entry::Verdict).into_iter().collect());
             return Some(None);
@@ -243,24 +204,24 @@ impl Voting {
         Some(verdict)
     }
 
-    /// What the next daemon of this boot may rely on.
-    pub const fn takeover_to_save(&self) -> Option<SavedTakeover> {
+    /// What the next daemon of this boot may rely on, unless this one leaves.
+    pub fn takeover_to_save(&self) -> Option<SavedTakeover> {
         self.pair.takeover_to_save()
     }
 
     /// Whether this node is the only voter, and may elect itself.
     pub fn is_in_charge_alone(&self, cx: &Context<impl LogStore>) -> bool {
-        cx.replica.is_sole_voter() && self.sole_voter.may_elect_itself()
+        self.pair.is_in_charge_alone(cx)
     }
 
-    /// Whether the tie-breaker is about to decide. Resources stay up meanwhile, since the peer must fence first.
-    pub fn awaits_tie_breaker(&self, cx: &Context<impl LogStore>) -> bool {
-        matches!(
-            self.phase,
-            Phase::Claiming(_, WaitReason::ClaimUndecided | WaitReason::TieBreakerFailed(_))
-        ) && cx.now.moment.since(self.blocked_since) < CLAIM_TIMEOUT
-            && cx.is_member_in_this_boot()
-            && cx.is_fencing_enabled()
+    /// Whether a peer rejects this node as removed from the cluster.
+    pub const fn is_removed(&self) -> bool {
+        self.pair.is_removed()
+    }
+
+    /// What this node does while it waits for its only peer.
+    pub fn wait(&self) -> Option<Wait> {
+        self.waiting.as_ref().map(|it| it.wait)
     }
 
     /// Whether the leader has to wait for absent nodes before it proposes a membership.
@@ -268,29 +229,44 @@ impl Voting {
         self.cold_start.delays_membership()
     }
 
+    /// Whether the DC has to wait for a peer that is up, but has not joined and so cannot be probed.
+    pub const fn delays_actions(&self) -> bool {
+        self.cold_start.delays_actions()
+    }
+
     /// The nodes that this node is waiting for, and the reason.
-    pub fn obstacle(&self, cx: &Context<impl LogStore>) -> Option<Obstacle> {
+    pub const fn obstacle(&self) -> Option<&Obstacle> {
+        self.obstacle.as_ref()
+    }
+
+    fn update_obstacle(&mut self, cx: &mut Context<impl LogStore>, fencing: &Fencing) {
         let is_lasting = cx.now.moment.since(self.blocked_since) >= REPORT_AFTER;
-        let (peers, reason) = match &self.phase {
-            Phase::Voting => (self.cold_start.awaited(), WaitReason::ColdStart),
-            Phase::Fencing(_) => return None,
-            Phase::Claiming(_, reason) | Phase::Waiting(_, Some(reason))
-                if is_lasting || reason.is_final() =>
-            {
-                (self.phase.absent_peers(), reason.clone())
+        let reason = self.wait().map(|it| it.reason);
+        let peers = match (&self.waiting, reason) {
+            (None, _) => self.cold_start.awaited(),
+            // The fence race reports its own progress.
+            (_, Some(Reason::Fencing)) => &[],
+            // These are answers, and not just the silence of a peer or a device.
+            (
+                Some(waiting),
+                Some(Reason::Found(_) | Reason::Claim(Claim::HeldByPeer | Claim::Outdated)),
+            ) => &waiting.peers[..],
+            (Some(waiting), _) if is_lasting => &waiting.peers[..],
+            (Some(_), _) => &[],
+        };
+        let error = match (reason, peers.first().and_then(|it| fencing.power_status(*it))) {
+            (Some(Reason::Claim(Claim::Failed)), _) => self.tie_breaker.error().cloned(),
+            (Some(Reason::Found(Finding::PowerUnknown)), Some(PowerStatus::Unknown(reply))) => {
+                Some(reply.to_string().into())
             }
-            Phase::Claiming(..) | Phase::Waiting(..) => return None,
+            _ => None,
         };
         let nodes: Vec<NodeName> =
             peers.iter().filter_map(|it| cx.state.name_of(*it).cloned()).collect();
-        (!nodes.is_empty()).then_some(Obstacle { nodes, reason })
-    }
-
-    fn log_obstacle(&mut self, cx: &mut Context<impl LogStore>) {
-        let obstacle = self.obstacle(cx);
-        if obstacle != self.logged_obstacle {
-            cx.outputs.extend(obstacle.as_ref().and_then(Obstacle::to_log_event).map(Output::Log));
-            self.logged_obstacle = obstacle;
+        let obstacle = (!nodes.is_empty()).then_some(Obstacle { nodes, reason, error });
+        if obstacle != self.obstacle {
+            cx.outputs.extend(obstacle.as_ref().map(|it| Output::LogNotice(it.to_string().into())));
+            self.obstacle = obstacle;
         }
     }
 }

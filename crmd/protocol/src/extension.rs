@@ -42,6 +42,9 @@ pub enum Extension {
     /// Fence devices have reported another power status for running nodes than the log records.
     #[doc(hidden)]
     PowerReadings(Vec<PowerReading>),
+    /// A fence device took this long to power a member off.
+    #[doc(hidden)]
+    PowerOffTime(NodeId, std::time::Duration),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

@@ -169,7 +169,7 @@ impl Extension {
             | Self::ConfirmStopped(_)
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
             Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
-            Self::Interruptions(_) | Self::PowerReadings(_) => SUSPICION,
+            Self::Interruptions(_) | Self::PowerReadings(_) | Self::PowerOffTime(..) => SUSPICION,
         }
     }
 }

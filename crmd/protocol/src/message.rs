@@ -216,6 +216,10 @@ pub struct ReplicaStatus {
     /// The sender's name and addresses, for a peer that may have been down since before the sender joined.
     #[serde(default, skip_serializing_if = "is_default")]
     pub introduction: Option<Member>,
+    /// What decides between the histories of two nodes that have both continued alone.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub history: rota_membership::internal::History,
 }
 
 impl ReplicaStatus {
@@ -236,6 +240,7 @@ impl ReplicaStatus {
             power_offs: Vec::new(),
             quorum_device: None,
             introduction: None,
+            history: Default::default(),
         }
     }
 }

@@ -48,6 +48,7 @@ pub struct Replica<S: LogStore> {
     quarantine: Option<quarantine::Quarantine>,
     timeout_extension: timing::TimeoutExtension,
     may_elect_itself: bool,
+    ignores_later_generations: bool,
     /// The current Raft configuration, and the earlier ones that a snapshot may still need, by log index.
     configs_by_index: BTreeMap<u64, MemberConfig>,
     /// The current Raft configuration in its public form, cached because callers read it often.

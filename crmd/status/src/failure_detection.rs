@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_ids::{NodeName, WallTime};
+use rota_protocol::internal::FENCE_RACE_WINDOW as WINDOW;
 use rota_protocol::timing::LOST_AFTER_MAX;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,9 @@ pub struct FailureDetection {
     /// The timing of watchdog fencing, if `stonith-watchdog-timeout` is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watchdog: Option<WatchdogTiming>,
+    /// The timing of a fence race, if the cluster is a pair that relies on one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fence_race: Option<FenceRaceTiming>,
     /// The members that are silent, but not lost yet.
     pub suspects: BTreeSet<NodeName>,
     /// The members that have been silent without being lost.
@@ -57,6 +61,32 @@ pub struct WatchdogTiming {
     pub wait_ms: u64,
     /// The wait that `stonith-watchdog-timeout` asks for, in milliseconds.
     pub configured_wait_ms: u64,
+}
+
+/// The turn of a fence race, which must outlast a power-off.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FenceRaceTiming {
+    /// The length of a turn, in milliseconds.
+    pub turn_ms: u64,
+    /// The node whose last power-off took longest, and that time in milliseconds.
+    pub slowest_power_off: Option<(NodeName, u64)>,
+}
+
+impl FenceRaceTiming {
+    /// The warning if a power-off that is sent late in the sending window would end in the peer's turn.
+    pub fn warning(&self) -> Option<String> {
+        let (node, took_ms) = self.slowest_power_off.as_ref()?;
+        let (took, turn) = (Duration::from_millis(*took_ms), Duration::from_millis(self.turn_ms));
+        (took + WINDOW > turn).then(|| {
+            format!(
+                "powering off {node} took {:.1} s, but a turn in a fence race is {} s, so a split could power off both \
+                 nodes. Run 'rota property set fencing-turn={}s'",
+                took.as_secs_f64(),
+                turn.as_secs(),
+                (2 * took + WINDOW).as_secs(),
+            )
+        })
+    }
 }
 
 /// The silences of one member that ended before it was lost.

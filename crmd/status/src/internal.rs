@@ -1,7 +1,7 @@
 //! The status as the workspace uses it. It is not public API, and changes between releases.
 
 pub use crate::failure_detection::{
-    DetectionTimeSource, FailureDetection, Interruptions, Margin, RecordedInterruption,
-    WatchdogTiming,
+    DetectionTimeSource, FailureDetection, FenceRaceTiming, Interruptions, Margin,
+    RecordedInterruption, WatchdogTiming,
 };
 pub use crate::report::Status;

@@ -12,7 +12,7 @@ pub use crate::compat::two_node_aliases::*;
 /// The time from a network split to the first fencing slot, so that a short interruption fences no node.
 pub const GRACE: Duration = Duration::from_millis(1_500);
 
-/// The length of a time slot in which only one of the two nodes may fence.
+/// The shortest time slot in which only one of the two nodes may fence, and its length below feature level 34.
 pub const SLOT: Duration = Duration::from_secs(5);
 
 /// The slot length for cloud fence agents, which act long after they accept a request. It is an odd multiple of

@@ -1,5 +1,7 @@
 //! Items that only earlier releases used. New code must not use them.
 
+pub mod pair;
+
 pub(crate) mod root_aliases {
     pub use crate::{
         JoinKind as Birth, PeerLiveness as Standing, ProposedMembers as Group,

@@ -125,6 +125,7 @@ impl World {
         self.hosts[host_index].daemon.as_ref()?;
         self.client.last_request_id += 1;
         let request = RequestId(self.client.last_request_id);
+        let is_agent = action == ClientAction::Write;
         if let ClientRequest::Change(Change::SetAttribute(change)) = &command
             && action == ClientAction::Change
             && let NewValue::Set(value) = &change.value
@@ -132,7 +133,11 @@ impl World {
             self.client.pending_writes.insert(request, (change.name.clone(), value.clone()));
         }
         self.client.pending_requests.insert(request, (host_index, action));
-        self.push_input(host_index, Input::Request { id: request, request: command.into() });
+        let command = match is_agent {
+            true => rota_node::ExtendedRequest::FromTool(Box::new(command.into())),
+            false => command.into(),
+        };
+        self.push_input(host_index, Input::Request { id: request, request: command });
         Some(request)
     }
 

@@ -103,6 +103,10 @@ impl World {
                 let level = self.hosts[host_index].level;
                 let daemon = self.hosts[host_index].daemon.insert(daemon);
                 daemon.node.set_level(level);
+                if let Some(saved) = self.provisional_writes.get(&host_index).cloned() {
+                    // Only Raft's inputs can fail.
+                    let _ = daemon.node.handle(now, Input::ProvisionalWrites(saved));
+                }
                 self.configure_heartbeats(host_index);
                 self.adopt_runs(host_index, now);
                 self.schedule(0, SimEvent::Tick(host_index, daemon_serial));
@@ -438,6 +442,11 @@ impl World {
                 self.crash(host_index, 500 * MS);
             }
             Output::Observe(logged, _) => self.check_feature_level(host_index, &logged),
+            Output::LogNotice(notice) => self.log(format!("{}: {notice}", self.name(host_index))),
+            Output::SaveProvisionalWrites { serial, content } => {
+                self.provisional_writes.insert(host_index, content);
+                self.push_input(host_index, Input::ProvisionalWritesSaved(serial, None));
+            }
             Output::LogSuspicion(node, step) => {
                 self.log(format!("{}: {node} {step}", self.name(host_index)))
             }

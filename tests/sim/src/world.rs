@@ -190,6 +190,8 @@ pub struct World {
     pub planning_time: Option<Time>,
     /// The agent and the harm checker of an operator run.
     pub(crate) operator: Option<crate::operator::OperatorState>,
+    /// The provisional attribute writes on each host's disk.
+    pub(crate) provisional_writes: BTreeMap<usize, Vec<u8>>,
     /// The inputs that wait for each host's main loop.
     pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::internal::Input>>,
     /// The hosts whose BMCs answer every status query with "off".
@@ -232,6 +234,7 @@ impl World {
             reports: None,
             planning_time: None,
             operator: None,
+            provisional_writes: BTreeMap::new(),
             inputs: BTreeMap::new(),
             reported_as_off: BTreeSet::new(),
             queue: BinaryHeap::new(),

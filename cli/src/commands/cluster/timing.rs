@@ -173,7 +173,14 @@ fn failure_detection(client: &mut Client, status: &Status) -> Result<FailureDete
         None => (settings.own_lost_after_ms, DetectionTimeSource::Host),
     };
     let (suspects, interruptions) = Default::default();
-    Ok(FailureDetection { time_ms, source, watchdog: None, suspects, interruptions })
+    Ok(FailureDetection {
+        time_ms,
+        source,
+        watchdog: None,
+        fence_race: None,
+        suspects,
+        interruptions,
+    })
 }
 
 #[cfg(test)]

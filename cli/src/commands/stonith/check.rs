@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use rota_fencing::coverage::{CoverageReport, DeviceCheck};
 use rota_status::NodeCondition;
-use rota_status::internal::Status;
+use rota_status::internal::{FenceRaceTiming, Status};
 use serde::Serialize;
 
 use crate::args::CommandArgs;
@@ -39,6 +40,8 @@ struct CheckReport {
     reach: CoverageReport,
     #[serde(rename = "unasked")]
     query_failures: Vec<QueryFailure>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fence_race: Option<FenceRaceTiming>,
 }
 
 /// Tests the devices from each node in turn, and prints the results.
@@ -67,7 +70,9 @@ pub fn check_fence_devices(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
         }
     };
     let (coverage, query_failures) = test_from_all_nodes(&mut client, &report, &devices)?;
-    let outcome = CheckReport { reach: filter_to_scope(coverage, &scope), query_failures };
+    let fence_race = report.failure_detection.as_ref().and_then(|it| it.fence_race.clone());
+    let outcome =
+        CheckReport { reach: filter_to_scope(coverage, &scope), query_failures, fence_race };
     if is_json {
         let json = serde_json::to_string_pretty(&outcome);
         out!("{}", json.map_err(|error| Error::Refused(error.to_string()))?);
@@ -136,8 +141,24 @@ fn filter_to_scope(coverage: CoverageReport, scope: &CheckScope<'_>) -> Coverage
     }
 }
 
+fn render_fence_race(race: &FenceRaceTiming, out: &mut StyledText) {
+    if let Some(warning) = race.warning() {
+        return *out.in_colour(Colour::Red) += &format!("  ! {warning}\n");
+    }
+    let recorded = race.slowest_power_off.as_ref().map_or_else(
+        || "no power-off has been timed yet; 'rota stonith fence NODE' does that".to_owned(),
+        |(node, ms)| {
+            format!("powering off {node} took {:.1} s", Duration::from_millis(*ms).as_secs_f64())
+        },
+    );
+    out.push_str(&format!(
+        "A turn in a fence race is {} s, and {recorded}.\n",
+        race.turn_ms / 1_000
+    ));
+}
+
 fn render_report(outcome: &CheckReport) -> StyledText {
-    let CheckReport { reach: coverage, query_failures } = outcome;
+    let CheckReport { reach: coverage, query_failures, fence_race } = outcome;
     let mut out = StyledText::from(render_table(&coverage.looks));
     for device in sorted_unique(coverage.looks.iter().map(|check| check.device.0.as_str())) {
         let device_checks = || coverage.looks.iter().filter(|check| check.device.0 == *device);
@@ -158,6 +179,9 @@ fn render_report(outcome: &CheckReport) -> StyledText {
     out.push_str("\n");
     for QueryFailure { node, reason } in query_failures {
         *out.in_colour(Colour::Red) += &format!("  ! could not query {node}: {reason}\n");
+    }
+    if let Some(race) = fence_race {
+        render_fence_race(race, &mut out);
     }
     let others = coverage.peer_count();
     // Also show failures that are not yet critical because enough other nodes can fence.
@@ -264,7 +288,7 @@ mod tests {
             verdict: "n2 can be fenced".into(),
             ..CoverageReport::default()
         };
-        let output = render_report(&CheckReport { reach: coverage, query_failures: Vec::new() })
+        let output = render_report(&CheckReport { reach: coverage, query_failures: Vec::new(), fence_race: None })
             .into_plain();
         let below = "fence-n2: cipher suite 17, operator, response time 400 µs\n  \
                      ! fence-n2: it has a hole\n\nn2 can be fenced.\n";

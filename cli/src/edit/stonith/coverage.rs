@@ -63,7 +63,7 @@ pub(in super::super) fn report_uncovered_nodes(session: &mut EditSession<'_>) {
     }
 }
 
-/// Warns if a node in a two-node cluster has no enabled fence device: its peer would lose quorum if that node failed.
+/// Warns if a node in a two-node cluster has no enabled fence device: its peer could not take over from it.
 pub(super) fn warn_of_unfenced_peer(session: &mut EditSession<'_>) {
     let members = session.config.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));
     let members: Vec<NodeName> = members.map(|node| node.uname.as_str().into()).collect();
@@ -77,8 +77,8 @@ pub(super) fn warn_of_unfenced_peer(session: &mut EditSession<'_>) {
     for (target, peer) in [(first, second), (second, first)] {
         if !devices.iter().any(|device| device.can_fence(target)) {
             session.add_message(format!(
-                "warning: {target} has no enabled fence device. If it fails, {peer} loses quorum and stops its own \
-                 resources until {target} returns or you run 'rota stonith confirm {target}'"
+                "warning: {target} has no enabled fence device. If it fails, {peer} recovers no resources \
+                 until {target} returns or you run 'rota stonith confirm {target}'"
             ));
         }
     }

@@ -139,6 +139,12 @@ pub const CLUSTER: &[OptionSpec] = &[
         "In a two-node fence race, fence at once if the peer does not answer ARP",
     ),
     OptionSpec::new(
+        "fencing-turn",
+        Duration,
+        "15s",
+        "How long each of two nodes has to power off the other in a fence race; at least 5s",
+    ),
+    OptionSpec::new(
         "startup-fencing",
         Truth,
         "true",

@@ -117,5 +117,5 @@ async fn await_commit_timeout(inputs: &InputSender, wait: CommitWait) -> (Durati
 fn awaits_fencing(node: &Node<BackgroundLog>) -> bool {
     !node.is_quorate()
         && node.members().voters.len() == 2
-        && !node.pending_actions().fencing.is_empty()
+        && (node.serves_without_peer() || !node.pending_actions().fencing.is_empty())
 }

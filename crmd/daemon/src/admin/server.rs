@@ -233,6 +233,7 @@ impl Admin for AdminService {
         let format = ReplyFormat::for_request(&request);
         let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
         let wait = CommitWait::from_request(&request);
+        let is_tool = request.metadata().contains_key(rota_protocol::internal::TOOL_KEY);
         let mut change = decode_change(&request.into_inner().change).map_err(decode_error)?;
         user.set_change_author(&mut change, &self.settings.node);
         let translated = self.inputs().query(move |node| {
@@ -241,7 +242,9 @@ impl Admin for AdminService {
         });
         let mut change = translated.await.ok_or_else(shutting_down_error)?;
         access.authorize_change(self.inputs(), &mut change).await?;
-        Ok(format.encode(self.submit(user.request(ClientRequest::Change(change)), wait).await?))
+        let request = user.request(ClientRequest::Change(change));
+        let request = if is_tool { ExtendedRequest::FromTool(Box::new(request)) } else { request };
+        Ok(format.encode(self.submit(request, wait).await?))
     }
 
     async fn set_private(
@@ -284,7 +287,7 @@ impl Admin for AdminService {
         self.authorize(&request, RequiredPermission::ReadAll).await?;
         let state = self
             .inputs()
-            .query(|node| node.state().clone())
+            .query(|node| node.readable_state())
             .await
             .ok_or_else(shutting_down_error)?;
         Ok(Response::new(attributes::private_attributes_reply(&state)))

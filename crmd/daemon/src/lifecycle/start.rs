@@ -10,6 +10,7 @@ use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
 use rota_monitoring::metrics::Counters;
+use rota_node::internal::Input;
 use rota_node::level::LATEST;
 use rota_node::{Config, Node};
 use rota_replica::Replica;
@@ -24,6 +25,7 @@ use crate::file_queue::FileQueue;
 use crate::inputs::InputSender;
 use crate::lifecycle::signals::{self, Signals};
 use crate::lifecycle::{backoff, components};
+use crate::peer::exclusion;
 use crate::peer::heartbeat;
 use crate::peer::keys::KeyManager;
 use crate::priority;
@@ -238,8 +240,17 @@ fn build_node(
         node.started_after_shutdown();
     }
     if let Some(time) = settings.timing.lost_after() {
-        node.handle(now(), rota_node::internal::Input::HostDetectionTime(time))?;
+        node.handle(now(), Input::HostDetectionTime(time))?;
     }
+    let path = settings.state_dir.join(crate::effects::PROVISIONAL_WRITES_FILE);
+    match std::fs::read(&path) {
+        Ok(bytes) => node.handle(now(), Input::ProvisionalWrites(bytes))?,
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
+        Err(error) => {
+            return Err(error).with_context(|| format!("could not read {}", path.display()));
+        }
+    }
+    node.handle(now(), Input::Removed(exclusion::has_marker(&settings.state_dir)))?;
     node.set_zone(rota_settings::system_zone());
     Ok(node)
 }

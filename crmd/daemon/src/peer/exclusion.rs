@@ -2,7 +2,7 @@
 //! remove`.
 //!
 //! Removed hosts may form a majority of their old Raft group, fence the current cluster and run its resources a second
-//! time. A node that a peer rejects as removed therefore does not stand for election until it is part of a quorate
+//! time. A node that a peer rejects as removed therefore neither stands for election nor continues alone until it is part of a quorate
 //! membership. One faulty peer cannot exclude a node from a working cluster this way. The rejection is persisted,
 //! because the peer may be down at the next start.
 
@@ -87,6 +87,11 @@ pub fn clear_marker(state_dir: &Path) -> std::io::Result<()> {
     remove_if_exists(&marker_path(state_dir))
 }
 
+/// Whether this host is marked as removed.
+pub(crate) fn has_marker(state_dir: &Path) -> bool {
+    marker_path(state_dir).exists()
+}
+
 fn remove_if_exists(marker: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(marker) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
@@ -121,6 +126,7 @@ impl ExclusionTracker {
         }
         // Abstain from elections first, or other returning hosts could elect this node meanwhile.
         inputs.send(LoopInput::Node(Input::DeferCampaign));
+        inputs.send(LoopInput::Node(Input::Removed(true)));
         if self.update(|observed| observed.rejected_by.is_some()) {
             return;
         }
@@ -188,16 +194,22 @@ impl ExclusionTracker {
     pub async fn abstain_while_excluded(self, inputs: InputSender) {
         // Abstain at startup, so that peers have time to reject this node before its first election.
         inputs.send(LoopInput::Node(Input::DeferCampaign));
+        let mut was_excluded = self.update(|observed| observed.rejected_by.is_some());
         loop {
             tokio::time::sleep(ABSTAIN_INTERVAL).await;
-            match inputs.query(|node| node.is_quorate()).await {
-                None => return,
-                Some(true) => return self.mark_joined(),
-                Some(false) if self.is_excluded().await => {
-                    inputs.send(LoopInput::Node(Input::DeferCampaign));
-                }
-                Some(false) => {}
+            let Some(is_quorate) = inputs.query(|node| node.is_quorate()).await else { return };
+            if is_quorate {
+                self.mark_joined();
+                return inputs.send(LoopInput::Node(Input::Removed(false)));
             }
+            let is_excluded = self.is_excluded().await;
+            if is_excluded {
+                inputs.send(LoopInput::Node(Input::DeferCampaign));
+            }
+            if was_excluded && !is_excluded {
+                inputs.send(LoopInput::Node(Input::Removed(false)));
+            }
+            was_excluded = is_excluded;
         }
     }
 

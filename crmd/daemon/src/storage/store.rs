@@ -120,7 +120,7 @@ pub fn set_aside_on_conflict(error: &anyhow::Error, state_dir: &Path) -> Result<
         Some(Diverged(_)) => (
             "forked",
             "committed changes were lost: the leader's Raft log lacks entries that are committed \
-             on this node, probably because a node was restored from an old disk",
+             on this node, because both of two nodes continued alone or an old disk was restored",
         ),
         Some(Inconsistent(_)) => (
             "damaged",

@@ -81,6 +81,14 @@ impl<E: Environment> Driver for EnvironmentDriver<'_, E> {
             Output::Observe(event, Some(extension)) => self.0.observe_extended(event, *extension),
             Output::NotifyRemote(stream, notice) => self.0.notify_remote(stream, notice),
             Output::AccessTieBreaker(exchange) => self.0.access_tie_breaker(*exchange),
+            Output::SaveProvisionalWrites { serial, .. } => {
+                let (now, error) = (self.0.now(), Some("this environment cannot save it".into()));
+                let input = Input::ProvisionalWritesSaved(serial, error);
+                self.0
+                    .node()
+                    .into_iter()
+                    .for_each(|node| node.handle_infallible(now, input.clone()));
+            }
             other => to_effect(other).into_iter().for_each(|effect| self.0.carry_out(effect)),
         }
     }

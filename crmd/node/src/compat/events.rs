@@ -307,7 +307,11 @@ pub(super) fn to_effect(output: Output) -> Option<Effect> {
         Output::Exit(it) => Effect::Die(it),
         Output::Log(it) => Effect::Tale(it),
         Output::Observe(it, _) => Effect::Log(it),
-        Output::NotifyRemote(..) | Output::AccessTieBreaker(_) | Output::LogSuspicion(..) => {
+        Output::NotifyRemote(..)
+        | Output::AccessTieBreaker(_)
+        | Output::LogSuspicion(..)
+        | Output::LogNotice(_)
+        | Output::SaveProvisionalWrites { .. } => {
             return None;
         }
     })

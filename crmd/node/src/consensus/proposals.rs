@@ -51,6 +51,8 @@ pub enum ProposalPurpose {
     Watchdog,
     /// The proposal revokes a node's watchdog lease, or records that its watchdog timeout has passed.
     Starving,
+    /// The proposal commits an attribute write that was accepted provisionally.
+    Provisional,
     /// The proposal needs no follow-up when it is committed.
     Plain,
 }
@@ -149,20 +151,45 @@ impl Proposals {
             | ProposalPurpose::Client(_)
             | ProposalPurpose::Itself
             | ProposalPurpose::Watchdog
+            | ProposalPurpose::Provisional
             | ProposalPurpose::Plain => true,
         });
     }
 
     /// Withdraws the client proposals that `select` selects by entry and submission time. Returns their requests.
     pub fn withdraw_requests(&mut self, select: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
+        let is_selected =
+            |_, it: &PendingProposal| select(&it.proposal.base.entry, it.submitted_at);
+        self.remove_requests(is_selected).into_iter().map(|(request, _)| request).collect()
+    }
+
+    /// Withdraws the selected client proposals, and returns them, oldest first.
+    pub(crate) fn take_requests(
+        &mut self,
+        select: impl Fn(RequestId, &Entry) -> bool,
+    ) -> Vec<(RequestId, Entry)> {
+        self.remove_requests(|request, it| select(request, &it.proposal.base.entry))
+    }
+
+    fn remove_requests(
+        &mut self,
+        select: impl Fn(RequestId, &PendingProposal) -> bool,
+    ) -> Vec<(RequestId, Entry)> {
         let mut requests = Vec::new();
         self.pending.retain(|_, pending| {
             let ProposalPurpose::Client(request) = pending.purpose else { return true };
-            let is_selected = select(&pending.proposal.base.entry, pending.submitted_at);
-            requests.extend(is_selected.then_some(request));
+            let is_selected = select(request, pending);
+            requests.extend(is_selected.then(|| (request, pending.proposal.base.entry.clone())));
             !is_selected
         });
         requests
+    }
+
+    /// The entries that clients wait for, with their submission times, oldest first.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = (&Entry, Moment)> {
+        let all =
+            self.pending.values().filter(|it| matches!(it.purpose, ProposalPurpose::Client(_)));
+        all.map(|it| (&it.proposal.base.entry, it.submitted_at))
     }
 
     /// The pending proposals, oldest first.

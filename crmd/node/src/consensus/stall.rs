@@ -52,9 +52,9 @@ impl CommitStall {
         self.is_cluster_wide
     }
 
-    /// Whether this voter's disk is the only one that is stalled.
-    pub(crate) fn is_caused_by(&self, node: NodeId) -> bool {
-        self.voters.keys().eq([&node])
+    /// The voter whose disk is the only one that is stalled.
+    pub(crate) fn sole_cause(&self) -> Option<NodeId> {
+        self.voters.keys().next().copied().filter(|_| self.voters.len() == 1)
     }
 }
 

@@ -99,6 +99,12 @@ pub enum Input {
     Disk(DiskReport),
     /// The failure detection time of this host's settings, which applies unless the cluster has one.
     HostDetectionTime(Duration),
+    /// Whether a peer rejects this node as removed from the cluster.
+    Removed(bool),
+    /// What an earlier daemon last saved through [`Output::SaveProvisionalWrites`].
+    ProvisionalWrites(Vec<u8>),
+    /// The [`Output::SaveProvisionalWrites`] with this serial number has ended, with this error if it failed.
+    ProvisionalWritesSaved(u64, Option<Text>),
     /// A host has announced that the daemon of this boot is dead, and will not return.
     LastMessage {
         /// The node.

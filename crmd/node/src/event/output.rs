@@ -100,6 +100,13 @@ pub enum Output {
     TryLinks(Box<LinkTrial>),
     /// Save this runtime state for a restarted daemon of the same boot.
     SaveRuntimeState(Vec<u8>),
+    /// Save the provisional attribute writes durably; [`Input::ProvisionalWritesSaved`] follows.
+    SaveProvisionalWrites {
+        /// Identifies the save.
+        serial: u64,
+        /// What replaces the previous content.
+        content: Vec<u8>,
+    },
     /// Record the cluster's feature level, so that an older daemon refuses to start.
     RecordLevel(u32),
     /// Set the timeouts that follow from the failure detection time.
@@ -127,6 +134,8 @@ pub enum Output {
     Exit(Text),
     /// Write an event to the daemon log.
     Log(LogEvent),
+    /// Write a warning to the daemon log.
+    LogNotice(Text),
     /// Write a step of the failure detection to the daemon log.
     LogSuspicion(NodeName, Suspicion),
     /// Notify the observers of the Raft log, without waiting for them. An applied entry may have an extension.

@@ -12,11 +12,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::fencing::SavedPowerOns;
 
-/// Says that the daemon was one of two voters, and that its peer could not have continued alone without fencing it.
+/// Says that the daemon was a member, so that its only peer could not have continued alone without fencing it.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SavedTakeover {
     /// When the two nodes lost contact, on this boot's clock.
     pub split_since: Option<Duration>,
+    /// Whether it had decided to continue alone.
+    #[serde(default)]
+    pub is_alone: bool,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rota_executor::action_request::{ActionRequest, FencingToken};
 use rota_executor::{
     ExecutionPermit, Executor, OperationResult, Output as ExecutorOutput, PersistentState,
 };
 use rota_ids::{Moment, OpKind, Text};
-use rota_instance::{Op, ProbeCause};
+use rota_instance::{OcfCode, Op, ProbeCause};
 use rota_replica::LogStore;
 use rota_transition::{Graph, ResourceOp};
 
@@ -16,10 +17,13 @@ use super::connections::Connections;
 use super::runtime_state::{RuntimeState, SavedTakeover};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::{AgentOutcome, Output, RunId};
+use crate::event::{AgentOutcome, ExecStatus, Output, RunId};
 use crate::fencing::SavedPowerOns;
 use crate::protocol::entry::{Entry, ExecutorEvent, Proposal};
 use crate::table::Key;
+
+/// How long a request must wait for its commit to excuse the failure of an agent.
+const COMMIT_WAIT_MIN: Duration = Duration::from_secs(1);
 
 /// The states of other components that limit what may run.
 #[derive(Clone, Copy)]
@@ -39,6 +43,9 @@ pub(super) struct TableBackend {
     reprobe: Option<ProbeCause>,
     takeover: Option<SavedTakeover>,
     is_unsaved: bool,
+    /// When the latest client request was made that then waited for its commit.
+    blocked_request_at: Option<Moment>,
+    is_alone: bool,
 }
 
 impl TableBackend {
@@ -55,6 +62,8 @@ impl TableBackend {
             reprobe,
             takeover: None,
             is_unsaved: false,
+            blocked_request_at: None,
+            is_alone: false,
         }
     }
 
@@ -65,6 +74,9 @@ impl TableBackend {
         // Ignore a token from a term beyond the Raft log's, which means the log was restored from a backup.
         if saved.token.term <= cx.replica.term() {
             backend.raise_token(saved.token);
+        } else {
+            // The cluster's log may also lack what was done here.
+            backend.reprobe.get_or_insert(ProbeCause::Refresh);
         }
         backend
     }
@@ -155,6 +167,13 @@ impl TableBackend {
 
     pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context<impl LogStore>) {
         let (now, connections) = (cx.now, &mut self.guest_connections);
+        let blocked = cx
+            .proposals
+            .requests()
+            .map(|(_, at)| at)
+            .filter(|at| now.moment.since(*at) >= COMMIT_WAIT_MIN);
+        (self.blocked_request_at, self.is_alone) =
+            (blocked.last().max(self.blocked_request_at), conditions.is_alone);
         self.executor.expire_before(cx.replica.term(), cx.state.view.id);
         for (run, outcome) in connections.take_ended(now, &cx.state) {
             self.executor.on_call_finished(now, run, outcome);
@@ -180,7 +199,17 @@ impl TableBackend {
     }
 
     pub fn agent_ended(&mut self, run: RunId, outcome: AgentOutcome, cx: &Context<impl LogStore>) {
-        self.executor.on_call_finished(cx.now, run, outcome);
+        // Requests do not name their agent call, so any that was made during the call counts.
+        let ran_for = Duration::from_millis(u64::try_from(outcome.exec_ms).unwrap_or_default());
+        let has_waited =
+            self.blocked_request_at.is_some_and(|at| cx.now.moment.since(at) <= ran_for);
+        let has_failed = outcome.status == ExecStatus::TimedOut
+            || outcome.status == ExecStatus::Done && OcfCode::parse(outcome.rc) == OcfCode::Error;
+        if has_waited && has_failed && !self.is_alone {
+            self.executor.repeat_call(run, outcome);
+        } else {
+            self.executor.on_call_finished(cx.now, run, outcome);
+        }
     }
 
     pub fn monitor_now(&mut self, instance: &Text, cx: &Context<impl LogStore>) {

@@ -1,5 +1,6 @@
 //! Runs fence devices, on this node or through a peer, and completes the reboots that this node began.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rota_executor::action_request::FencingToken;
@@ -17,6 +18,8 @@ use crate::cib;
 use crate::context::Context;
 use crate::event::Now;
 use crate::log_event::LogEvent;
+use crate::protocol::extension::Extension;
+use crate::protocol::internal::SUSPICION;
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use crate::replica_health::ReplicaHealth;
 use crate::state::ClusterState;
@@ -34,6 +37,8 @@ pub(super) struct DeviceRunner {
     power_ons: PendingPowerOns,
     /// The confirmed power-offs of members, and when they were confirmed.
     power_offs: Vec<(Moment, PowerOff)>,
+    /// When the last power-off of each member began on this node.
+    power_offs_began: BTreeMap<NodeName, Moment>,
 }
 
 /// The fence devices of the current configuration.
@@ -54,6 +59,7 @@ impl DeviceRunner {
             local_runs: LocalDeviceRuns::default(),
             power_ons,
             power_offs: Vec::new(),
+            power_offs_began: BTreeMap::new(),
         }
     }
 
@@ -129,6 +135,11 @@ impl DeviceRunner {
             cx.state.fence_request(&request.target).is_none_or(|it| it.wish != FenceGoal::Off);
         self.power_ons.adopt_saved();
         self.power_ons.record_leader_request(&request, cx.now.moment);
+        if request.action == Action::Off
+            && cx.state.roster.values().any(|it| it.name == request.target)
+        {
+            self.power_offs_began.insert(request.target.clone(), cx.now.moment);
+        }
         self.local_runs.start(requester, request, &mut cx.outputs);
     }
 
@@ -169,6 +180,14 @@ impl DeviceRunner {
                     let proof =
                         DeviceProof { device, agent, executor: cx.config.me, how: how.clone() };
                     self.power_offs.push((now, (request.target.clone(), incarnation, proof)));
+                }
+                // A host that was already off says nothing about the device's speed.
+                let node = cx.state.node_named(&request.target).map(|it| it.id);
+                let was_running = |it: &NodeId| !cx.peers.is_known_to_be_down(*it);
+                let timed =
+                    node.filter(was_running).zip(self.power_offs_began.remove(&request.target));
+                if let Some((node, began)) = timed.filter(|_| cx.state.reached >= SUSPICION) {
+                    cx.propose(Extension::PowerOffTime(node, now.since(began)));
                 }
                 self.power_ons.record_power_off(request, now);
             }

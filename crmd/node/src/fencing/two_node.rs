@@ -1,6 +1,6 @@
 //! Lets one of two voters fence the other without a quorum.
 //!
-//! [`rota_fencing::two_node`] has the rules that prevent a split brain.
+//! Voting decides whether it may; [`rota_fencing::two_node`] has the turns that keep both from succeeding.
 
 mod race;
 mod turns;
@@ -9,11 +9,13 @@ use std::collections::BTreeSet;
 
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::lifecycle::PowerState;
+use rota_fencing::two_node::GRACE;
 use rota_fencing::{
     AttemptId, Device, Effect, Event, FenceCause, FenceGoal, HistoryEntry, Outcome, Proof, Reply,
     Verdict, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_membership::internal::{Means, PowerStep};
 use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
@@ -24,15 +26,13 @@ use super::{configured, wrong_target};
 use crate::cib;
 use crate::context::Context;
 use crate::event::ObservedPowerStatus;
-use crate::limits::{
-    RACE_CLIENT_TIMEOUT, RACE_QUERY_INTERVAL, RACE_RETRY_DELAY, RACE_RETRY_DELAY_MAX,
-    RACE_SECOND_SLOT_DELAY,
-};
+use crate::limits::{RACE_QUERY_INTERVAL, RACE_RETRY_DELAY, RACE_RETRY_DELAY_MAX};
 use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::replica_health::ReplicaHealth;
 use crate::state::ClusterState;
 use race::{FenceRace, SplitTimes};
+pub(crate) use turns::{Turns, turn_length};
 
 /// This node's state in two-node fence races.
 #[derive(Default)]
@@ -56,22 +56,10 @@ pub(super) struct TwoNode {
 struct LostPeer {
     node: NodeId,
     since: Moment,
-    method: ConfirmationMethod,
     /// The number of races in which all fence devices failed.
     failures: u32,
     retry_at: Moment,
     last_error: Option<Text>,
-}
-
-/// How the peer's fencing can be confirmed.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ConfirmationMethod {
-    /// A fence device confirms the fencing. This node's resources keep running meanwhile.
-    Device,
-    /// Maintenance mode is on, so only an administrator can confirm the fencing. Resources keep running.
-    Maintenance,
-    /// No device can fence the peer, so only an administrator can confirm. Both nodes apply `no-quorum-policy`.
-    Manual,
 }
 
 /// The other voter, which is lost and may run resources.
@@ -79,8 +67,9 @@ enum ConfirmationMethod {
 pub(crate) struct RaceTarget {
     pub node: NodeId,
     pub incarnation: Incarnation,
-    /// When heartbeats stopped in at least one direction; none if that happened while this node's daemon was down.
-    pub split_since: Option<Moment>,
+    pub step: PowerStep,
+    /// From when the turns count.
+    pub split_since: Moment,
     /// Whether its host has announced that its daemon is dead, so that it cannot fence this node.
     pub is_dead: bool,
 }
@@ -99,29 +88,47 @@ impl TwoNode {
         }
     }
 
-    /// Whether the lost peer has to fence this node before it recovers this node's resources.
-    pub fn is_racing(&self) -> bool {
-        self.lost_peer.as_ref().is_some_and(|lost| lost.method != ConfirmationMethod::Manual)
-    }
-
     pub fn progress(&self, state: &ClusterState) -> Option<PendingFencing> {
         let lost = self.lost_peer.as_ref()?;
-        let phase =
-            lost.last_error.clone().unwrap_or("no device has confirmed the power-off yet".into());
-        Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck: true })
+        let phase = match (&lost.last_error, &self.race) {
+            (_, Some(race)) if race.has_begun() => {
+                "no device has confirmed the power-off yet".into()
+            }
+            (Some(error), _) if !self.is_device_working() => error.clone(),
+            _ => "waiting for this node's turn to fence".into(),
+        };
+        let stuck = lost.last_error.is_some();
+        Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck })
     }
 
     pub fn has_powered_off(&self, peer: NodeId, incarnation: Incarnation) -> bool {
         self.last_fenced == Some((peer, incarnation))
     }
 
-    pub fn has_device_for(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-        self.confirmation_method(peer, cx) == ConfirmationMethod::Device
+    pub fn means_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Means {
+        let can_fence = |it: &Device| cx.state.name_of(peer).is_some_and(|name| it.can_fence(name));
+        let name = cx.state.name_of(peer);
+        if !cx.is_fencing_enabled() {
+            Means::Disabled
+        } else if cib::is_maintenance_mode(&cx.state.cib, cx.now.wall, &cx.zone) {
+            Means::Suspended
+        } else if name.is_some_and(|it| self.trusted_devices(it, cx).iter().any(can_fence)) {
+            let has_alternative = name.is_some_and(|it| cx.state.watchdog_of(it).is_some())
+                || configured_devices(cx).iter().any(|it| it.unfences && can_fence(it));
+            Means::Power { is_working: self.is_device_working(), has_alternative }
+        } else {
+            Means::NoPowerDevice
+        }
     }
 
-    pub fn is_preferred_survivor(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-        let Some(name) = cx.state.name_of(peer) else { return true };
-        turns::preference((peer, name), false, |it| self.trusted_devices(it, cx), cx).is_preferred
+    pub fn turns_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Turns {
+        let was_dc = self.last_leader == Some(cx.config.me);
+        Turns::against(peer, was_dc, |it| self.trusted_devices(it, cx), cx)
+    }
+
+    fn is_device_working(&self) -> bool {
+        self.race.as_ref().is_some_and(FenceRace::has_response)
+            && self.lost_peer.as_ref().is_some_and(|lost| lost.failures == 0)
     }
 
     /// The devices that control the wrong host, according to the log or to this node.
@@ -194,26 +201,19 @@ impl TwoNode {
     ) {
         debug_assert!(self.race.is_none() || self.lost_peer.is_some());
         let now = cx.now.moment;
-        let Some(RaceTarget { node, incarnation, split_since, is_dead }) = target else {
+        let Some(RaceTarget { node, incarnation, step, split_since, is_dead }) = target else {
             self.lost_peer = None;
             return self.cancel_race(cx, devices);
         };
-        let method = self.confirmation_method(node, cx);
         let lost = self.lost_peer.get_or_insert(LostPeer {
             node,
             since: now,
-            method,
             failures: 0,
             retry_at: now,
             last_error: None,
         });
-        lost.method = method;
         let (peer_lost, is_first_race) = (lost.since, lost.last_error.is_none());
-        if now.since(peer_lost) >= RACE_CLIENT_TIMEOUT {
-            cx.refuse_transient_writes();
-        }
         let Some(name) = cx.state.name_of(node).cloned() else { return };
-        let has_device = method == ConfirmationMethod::Device;
         if self.race.is_none() && now >= lost.retry_at {
             let cause = if health.blocks_recovery(node, cx) {
                 FenceCause::DiskStalled
@@ -221,16 +221,21 @@ impl TwoNode {
                 FenceCause::NodeLost
             };
             self.cause = Some(cause.clone());
-            self.race = Some(self.begin_race((node, &name, incarnation), has_device, cx, devices));
-            if has_device && is_first_race {
+            self.race = Some(self.begin_race((node, &name, incarnation), cx));
+            if is_first_race {
                 cx.log(LogEvent::Fencing { target: name.clone(), why: cause.to_string().into() });
             }
         }
+        let trusted = self.trusted_devices(&name, cx);
+        let queries = self.race.iter_mut().flat_map(|race| race.due_queries(&trusted, now));
+        for (attempt, device) in queries {
+            if let Some(plug) = device.targets.plug(&name) {
+                devices.query_power(attempt, device, (name.clone(), plug), cx);
+            }
+        }
         let split = SplitTimes { began: split_since, peer_lost, is_peer_dead: is_dead };
-        // Do not fence with a stalled disk: this node could not recover any resource after winning.
-        let may_fence =
-            has_device && !cx.replica.is_disk_stalled() && !cx.peers.is_returning(node, now);
-        let effects = self.advance_race(&name, split, may_fence, cx);
+        let step = if cx.peers.is_returning(node, now) { PowerStep::Query } else { step };
+        let effects = self.advance_race(&name, split, step, cx);
         self.execute(effects, cx, devices);
     }
 
@@ -271,25 +276,10 @@ impl TwoNode {
         }
     }
 
-    fn confirmation_method(&self, peer: NodeId, cx: &Context<impl LogStore>) -> ConfirmationMethod {
-        let has_device = |name| self.trusted_devices(name, cx).iter().any(|it| it.can_fence(name));
-        if !cx.is_fencing_enabled() {
-            ConfirmationMethod::Manual
-        } else if cib::is_maintenance_mode(&cx.state.cib, cx.now.wall, &cx.zone) {
-            ConfirmationMethod::Maintenance
-        } else if cx.state.name_of(peer).is_some_and(has_device) {
-            ConfirmationMethod::Device
-        } else {
-            ConfirmationMethod::Manual
-        }
-    }
-
     fn begin_race(
         &mut self,
         (peer, name, incarnation): (NodeId, &NodeName, Incarnation),
-        has_device: bool,
         cx: &mut Context<impl LogStore>,
-        devices: &mut DeviceRunner,
     ) -> FenceRace {
         let (state, now, me) = (&cx.state, cx.now, cx.config.me);
         self.race_count += 1;
@@ -302,23 +292,13 @@ impl TwoNode {
         let stays_off = state.power_state(name) == PowerState::HeldOff
             || state.fence_request(name).is_some_and(|it| it.wish == FenceGoal::Off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
-        let was_dc = self.last_leader == Some(me);
-        let turn =
-            turns::preference((peer, name), was_dc, |it| self.trusted_devices(it, cx), cx).schedule;
+        let turns = self.turns_against(peer, cx);
         let mut race =
-            FenceRace::new((name.clone(), incarnation), me, (turn, stays_off), id, now.moment);
-        if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < RACE_SECOND_SLOT_DELAY) {
+            FenceRace::new((name.clone(), incarnation), me, (turns, stays_off), id, now.moment);
+        if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < GRACE + turns.length) {
             race.arp_checked(id, IsolatedHost::Caller);
         }
-        if has_device {
-            for (attempt, device) in (id.0..).map(AttemptId).zip(self.trusted_devices(name, cx)) {
-                if let Some(plug) = device.targets.plug(name).filter(|_| device.can_fence(name)) {
-                    race.await_status(attempt, &device);
-                    devices.query_power(attempt, device, (name.clone(), plug), cx);
-                }
-            }
-            turns::start_arp_check(id, peer, cx);
-        }
+        turns::start_arp_check(id, peer, cx);
         race
     }
 
@@ -326,7 +306,7 @@ impl TwoNode {
         &mut self,
         peer: &NodeName,
         split: SplitTimes,
-        may_fence: bool,
+        step: PowerStep,
         cx: &Context<impl LogStore>,
     ) -> Vec<Effect> {
         let (devices, mut effects) = (self.trusted_devices(peer, cx), Vec::new());
@@ -335,7 +315,11 @@ impl TwoNode {
         executors.retain(|node| node.id == cx.config.me);
         // A peer with a hung main loop still sends heartbeats, which show whether the power-off hit it.
         let alive = alive_in_logged_boot(cx);
-        let may_begin = may_fence && race.is_due(cx.now.moment, split, alive.contains(peer));
+        let may_begin = match step {
+            PowerStep::Query => false,
+            PowerStep::OffInTurn => race.is_due(cx.now.moment, split, alive.contains(peer)),
+            PowerStep::OffNow => true,
+        };
         let events = [
             Event::Devices { devices, topology: configured::topology(&cx.state) },
             Event::Nodes(executors),

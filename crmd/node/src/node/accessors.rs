@@ -22,7 +22,7 @@ use crate::protocol::pending_actions::PendingActions;
 use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
-use crate::voting::{Obstacle, WaitReason};
+use crate::voting::Obstacle;
 use crate::{request_checks, upgrade};
 
 impl<S: LogStore> Node<S> {
@@ -253,21 +253,30 @@ impl<S: LogStore> Node<S> {
         restore::start_log(saved, at, &mut self.cx, &self.health)
     }
 
-    /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
-    pub(crate) fn is_in_fence_race(&self) -> bool {
-        self.fencing.is_racing()
+    /// Whether this node keeps its resources without quorum, because its only peer would have to fence it first.
+    #[doc(hidden)]
+    pub fn serves_without_peer(&self) -> bool {
+        self.voting.wait().is_some_and(|it| it.keeps_resources)
+    }
+
+    /// The state that local clients see: the committed one, with the provisional attribute writes.
+    #[doc(hidden)]
+    pub fn readable_state(&self) -> ClusterState {
+        self.provisional.overlay(&self.cx)
+    }
+
+    pub(crate) const fn provisional_write_count(&self) -> usize {
+        self.provisional.count()
     }
 
     /// The absent nodes that keep this node from gaining quorum, and the reason.
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
-        self.voting.obstacle(&self.cx)
+        self.voting.obstacle().cloned()
     }
 
     /// Whether the tie-breaker shows that the absent peer has continued without this node.
     pub fn is_outdated_by_tie_breaker(&self) -> bool {
-        self.obstacle().is_some_and(|it| {
-            matches!(it.reason, WaitReason::ClaimHeldByPeer | WaitReason::LogOutdated)
-        })
+        self.voting.obstacle().is_some_and(Obstacle::is_outdated)
     }
 
     /// The owners of the records of a new tie-breaker.

@@ -5,12 +5,14 @@ use rota_replica::{LogStore, Role};
 
 use super::Node;
 use crate::activity::Sources;
+use crate::context::Context;
 use crate::event::RequestId;
 use crate::execution::Conditions;
 use crate::planner::DisplacedAddresses;
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::{self, Lease};
 use crate::retries::Retry;
+use crate::voting::Voting;
 use crate::{
     controller, controller_inputs, fencing, membership, quorum_loss, remote, upgrade, voting,
 };
@@ -96,7 +98,10 @@ impl<S: LogStore> Node<S> {
         self.health.publish_status(&mut self.cx);
     }
 
-    fn advance_voting(&mut self) {
+    pub(super) fn with_voting<T>(
+        &mut self,
+        call: impl FnOnce(&mut Voting, &mut Context<S>, voting::Dependencies<'_>) -> T,
+    ) -> T {
         let deps = voting::Dependencies {
             fencing: &self.fencing,
             health: &mut self.health,
@@ -104,7 +109,13 @@ impl<S: LogStore> Node<S> {
             is_dc_idle: self.controller.as_ref().map(|it| it.is_idle() && self.fencing.is_idle()),
             removal: self.proposer.delayed_removal(&self.cx),
         };
-        let orders = self.voting.advance(&mut self.cx, deps);
+        call(&mut self.voting, &mut self.cx, deps)
+    }
+
+    fn advance_voting(&mut self) {
+        let orders = self.with_voting(|voting, cx, deps| voting.advance(cx, deps));
+        self.provisional
+            .advance(self.voting.wait().is_some_and(|it| it.accepts_writes), &mut self.cx);
         self.step_fencing(fencing::Input::QueryPower(&orders.power_queries));
         self.step_fencing(fencing::Input::AdvanceRace(orders.race));
     }
@@ -124,6 +135,8 @@ impl<S: LogStore> Node<S> {
         );
         let may_act = quorate
             && !are_regrouping
+            && !self.voting.delays_actions()
+            && self.provisional.count() == 0
             && !self.execution.needs_reprobe(cx)
             && !self.remotes.delays_scheduling();
         let displaced = DisplacedAddresses::find(&cx.peers.silent_members(&cx.state), &cx.state);

@@ -43,6 +43,8 @@ impl<S: LogStore> Node<S> {
             Message::OrderRefused { order: id, newest } => {
                 self.step_controller([ToController::RequestRefused { id, newest }])
             }
+            // The DC repeats its query, and schedules nothing until it is answered.
+            Message::Sync { .. } if self.provisional.count() > 0 => {}
             Message::Sync { token } => self.execution.answer_sync(from, token, cx),
             Message::Synced { term, in_flight } => self.route_sync_reply(from, term, in_flight),
             Message::RunDevice(request) if request.token < self.execution.newest_token() => {}

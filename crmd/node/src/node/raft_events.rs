@@ -50,7 +50,10 @@ impl<S: LogStore> Node<S> {
                 ));
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
-            replica::Effect::Members(_) => self.step_voting(ToVoting::ReconcileVoters),
+            replica::Effect::Members(_) => {
+                self.provisional.discard_if_superseded(&mut self.cx);
+                self.step_voting(ToVoting::ReconcileVoters);
+            }
             replica::Effect::SnapshotWanted => self.is_snapshot_requested = true,
             replica::Effect::ReadReady { token, index } => self.read_completed(token, Some(index)),
             replica::Effect::ReadLost { token } => self.read_completed(token, None),
@@ -222,6 +225,7 @@ impl<S: LogStore> Node<S> {
             ProposalPurpose::Remotes
             | ProposalPurpose::View
             | ProposalPurpose::Itself
+            | ProposalPurpose::Provisional
             | ProposalPurpose::Plain => {}
             ProposalPurpose::Watchdog
             | ProposalPurpose::Starving

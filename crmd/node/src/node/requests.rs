@@ -23,6 +23,10 @@ impl<S: LogStore> Node<S> {
             ExtendedRequest::Attributed(request, user) => {
                 self.route_request(id, *request, Some(user))
             }
+            ExtendedRequest::FromTool(request) => {
+                self.provisional.requested_by_tool(id, &self.cx);
+                return self.route_client_request(id, *request);
+            }
             ExtendedRequest::Ticket(update, user) => {
                 self.submit_entry(id, Extension::Ticket(update, user))
             }
@@ -125,7 +129,12 @@ impl<S: LogStore> Node<S> {
         target: &NodeName,
         administrator: Text,
     ) -> Result<(), RequestError> {
-        let verdict = match self.voting.continue_without(target, &administrator, &mut self.cx) {
+        if self.voting.is_removed() {
+            return Err(RequestError::HostRemoved);
+        }
+        let verdict =
+            self.with_voting(|it, cx, deps| it.continue_without(target, &administrator, cx, &deps));
+        let verdict = match verdict {
             Some(verdict) => verdict,
             None => Some(Fencing::confirm(target, administrator.clone(), &self.cx, &self.remotes)?),
         };

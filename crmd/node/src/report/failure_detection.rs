@@ -5,7 +5,8 @@ use std::time::Duration;
 use rota_cib::query::property_by_aliases;
 use rota_ids::WallTime;
 use rota_status::internal::{
-    DetectionTimeSource, FailureDetection, Interruptions, RecordedInterruption, WatchdogTiming,
+    DetectionTimeSource, FailureDetection, FenceRaceTiming, Interruptions, RecordedInterruption,
+    WatchdogTiming,
 };
 
 use crate::protocol::watchdog;
@@ -27,9 +28,23 @@ pub(super) fn failure_detection(snapshot: &StatusSnapshot, now: WallTime) -> Fai
             None => DetectionTimeSource::Default,
         },
         watchdog: watchdog_timing(snapshot, now),
+        fence_race: fence_race_timing(snapshot, now),
         suspects: snapshot.suspects.iter().filter_map(|it| state.name_of(*it).cloned()).collect(),
         interruptions: interruptions.collect(),
     }
+}
+
+fn fence_race_timing(snapshot: &StatusSnapshot, now: WallTime) -> Option<FenceRaceTiming> {
+    let (state, zone) = (&snapshot.state, &snapshot.zone);
+    let relies_on_race = state.roster.len() == 2
+        && state.quorum_device().is_none()
+        && rota_policy::is_fencing_enabled(&state.cib, now, zone);
+    relies_on_race.then(|| FenceRaceTiming {
+        turn_ms: millis(crate::fencing::turn_length(state, now, zone)),
+        slowest_power_off: state
+            .slowest_power_off()
+            .map(|(node, time)| (node.clone(), millis(time))),
+    })
 }
 
 /// Ignores maintenance mode, during which a migration sets the property.

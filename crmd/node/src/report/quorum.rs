@@ -38,6 +38,10 @@ pub(super) fn warnings(
         warnings.push(Warning::NoFenceDevice);
     }
     warnings.extend((!report.quorum).then(|| no_quorum_warning(snapshot)));
+    let count = snapshot.provisional_writes;
+    warnings.extend((count > 0).then_some(Warning::ProvisionalWrites { count }));
+    let race = report.failure_detection.iter().filter_map(|it| it.fence_race.as_ref());
+    warnings.extend(race.filter_map(|it| Some(Warning::ShortFencingTurn(it.warning()?.into()))));
     match votes::tie_breaker_report(snapshot) {
         Some(tie_breaker) => warnings.extend(votes::tie_breaker_warnings(&tie_breaker)),
         None => warnings.extend(votes::warnings(&report.nodes, report.quorum)),

@@ -7,10 +7,12 @@ use rota_status::NO_FENCE_DEVICE_WARNING;
 use rota_status::internal::Status;
 
 use super::DENIALS_ATTRIBUTE;
+use rota_membership::internal::{Finding as PeerFinding, Reason};
+
 use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::log_event::NodeList;
 use crate::state::evacuations::NOTIFIER_UNIT;
-use crate::voting::{Obstacle, WaitReason};
+use crate::voting::Obstacle;
 
 /// A problem that follows from the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]
@@ -29,6 +31,13 @@ pub(super) enum Warning {
          others; configuration changes wait"
     )]
     NoQuorumInFenceRace,
+    #[error(
+        "{count} attribute write(s) of agents are provisional: they are committed when this node regains quorum, and \
+         lost if its peer fences it first"
+    )]
+    ProvisionalWrites { count: usize },
+    #[error("{0}")]
+    ShortFencingTurn(Text),
     #[error(
         "this node has no quorum: it starts no resources and applies no-quorum-policy. It needs a majority of \
          the voters ({}); start them, or check the links",
@@ -204,7 +213,7 @@ pub(super) enum Warning {
     )]
     StateDiverged { node: NodeName },
     #[error(
-        "committed changes were lost, probably because an outdated node was unblocked or restored from an old disk. \
+        "committed changes were lost, because both of two nodes continued alone or an old disk was restored. \
          The surviving copy is {store} on {node}: print its configuration there with 'rota cluster export-store {store}', reapply \
          what is missing, then delete or rename that directory"
     )]
@@ -322,11 +331,13 @@ impl Warning {
         match self {
             Self::MaintenanceMode => status.maintenance_mode = true,
             Self::NoFenceDevice => status.lacks_fence_device = true,
-            Self::AwaitsNodes(Obstacle { nodes, reason }) => {
-                status.powered_peer =
-                    nodes.first().filter(|_| *reason == WaitReason::PoweredOn).cloned();
+            Self::AwaitsNodes(it @ Obstacle { nodes, reason, .. })
+                if it.yields_to_confirmation() =>
+            {
+                let is_on = *reason == Some(Reason::Found(PeerFinding::On));
+                status.powered_peer = nodes.first().filter(|_| is_on).cloned();
                 status.awaited_nodes.clone_from(nodes);
-                status.is_awaited_node_wiped = *reason == WaitReason::PeerWiped;
+                status.is_awaited_node_wiped = *reason == Some(Reason::PeerWiped);
             }
             Self::LostWithoutQuorum { node, .. }
             | Self::LostWithoutFencing { node, .. }
@@ -359,7 +370,11 @@ mod tests {
              Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
              stonith-watchdog-timeout=30s'"
         );
-        let obstacle = Obstacle { nodes: vec!["n2".into()], reason: WaitReason::PoweredOn };
+        let obstacle = Obstacle {
+            nodes: vec!["n2".into()],
+            reason: Some(Reason::Found(PeerFinding::On)),
+            error: None,
+        };
         assert!(Warning::AwaitsNodes(obstacle).to_string().ends_with(
             "waiting for n2, which may have newer state: the peer is powered on, but does not respond. Start the \
              cluster on n2, or make sure that it is down and run 'rota stonith confirm n2'"

@@ -1,4 +1,5 @@
-//! What the failure detection has recorded: interruptions, and the fence devices that report running nodes as on.
+//! What the failure detection has recorded: interruptions, the fence devices that report running nodes as on, and how
+//! long they took to power a node off.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,11 +38,16 @@ pub(super) struct Observations {
     interruptions: BTreeMap<NodeId, InterruptionRecord>,
     /// For each node, the devices that last reported it as on, with the fingerprint of their configuration.
     reported_on: Arc<BTreeMap<NodeName, BTreeMap<DeviceId, u64>>>,
+    /// How long each member's last power-off took.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    power_off_times: BTreeMap<NodeId, Duration>,
 }
 
 impl Observations {
     pub fn is_empty(&self) -> bool {
-        self.interruptions.is_empty() && self.reported_on.is_empty()
+        self.interruptions.is_empty()
+            && self.reported_on.is_empty()
+            && self.power_off_times.is_empty()
     }
 }
 
@@ -71,6 +77,18 @@ impl ClusterState {
         reported_on
             .retain(|target, devices| !devices.is_empty() && self.node_named(target).is_some());
         self.observations.reported_on = Arc::new(reported_on);
+    }
+
+    pub(super) fn record_power_off_time(&mut self, node: NodeId, time: Duration) {
+        let times = &mut self.observations.power_off_times;
+        times.insert(node, time);
+        times.retain(|node, _| self.roster.contains_key(node));
+    }
+
+    /// The member whose last power-off took longest, and that time.
+    pub(crate) fn slowest_power_off(&self) -> Option<(&NodeName, Duration)> {
+        let times = self.observations.power_off_times.iter();
+        times.filter_map(|(node, time)| Some((self.name_of(*node)?, *time))).max_by_key(|it| it.1)
     }
 
     /// The members that have been silent without being lost.

@@ -133,6 +133,10 @@ pub(crate) fn apply_extension(
             state.record_power_readings(readings);
             Ok(())
         }
+        Extension::PowerOffTime(node, time) => {
+            state.record_power_off_time(*node, *time);
+            Ok(())
+        }
         _ => Err(ApplyError::UnsupportedEntry),
     }
 }

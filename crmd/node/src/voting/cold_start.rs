@@ -1,7 +1,8 @@
 //! Delays the next membership while absent nodes may still be starting or reconnecting.
 //!
 //! After a cold start, the leader waits `dc-deadtime` for the last members. It also waits for nodes that had left
-//! gracefully, unless they are powered off: while the cluster was down, anything may have been started there.
+//! gracefully, unless they are powered off: while the cluster was down, anything may have been started there. A node
+//! that starts as the only voter lets a peer that is up join before it acts, so that the peer is probed first.
 
 use std::collections::BTreeSet;
 
@@ -19,6 +20,7 @@ use crate::fencing::PowerStatus;
 use crate::protocol::extension::Extension;
 use crate::protocol::internal::Timers;
 use crate::protocol::level::DYNAMIC_VOTES;
+use crate::protocol::watchdog;
 use crate::state::unseen_incarnation;
 
 /// The wait for absent nodes.
@@ -32,6 +34,16 @@ pub(super) struct ColdStart {
     /// When returning peers last restored the majority.
     majority_regained_at: Option<Moment>,
     is_regrouping: bool,
+    first_actions: FirstActions,
+}
+
+/// Whether this daemon's first actions as the DC wait for a peer to join.
+#[derive(Clone, Copy, Default, PartialEq)]
+enum FirstActions {
+    #[default]
+    Pending,
+    DelayedSince(Moment),
+    Released,
 }
 
 impl ColdStart {
@@ -44,6 +56,10 @@ impl ColdStart {
         self.is_regrouping || !self.awaited.is_empty()
     }
 
+    pub const fn delays_actions(&self) -> bool {
+        matches!(self.first_actions, FirstActions::DelayedSince(_))
+    }
+
     /// Returns the nodes whose power status matters.
     pub fn advance(
         &mut self,
@@ -51,6 +67,7 @@ impl ColdStart {
         deps: &Dependencies<'_>,
     ) -> BTreeSet<NodeId> {
         self.track_majority(cx);
+        self.await_joining_peer(cx);
         self.awaited.clear();
         if !is_cold(cx) {
             self.since = None;
@@ -64,7 +81,15 @@ impl ColdStart {
             absent().filter(|it| cx.state.view.members.contains_key(it)).collect();
         let departed: BTreeSet<NodeId> =
             absent().filter(|it| is_departure_doubtful(*it, cx)).collect();
-        let may_be_on = |it: &NodeId| deps.fencing.power_status(*it) != Some(&PowerStatus::Off);
+        // A graceful shutdown disarms the watchdog. Where watchdogs stand in for devices, only a device that answers
+        // could fence such a node.
+        let has_watchdogs = cx.state.supports_watchdogs(cx.state.roster.len())
+            && watchdog::fencing_wait(&cx.state.cib, cx.now.wall, &cx.zone).is_some();
+        let may_be_on = |it: &NodeId| match deps.fencing.power_status(*it) {
+            None | Some(PowerStatus::On) => true,
+            Some(PowerStatus::Off) => false,
+            Some(PowerStatus::Unknown(_) | PowerStatus::NoDevice) => !has_watchdogs,
+        };
         self.awaited = departed.iter().copied().filter(may_be_on).collect();
 
         let deadtime = cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
@@ -82,6 +107,26 @@ impl ColdStart {
             }
         }
         if deps.is_dc_idle.is_some() { departed } else { BTreeSet::new() }
+    }
+
+    fn await_joining_peer(&mut self, cx: &Context<impl LogStore>) {
+        if self.first_actions == FirstActions::Released || !cx.is_quorate() {
+            return;
+        }
+        let is_joining = |node: &NodeId| {
+            cx.peers.has_been_seen(*node)
+                && !cx.peers.is_known_to_be_down(*node)
+                && !cx.state.view.members.contains_key(node)
+                && !cx.state.is_witness(*node)
+        };
+        let now = cx.now.moment;
+        let since = if let FirstActions::DelayedSince(at) = self.first_actions { at } else { now };
+        let must_wait = cx.replica.members().voters.len() <= 2
+            && cx.state.roster.keys().any(is_joining)
+            && now.since(since)
+                < cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
+        self.first_actions =
+            if must_wait { FirstActions::DelayedSince(since) } else { FirstActions::Released };
     }
 
     /// When a partition heals, the last peer's heartbeat may be a moment behind those that restore the majority.

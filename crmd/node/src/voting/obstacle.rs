@@ -1,9 +1,9 @@
-//! Why a node waits for others.
+//! Explains why a node waits for others, and what an administrator can safely do about it.
 
 use std::fmt;
 
-use rota_fencing::Reply;
 use rota_ids::{NodeName, Text};
+use rota_membership::internal::{Claim, Finding, Reason};
 
 use crate::log_event::{LogEvent, NodeList};
 
@@ -12,87 +12,105 @@ use crate::log_event::{LogEvent, NodeList};
 pub(crate) struct Obstacle {
     /// The nodes; at least one.
     pub nodes: Vec<NodeName>,
-    /// Why this node waits for the first of them.
-    pub reason: WaitReason,
-}
-
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
-pub(crate) enum WaitReason {
-    /// A fence device reports the peer as powered on. Released clients match the message text.
-    #[error("the peer is powered on, but does not respond")]
-    PoweredOn,
-    #[error("the peer's power status is unknown: {0}")]
-    PowerUnknown(Reply),
-    #[error("the peer does not respond, and no fence device reports its power status")]
-    NoDevice,
-    #[error("the peer has a newer Raft log, or is already the DC")]
-    NewerLog,
-    #[error("the peer may have continued alone while this node was down")]
-    Restarted,
-    #[error("the peer has no Raft log, and may have continued alone with the one that it lost")]
-    PeerWiped,
-    #[error("the tie-breaker was being added or removed when the peer was lost")]
-    TieBreakerChanging,
-    #[error("the tie-breaker has not decided")]
-    ClaimUndecided,
-    #[error("the tie-breaker is unusable ({0})")]
-    TieBreakerFailed(Text),
-    #[error("the tie-breaker shows that the peer has continued alone")]
-    ClaimHeldByPeer,
-    #[error("the tie-breaker shows that this node lacks committed changes")]
-    LogOutdated,
-    #[error("all members have restarted, and an absent node may still run resources")]
-    ColdStart,
-}
-
-impl WaitReason {
-    /// Whether the reason is an answer of a device or a peer, and not just their silence so far.
-    pub(super) const fn is_final(&self) -> bool {
-        matches!(
-            self,
-            Self::PoweredOn
-                | Self::PowerUnknown(_)
-                | Self::NewerLog
-                | Self::ClaimHeldByPeer
-                | Self::LogOutdated
-        )
-    }
-
-    /// Whether a restarted sole voter waits for its peer's Raft log or power status.
-    const fn concerns_sole_voter(&self) -> bool {
-        matches!(self, Self::PoweredOn | Self::PowerUnknown(_) | Self::NoDevice | Self::NewerLog)
-    }
+    /// Why this node waits for the first of them; none if all members have restarted.
+    pub reason: Option<Reason>,
+    /// The error of the tie-breaker or the fence device.
+    pub error: Option<Text>,
 }
 
 impl Obstacle {
-    /// The line for the daemon log, if the advice to start the peer or to confirm that it is down applies.
-    pub fn to_log_event(&self) -> Option<LogEvent> {
-        let (peer, why) = (self.nodes.first()?.clone(), self.reason.to_string().into());
-        (!matches!(self.reason, WaitReason::ColdStart | WaitReason::PeerWiped))
-            .then_some(LogEvent::AwaitsPeer { peer, why })
+    /// Whether continuing without the peer is known to lose committed changes.
+    pub const fn is_outdated(&self) -> bool {
+        matches!(self.reason, Some(Reason::Claim(Claim::HeldByPeer | Claim::Outdated)))
+    }
+
+    /// Whether an administrator's confirmation that the nodes are down ends the wait.
+    pub const fn yields_to_confirmation(&self) -> bool {
+        !matches!(self.reason, Some(Reason::Removed | Reason::Found(Finding::NewerLog)))
+    }
+
+    fn cause(&self) -> String {
+        let error = self.error.as_deref();
+        let Some(reason) = self.reason else {
+            return "all members have restarted, and an absent node may still run resources".into();
+        };
+        match reason {
+            Reason::Removed => "this host was removed from the cluster",
+            Reason::Restarted => "the peer may have continued alone while this node was down",
+            Reason::PeerWiped => {
+                "the peer has no Raft log, and may have continued alone with the one that it lost"
+            }
+            Reason::Silent => "the peer does not respond",
+            Reason::Fencing => "the peer is not fenced yet",
+            Reason::NoPowerDevice => {
+                "the peer was lost, and no enabled fence device can power it off"
+            }
+            Reason::Maintenance => "the peer was lost, and maintenance mode suspends fencing",
+            Reason::YieldsClaim => {
+                "this node cannot fence its peer, and leaves the tie-breaker to it for one turn"
+            }
+            Reason::Claim(Claim::Changing) => {
+                "the tie-breaker was being added or removed when the peer was lost"
+            }
+            Reason::Claim(Claim::Failed) => {
+                return format!("the tie-breaker is unusable ({})", error.unwrap_or_default());
+            }
+            Reason::Claim(Claim::HeldByPeer) => {
+                "the tie-breaker shows that the peer has continued alone"
+            }
+            Reason::Claim(Claim::Outdated) => {
+                "the tie-breaker shows that this node lacks committed changes"
+            }
+            Reason::Claim(_) => "the tie-breaker has not decided",
+            Reason::Found(Finding::NewerLog) => {
+                "the peer has a newer Raft log, or is already the DC"
+            }
+            // Released clients match this text.
+            Reason::Found(Finding::On) => "the peer is powered on, but does not respond",
+            Reason::Found(_) => match error {
+                Some(error) => return format!("the peer's power status is unknown: {error}"),
+                None => "the peer does not respond, and no fence device reports its power status",
+            },
+        }
+        .into()
     }
 }
 
 impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (nodes, reason) = (NodeList(&self.nodes), &self.reason);
-        match (reason, self.to_log_event()) {
-            (_, Some(event)) if reason.concerns_sole_voter() => write!(f, "{event}"),
-            (WaitReason::ColdStart, _) => write!(
-                f,
-                "waiting for {nodes}: {reason}. Fencing follows after dc-deadtime. To continue at once, power off \
-                 {nodes} and run 'rota quorum unblock'"
-            ),
-            (WaitReason::PeerWiped, _) => write!(
-                f,
-                "waiting for {nodes}: {reason}. If a disk is not mounted there, mount it and restart rotad. Otherwise \
-                 run 'rota quorum unblock' here"
-            ),
-            _ => write!(
-                f,
-                "waiting for {nodes}: {reason}. Start the cluster on {nodes}, or power it off and run 'rota quorum \
+        let (nodes, cause) = (NodeList(&self.nodes), self.cause());
+        let advice = match self.reason {
+            None => format!(
+                "Fencing follows after dc-deadtime. To continue at once, power off {nodes} and run 'rota quorum \
                  unblock'"
             ),
-        }
+            Some(Reason::Removed) => return write!(f, "this node never continues alone: {cause}"),
+            Some(Reason::Found(Finding::NewerLog)) => {
+                "This node rejoins once it has caught up; if it does not, check the links".into()
+            }
+            Some(Reason::Found(_)) if self.nodes.len() == 1 => {
+                let peer = self.nodes[0].clone();
+                return LogEvent::AwaitsPeer { peer, why: cause.into() }.fmt(f);
+            }
+            Some(Reason::PeerWiped) => {
+                "If a disk is not mounted there, mount it and restart rotad. Otherwise run \
+                 'rota quorum unblock' here"
+                    .into()
+            }
+            Some(Reason::YieldsClaim) => "It then continues alone, unless the peer has".into(),
+            Some(Reason::NoPowerDevice | Reason::Maintenance) => format!(
+                "This node keeps its resources and recovers none. Start the cluster on {nodes}, or power it off and \
+                 run 'rota stonith confirm {nodes}'"
+            ),
+            Some(_) if self.is_outdated() => format!(
+                "Start the cluster on {nodes}, or check the links. Only if its disk is lost for good, power it off \
+                 and give up its changes with 'rota quorum unblock'"
+            ),
+            Some(_) => format!(
+                "Start the cluster on {nodes}, or power it off and run 'rota quorum unblock', which gives up any \
+                 changes that only it has"
+            ),
+        };
+        write!(f, "waiting for {nodes}: {cause}. {advice}")
     }
 }

@@ -1,85 +1,90 @@
-//! Lets one of two voters continue alone. [`rota_membership::pair`] has the rule; this module collects its facts.
+//! Collects the facts for [`Standing::decide`], and makes this node the only voter if that permits it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_fencing::lifecycle::NodeState;
-use rota_fencing::two_node::may_take_over;
+use rota_fencing::two_node::{LogState, is_own_latest_log};
 use rota_ids::{Incarnation, Moment, NodeId};
-use rota_membership::pair::{Evidence, PairStep, PeerCondition, pair_step};
-use rota_membership::tie_breaker::{ClaimOutcome, Demand};
+use rota_membership::internal::{
+    Condition, Decision, Facts, Finding, Logged, Means, Peer, Standing, Wait, Waited,
+};
 use rota_replica::{LogStore, StoreId};
 
-use super::tie_breaker::{self, TieBreaker};
-use super::{Dependencies, Phase, WaitReason};
+use super::absence::Absence;
+use super::tie_breaker::TieBreaker;
+use super::{Dependencies, forks};
 use crate::context::Context;
 use crate::execution::SavedTakeover;
-use crate::fencing::RaceTarget;
+use crate::fencing::{PowerStatus, RaceTarget};
 use crate::limits::RESEND_RAFT_JOIN;
 use crate::log_event::LogEvent;
-use crate::peers::Evidence as Death;
-use crate::protocol::internal::Timers;
-
-/// How long a new daemon listens for its peer. It is less than the wait before `no-quorum-policy` applies.
-const STARTUP_WAIT: Duration = Duration::from_secs(1);
-
-/// How long the preferred node and the other one wait before they claim the tie-breaker against a lost peer.
-const CLAIM_DELAYS: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
+use crate::peers::Evidence;
+use crate::protocol::entry::{Entry, Proposal};
+use crate::protocol::internal::SUSPICION;
+use crate::protocol::level::INSTANCE_TABLE;
+use crate::protocol::message::Message;
+use crate::retries::Retry;
 
 /// How long a peer's report that it has no Raft log stays valid. The peer repeats it while that is true.
 const WIPED_EXPIRY: Duration = RESEND_RAFT_JOIN.saturating_mul(5);
 
-/// The result of a round.
-pub(super) enum Progress {
-    /// This node is not one of two voters, or has its peer.
-    NotNeeded,
-    /// This node has just become the only voter.
-    Continued,
-    /// This node cannot continue yet, and has this demand on the tie-breaker.
-    Blocked(Phase, Option<Demand>),
+/// The wait for absent peers. Only a sole voter can have several.
+pub(super) struct Waiting {
+    pub peers: Vec<NodeId>,
+    /// The decision about the first of them.
+    pub wait: Wait,
+    /// The peer whose power devices are needed.
+    pub race: Option<RaceTarget>,
 }
 
-/// When heartbeats between the two voters stopped in at least one direction.
-#[derive(Clone, Copy, PartialEq)]
-enum Split {
-    None,
-    Since(Moment),
-    /// This daemon has not reached the peer, and the previous one still did when it ended.
-    Unknown,
-}
-
-/// This node's state as one of two voters.
+/// This node's state as one of at most two voters.
 pub(super) struct Pair {
-    started_at: Moment,
-    /// Whether the previous daemon of this boot could have continued alone, and has not left the cluster.
-    has_inherited_takeover: bool,
-    takeover: Option<SavedTakeover>,
-    split: Split,
+    standing: Standing,
+    is_removed: bool,
+    may_elect_itself: bool,
+    absence: Absence,
     /// The peer's empty store, and when it last asked to be added with it.
     wiped: Option<(StoreId, Moment)>,
-    /// When this node claims the tie-breaker against its absent peer.
-    claim_at: Option<Moment>,
-    /// Since when this node has been fencing its peer.
-    fencing_since: Option<Moment>,
+    /// What the peers of a restarted sole voter have said about their Raft logs.
+    peer_logs: BTreeMap<NodeId, Finding>,
+    /// The peers that an administrator has confirmed to be down, until this node stops waiting.
+    confirmed: BTreeSet<NodeId>,
 }
 
 impl Pair {
-    pub fn new(saved: Option<SavedTakeover>, now: Moment) -> Self {
-        let split = saved.map_or(Split::None, |it| {
-            it.split_since.map_or(Split::Unknown, |at| Split::Since(Moment::since_origin(at)))
-        });
+    pub fn new(saved: Option<SavedTakeover>, cx: &mut Context<impl LogStore>) -> Self {
+        cx.replica.allow_self_election(false);
+        let standing =
+            |it: SavedTakeover| if it.is_alone { Standing::Alone } else { Standing::Member };
         Self {
-            started_at: now,
-            has_inherited_takeover: saved.is_some(),
-            takeover: saved,
-            split,
+            standing: saved.map_or(Standing::Unproven, standing),
+            is_removed: false,
+            may_elect_itself: false,
+            absence: Absence::new(saved, cx.now.moment),
             wiped: None,
-            claim_at: None,
-            fencing_since: None,
+            peer_logs: BTreeMap::new(),
+            confirmed: BTreeSet::new(),
         }
     }
 
-    pub const fn takeover_to_save(&self) -> Option<SavedTakeover> {
-        self.takeover
+    /// What the next daemon of this boot may rely on, unless this one leaves.
+    pub fn takeover_to_save(&self) -> Option<SavedTakeover> {
+        let (split_since, is_alone) = (self.absence.to_save(), self.standing == Standing::Alone);
+        (self.standing != Standing::Unproven).then_some(SavedTakeover { split_since, is_alone })
+    }
+
+    pub const fn set_removed(&mut self, is_removed: bool) {
+        self.is_removed = is_removed;
+    }
+
+    pub const fn is_removed(&self) -> bool {
+        self.is_removed
+    }
+
+    /// Whether this node is the only voter, and may elect itself.
+    pub fn is_in_charge_alone(&self, cx: &Context<impl LogStore>) -> bool {
+        cx.replica.is_sole_voter() && self.may_elect_itself
     }
 
     pub const fn peer_is_wiped(&mut self, store: StoreId, now: Moment) {
@@ -91,208 +96,224 @@ impl Pair {
         self.wiped.filter(|(_, at)| now.since(*at) < WIPED_EXPIRY).map(|(store, _)| store)
     }
 
+    pub fn confirm(&mut self, peer: NodeId) {
+        self.confirmed.insert(peer);
+    }
+
+    pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context<impl LogStore>) {
+        if cx.replica.is_sole_voter() && !self.may_elect_itself {
+            let is_older = self.log_state(cx).supersedes(theirs, cx.config.me < peer);
+            self.peer_logs
+                .insert(peer, if is_older { Finding::OlderLog } else { Finding::NewerLog });
+        }
+    }
+
+    pub fn log_state(&self, cx: &Context<impl LogStore>) -> LogState {
+        let (last, is_sole_voter) = (cx.replica.last_position(), cx.replica.is_sole_voter());
+        let is_in_charge = cx.is_elected() || self.is_in_charge_alone(cx);
+        LogState { last: (last.term, last.index.0), is_sole_voter, is_in_charge }
+    }
+
+    /// Decides about each peer that could have continued without this node, and continues if none prevents it.
     pub fn advance(
         &mut self,
         cx: &mut Context<impl LogStore>,
         deps: &Dependencies<'_>,
         tie_breaker: &TieBreaker,
-    ) -> Progress {
-        let (now, peer) = (cx.now.moment, other_voter(cx));
-        let is_leaving = deps.shutdown.is_requested() || deps.shutdown.is_departing();
-        self.track_contact(peer, is_leaving, cx);
-        let (claim_at, fencing_since) = (self.claim_at.take(), self.fencing_since.take());
-        let Some(peer) = peer else {
-            self.wiped = None;
-            return Progress::NotNeeded;
-        };
-        if cx.state.was_removed(peer) {
-            // An earlier release has removed the peer from the cluster before Raft had removed its vote.
-            return self.continue_alone(peer, cx);
-        }
-        let (condition, incarnation) = self.peer_condition(peer, cx, deps);
-        if condition == PeerCondition::Connected
-            || is_leaving
-            || deps.health.is_diverged()
-            || cx.state.is_witness(cx.config.me)
-            || !cx.replica.may_become_sole_voter(peer)
-        {
-            return Progress::NotNeeded;
-        }
-        if tie_breaker::may_be_changing(cx) {
-            return Progress::Blocked(
-                Phase::Waiting(vec![peer], Some(WaitReason::TieBreakerChanging)),
-                None,
-            );
-        }
-        let log = tie_breaker::last_position(cx);
-        let mut may_claim = false;
-        let evidence = if tie_breaker.is_configured() {
-            let at = claim_at.unwrap_or_else(|| self.claim_time(peer, condition, cx, deps));
-            // With a stalled disk, this node could not recover any resource after winning.
-            (self.claim_at, may_claim) = (Some(at), now >= at && !cx.replica.is_disk_stalled());
-            Evidence::TieBreaker(if may_claim {
-                tie_breaker.outcome(log)
-            } else {
-                ClaimOutcome::Undecided
-            })
-        } else if self.takeover.is_some()
-            && (cx.is_member() || now >= self.started_at + STARTUP_WAIT)
-        {
-            Evidence::UnbrokenBoot
-        } else {
-            Evidence::None
-        };
-        let phase = match (pair_step(condition, evidence), incarnation) {
-            (PairStep::ContinueAlone, _) => return self.continue_alone(peer, cx),
-            (PairStep::FencePeer, Some(incarnation)) => {
-                self.fencing_since = fencing_since.or(Some(now));
-                Phase::Fencing(RaceTarget {
-                    node: peer,
-                    incarnation,
-                    split_since: self.race_start(),
-                    is_dead: matches!(
-                        cx.peers.suspicion_of(peer),
-                        Some((_, Some(Death::LastMessage)))
-                    ),
-                })
+    ) -> Option<Waiting> {
+        let (other, is_sole_voter) = (other_voter(cx), cx.replica.is_sole_voter());
+        self.standing.observe(logged(cx), is_sole_voter);
+        self.absence.track_contact(other, cx);
+        self.wiped = self.wiped.filter(|_| other.is_some());
+        let (mut waiting, mut continues) = (None::<Waiting>, None);
+        for peer in other.into_iter().chain(former_voters(cx)) {
+            let (facts, incarnation) = self.facts(peer, cx, deps, tie_breaker);
+            match (self.standing.decide(&facts), &mut waiting) {
+                (Decision::VoteTogether, _) => {}
+                (Decision::Continue { may_fork }, _) => continues = Some((peer, may_fork)),
+                (Decision::Wait(_), Some(waiting)) => waiting.peers.push(peer),
+                (Decision::Wait(wait), None) => {
+                    let race = wait.power.zip(incarnation).map(|(step, incarnation)| RaceTarget {
+                        node: peer,
+                        incarnation,
+                        step,
+                        split_since: self.absence.race_start(),
+                        is_dead: matches!(
+                            cx.peers.suspicion_of(peer),
+                            Some((_, Some(Evidence::LastMessage)))
+                        ),
+                    });
+                    waiting = Some(Waiting { peers: vec![peer], wait, race });
+                }
             }
-            _ if self.wiped_store(now).is_some() => {
-                Phase::Waiting(vec![peer], Some(WaitReason::PeerWiped))
+        }
+        match (&waiting, continues) {
+            (Some(waiting), _) if is_sole_voter && cx.claim_retry(Retry::QueryLog) => {
+                waiting.peers.iter().for_each(|peer| cx.send(*peer, Message::QueryLog))
             }
-            (PairStep::Claim, _) => Phase::Claiming(peer, tie_breaker.wait_reason(log)),
-            _ => Phase::Waiting(vec![peer], Some(WaitReason::Restarted)),
-        };
-        Progress::Blocked(phase, may_claim.then_some(Demand::Acquire(log)))
+            (Some(_), _) => {}
+            (None, continues) => {
+                if continues.is_some_and(|(peer, may_fork)| {
+                    is_sole_voter || self.become_sole_voter(peer, may_fork, cx)
+                }) {
+                    self.standing = Standing::Alone;
+                }
+                (self.confirmed, self.peer_logs) = Default::default();
+            }
+        }
+        self.may_elect_itself = waiting.is_none() && cx.replica.is_sole_voter();
+        cx.replica.allow_self_election(self.may_elect_itself);
+        if is_sole_voter && !self.may_elect_itself && cx.is_elected() {
+            cx.replica.step_down();
+        }
+        waiting
     }
 
-    fn track_contact(
-        &mut self,
-        peer: Option<NodeId>,
-        is_leaving: bool,
-        cx: &Context<impl LogStore>,
-    ) {
-        self.split = match (peer.is_some_and(|it| !cx.peers.is_mutually_reachable(it)), self.split)
-        {
-            (false, _) => Split::None,
-            (true, Split::None) => {
-                Split::Since(peer.map_or(cx.now.moment, |it| split_time(it, cx)))
-            }
-            (true, known) => known,
-        };
-        // A daemon that restarts during the grace period has to know when the silence began.
-        let split_since = self.split_since().or_else(|| peer.and_then(|it| end_of_grace(it, cx)));
-        self.takeover = peer
-            .filter(|it| !is_leaving && self.has_unbroken_boot(*it, cx))
-            .map(|_| SavedTakeover { split_since: split_since.map(Moment::elapsed) });
-    }
-
-    /// Makes this node the only voter on an administrator's confirmation. Returns whether it did.
-    pub fn continue_on_confirmation(
+    /// The facts about this node and one peer, and the peer's incarnation that needs fencing.
+    fn facts(
         &mut self,
         peer: NodeId,
-        cx: &mut Context<impl LogStore>,
-    ) -> bool {
-        let is_current = self.takeover.is_some() && cx.state.quorum_device().is_none();
-        let has_continued = matches!(self.continue_alone(peer, cx), Progress::Continued);
-        if has_continued && !is_current {
-            cx.replica.begin_generation();
+        cx: &Context<impl LogStore>,
+        deps: &Dependencies<'_>,
+        tie_breaker: &TieBreaker,
+    ) -> (Facts, Option<Incarnation>) {
+        let is_sole_voter = cx.replica.is_sole_voter();
+        let (state, incarnation) = self.peer_state(peer, cx, deps);
+        let own = if self.is_removed {
+            Condition::Removed
+        } else if deps.shutdown.is_leaving()
+            || deps.health.is_diverged()
+            || cx.state.is_witness(cx.config.me)
+            || state != Peer::Connected && !cx.replica.may_become_sole_voter(peer)
+        {
+            Condition::Unfit
+        } else if cx.replica.is_disk_stalled() {
+            Condition::Stalled
+        } else {
+            Condition::Sound
+        };
+        let power = deps.fencing.power_status(peer).map(|status| match status {
+            PowerStatus::Off => Finding::Off,
+            PowerStatus::On => Finding::On,
+            PowerStatus::Unknown(_) | PowerStatus::NoDevice => Finding::PowerUnknown,
+        });
+        let mut facts = Facts {
+            own,
+            logged: logged(cx),
+            is_sole_voter,
+            peer: state,
+            means: Means::NoPowerDevice,
+            claim: None,
+            finding: self.peer_logs.get(&peer).copied().or(power),
+            // An earlier release may have removed the peer from the cluster before Raft had removed its vote.
+            is_confirmed: self.confirmed.contains(&peer) || cx.state.was_removed(peer),
+            waited: Waited::Briefly,
+        };
+        // The remaining facts are slow to compute, and matter only without the peer.
+        if state == Peer::Connected && !is_sole_voter || self.is_in_charge_alone(cx) {
+            self.absence.end();
+            return (facts, None);
         }
-        has_continued
+        facts.means = match deps.fencing.means_against(peer, cx) {
+            // An earlier release cannot merge two histories.
+            Means::Disabled if !is_sole_voter && cx.state.reached < SUSPICION => {
+                Means::NoPowerDevice
+            }
+            means => means,
+        };
+        facts.claim = tie_breaker.claim(cx);
+        facts.waited = self.absence.waited(peer, &facts, cx, deps.fencing);
+        (facts, incarnation)
     }
 
-    const fn split_since(&self) -> Option<Moment> {
-        if let Split::Since(at) = self.split { Some(at) } else { None }
-    }
-
-    /// From when the turns of a fence race count. A peer with a stalled disk is fenced without any split.
-    fn race_start(&self) -> Option<Moment> {
-        if self.split == Split::None { self.fencing_since } else { self.split_since() }
-    }
-
-    /// Whether this node has been a member in this boot without leaving since.
-    fn has_unbroken_boot(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-        let own = cx.state.node_state(cx.config.me);
-        // A restarted daemon may not know of the last commits, so it must not conclude that its peer has left.
-        may_take_over(own, cx.config.life)
-            || self.has_inherited_takeover
-                && matches!(own, NodeState::Member(it) if it.boot == cx.config.life.boot)
-                && cx.state.view.members.contains_key(&peer)
-    }
-
-    /// The peer's condition, and the incarnation that needs fencing if it is lost.
-    fn peer_condition(
+    fn peer_state(
         &self,
         peer: NodeId,
         cx: &Context<impl LogStore>,
         deps: &Dependencies<'_>,
-    ) -> (PeerCondition, Option<Incarnation>) {
+    ) -> (Peer, Option<Incarnation>) {
         if self.wiped_store(cx.now.moment).is_some() {
-            return (PeerCondition::Down, None);
+            return (Peer::Wiped, None);
+        }
+        if cx.replica.is_sole_voter() {
+            let is_silent = cx.peers.heartbeat_incarnation(peer).is_none();
+            return (if is_silent { Peer::Lost } else { Peer::Connected }, None);
         }
         // Raft contact counts too: after repeated losses, heartbeats are accepted only after a probation.
         let is_reachable = cx.peers.is_reachable(peer) || cx.replica.has_recent_contact(peer);
-        let blocks_recovery = || {
-            deps.health.blocks_recovery(peer, cx)
-                && (cx.state.quorum_device().is_some() || deps.fencing.can_win_race(peer, cx))
-        };
-        if is_reachable && !blocks_recovery() {
-            return (PeerCondition::Connected, None);
+        if is_reachable && !deps.health.blocks_recovery(peer, cx) {
+            return (Peer::Connected, None);
         }
-        let has_ended = |it: Incarnation| {
-            cx.state.has_boot_ended(peer, it.boot)
-                || cx.peers.has_left(peer, it)
-                || deps.fencing.has_powered_off(peer, it)
+        let has_ended = |it: &Incarnation| {
+            cx.state.last_ended_incarnation(peer).is_some_and(|ended| {
+                ended.boot == it.boot
+                    && (ended.start >= it.start || cx.state.is_fenced(peer, it.boot))
+            }) || cx.peers.has_left(peer, *it)
+                || deps.fencing.has_powered_off(peer, *it)
         };
-        let member = cx.state.view.members.get(&peer).copied();
-        let running = member.filter(|it| !has_ended(*it) && !cx.state.is_witness(peer));
-        (if running.is_some() { PeerCondition::Lost } else { PeerCondition::Down }, running)
+        let running =
+            latest_incarnation(peer, cx).filter(|it| !has_ended(it) && !cx.state.is_witness(peer));
+        let state = match running {
+            None => Peer::Down,
+            Some(_) if is_reachable => Peer::Stalled,
+            Some(_) => Peer::Lost,
+        };
+        (state, running)
     }
 
-    fn claim_time(
-        &self,
+    fn become_sole_voter(
+        &mut self,
         peer: NodeId,
-        condition: PeerCondition,
-        cx: &Context<impl LogStore>,
-        deps: &Dependencies<'_>,
-    ) -> Moment {
-        let delay = match condition {
-            PeerCondition::Lost if deps.fencing.is_preferred_survivor(peer, cx) => CLAIM_DELAYS.0,
-            PeerCondition::Lost => CLAIM_DELAYS.1,
-            _ => Duration::ZERO,
-        };
-        (cx.now.moment + delay).max(self.started_at + STARTUP_WAIT)
-    }
-
-    fn continue_alone(&mut self, peer: NodeId, cx: &mut Context<impl LogStore>) -> Progress {
+        may_fork: bool,
+        cx: &mut Context<impl LogStore>,
+    ) -> bool {
         let has_continued = match self.wiped_store(cx.now.moment) {
             Some(store) => cx.replica.remove_wiped_peer(peer, store) == Ok(true),
             None => cx.replica.become_sole_voter(peer),
         };
-        if !has_continued {
-            return Progress::NotNeeded;
+        if has_continued && may_fork {
+            forks::begin_generation(peer, cx.replica.generation(), cx);
         }
-        if let Some(without) = cx.state.name_of(peer).cloned() {
+        if let Some(without) = cx.state.name_of(peer).filter(|_| has_continued).cloned() {
             cx.log(LogEvent::VotesAlone { without });
         }
-        (self.wiped, self.takeover) = (None, None);
-        Progress::Continued
+        has_continued
     }
 }
 
-/// When the cluster's detection time ends for a split that this node has just noticed. Both nodes count their turns from
-/// then, even if evidence or its host's own detection time has made one of them notice sooner.
-fn split_time(peer: NodeId, cx: &Context<impl LogStore>) -> Moment {
-    let common = Timers::configured(cx.state.lost_after, cx.state.reached);
-    match end_of_grace(peer, cx) {
-        Some(end) => cx.now.moment.max(end),
-        None => cx.now.moment + common.detection().saturating_sub(cx.timers().detection()),
+fn logged(cx: &Context<impl LogStore>) -> Logged {
+    match cx.state.node_state(cx.config.me) {
+        NodeState::Member(it) if it == cx.config.life => Logged::Member,
+        own if !is_own_latest_log(own, cx.config.life) => Logged::Earlier,
+        NodeState::Member(_) => Logged::MemberInThisBoot,
+        _ => Logged::JustLeft,
     }
 }
 
-/// When the cluster's detection time ends for a suspect peer.
-fn end_of_grace(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Moment> {
-    let common = Timers::configured(cx.state.lost_after, cx.state.reached);
-    cx.peers.suspicion_of(peer).map(|(since, _)| since + common.grace())
+/// The peer's latest incarnation as a member. The peer may have committed memberships that this node has not applied.
+fn latest_incarnation(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Incarnation> {
+    let unapplied = cx.replica.unapplied_data().unwrap_or_default();
+    let admitted =
+        unapplied.iter().rev().find_map(|data| match Proposal::decode(data).ok()?.entry {
+            Entry::View(view) => view.members.get(&peer).copied(),
+            _ => None,
+        });
+    admitted.or_else(|| cx.state.view.members.get(&peer).copied())
+}
+
+/// If this node is the only voter: the peers that may have been the DC since its Raft log was written.
+fn former_voters(cx: &Context<impl LogStore>) -> Vec<NodeId> {
+    let state = &cx.state;
+    // Earlier releases do not answer `QueryLog`.
+    if !cx.replica.is_sole_voter() || state.feature_level() < INSTANCE_TABLE {
+        return Vec::new();
+    }
+    let may_have_voted = |node: &NodeId| {
+        *node != cx.config.me
+            && !state.is_witness(*node)
+            && state.node_state(*node) != NodeState::Unknown
+    };
+    state.roster.keys().copied().filter(may_have_voted).collect()
 }
 
 /// The other voter, if there are exactly two.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use rota_ids::{Moment, Text};
+use rota_membership::internal::{Claim as ClaimState, ClaimStep};
 use rota_membership::tie_breaker::{Claim, ClaimOutcome, Claimant, Demand, LogPosition};
 use rota_replica::{LogStore, Position};
 
-use super::WaitReason;
 use crate::context::Context;
 use crate::event::Output;
 use crate::protocol::extension::{ExtendedProposal, Extension};
@@ -39,13 +39,11 @@ struct Session {
     running_since: Option<Moment>,
     last_exchange_at: Option<Moment>,
     error: Option<Text>,
+    /// Whether this node has not voted alone since this daemon saw that it did not hold the claim.
+    is_claim_unused: bool,
 }
 
 impl TieBreaker {
-    pub const fn is_configured(&self) -> bool {
-        self.session.is_some()
-    }
-
     /// Starts over if the configured tie-breaker has changed.
     pub fn follow_configuration(&mut self, cx: &Context<impl LogStore>) {
         let device = cx.state.quorum_device();
@@ -62,38 +60,55 @@ impl TieBreaker {
                 running_since: None,
                 last_exchange_at: None,
                 error: None,
+                is_claim_unused: false,
             })
         });
     }
 
-    pub fn outcome(&self, log: LogPosition) -> ClaimOutcome {
-        self.session.as_ref().map_or(ClaimOutcome::Undecided, |it| it.claimant.outcome(log))
-    }
-
-    /// Why the claim has not succeeded.
-    pub fn wait_reason(&self, log: LogPosition) -> WaitReason {
-        match (self.session.as_ref().and_then(|it| it.error.clone()), self.outcome(log)) {
-            (Some(error), _) => WaitReason::TieBreakerFailed(error),
-            (None, ClaimOutcome::HeldByPeer) => WaitReason::ClaimHeldByPeer,
-            (None, ClaimOutcome::Outdated) => WaitReason::LogOutdated,
-            (None, _) => WaitReason::ClaimUndecided,
+    /// The state of this node's claim, if the pair has a tie-breaker or may be getting one.
+    pub fn claim(&self, cx: &Context<impl LogStore>) -> Option<ClaimState> {
+        if !cx.replica.is_sole_voter() && may_be_changing(cx) {
+            return Some(ClaimState::Changing);
         }
+        let session = self.session.as_ref()?;
+        Some(match session.claimant.outcome(last_position(cx)) {
+            ClaimOutcome::Won if session.is_claim_unused => ClaimState::Won,
+            ClaimOutcome::Won => ClaimState::Used,
+            _ if session.error.is_some() => ClaimState::Failed,
+            ClaimOutcome::HeldByPeer => ClaimState::HeldByPeer,
+            ClaimOutcome::Outdated => ClaimState::Outdated,
+            _ => ClaimState::Open,
+        })
     }
 
-    /// Begins the exchange that is due, and publishes the tie-breaker's health. Without a `demand`, the claim is
-    /// released as soon as that is safe.
+    pub fn error(&self) -> Option<&Text> {
+        self.session.as_ref()?.error.as_ref()
+    }
+
+    /// Begins the exchange that is due, and publishes the tie-breaker's health. A claim that is not needed is released
+    /// as soon as that is safe.
     pub fn advance(
         &mut self,
-        demand: Option<Demand>,
+        is_in_charge: bool,
+        step: Option<ClaimStep>,
         cx: &mut Context<impl LogStore>,
         health: &mut ReplicaHealth,
     ) {
         let now = cx.now.moment;
         if let Some(session) = &mut self.session {
             let peer = session.device.nodes[1 - session.slot];
-            let release =
-                || Some(Demand::Release(to_log_position(cx.replica.commit_shared_with(peer)?)));
-            let demand = demand.or_else(release).unwrap_or(Demand::Nothing);
+            let own = session.claimant.confirmed().map(|(own, _)| own);
+            session.is_claim_unused = !cx.replica.is_sole_voter()
+                && (session.is_claim_unused || own.is_some_and(|it| it.claim != Claim::Held));
+            let floor = match step {
+                Some(ClaimStep::Return) => own.map(|it| it.floor),
+                _ => cx.replica.commit_shared_with(peer).map(to_log_position),
+            };
+            let demand = match step {
+                _ if is_in_charge => Demand::Hold,
+                Some(ClaimStep::Acquire) => Demand::Acquire(last_position(cx)),
+                _ => floor.map_or(Demand::Nothing, Demand::Release),
+            };
             match session.running_since {
                 Some(since) if now.since(since) >= EXCHANGE_TIMEOUT => {
                     session.error =
@@ -157,7 +172,7 @@ impl Session {
 }
 
 /// The end of this node's Raft log.
-pub(super) fn last_position(cx: &Context<impl LogStore>) -> LogPosition {
+fn last_position(cx: &Context<impl LogStore>) -> LogPosition {
     to_log_position(cx.replica.last_position())
 }
 
@@ -167,7 +182,7 @@ const fn to_log_position(position: Position) -> LogPosition {
 
 /// Whether the peer may have applied an entry that adds or removes the tie-breaker, and this node has not. The two
 /// would then follow different rules, and could both continue.
-pub(super) fn may_be_changing(cx: &Context<impl LogStore>) -> bool {
+fn may_be_changing(cx: &Context<impl LogStore>) -> bool {
     let is_change = |data: &Vec<u8>| {
         ExtendedProposal::decode(data)
             .is_ok_and(|it| matches!(it.extension, Some(Extension::QuorumDevice(..))))

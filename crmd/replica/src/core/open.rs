@@ -92,6 +92,7 @@ impl<S: LogStore> Replica<S> {
             quarantine: None,
             timeout_extension: super::timing::TimeoutExtension::default(),
             may_elect_itself: true,
+            ignores_later_generations: false,
             me,
             store_id,
             raw_node,

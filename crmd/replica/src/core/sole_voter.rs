@@ -23,9 +23,27 @@ impl<S: LogStore> Replica<S> {
     /// Begins a recovery generation. Call it on a new sole voter that cannot rule out that its peer has continued
     /// alone. Raft then prefers this log to the peer's, and the peer detects that its own has forked.
     pub fn begin_generation(&mut self) {
-        let raft = &mut self.raw_node.raft;
-        let first_term = (raft.term / GENERATION_TERMS + 1) * GENERATION_TERMS;
-        raft.become_follower(first_term, raft::INVALID_ID);
+        self.enter_generation(self.generation() + 1);
+    }
+
+    /// The recovery generation of the current term.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn generation(&self) -> u64 {
+        self.raw_node.raft.term / GENERATION_TERMS
+    }
+
+    /// Like [`Self::begin_generation`], with a chosen later generation.
+    #[doc(hidden)]
+    pub fn enter_generation(&mut self, generation: u64) {
+        debug_assert!(generation > self.generation());
+        self.raw_node.raft.become_follower(generation * GENERATION_TERMS, raft::INVALID_ID);
+    }
+
+    /// Sets whether a sole voter drops the messages of a later generation, in place of giving up its log.
+    #[doc(hidden)]
+    pub const fn ignore_later_generations(&mut self, is_ignoring: bool) {
+        self.ignores_later_generations = is_ignoring;
     }
 
     /// Whether a message with this term may be stepped. It must wait while the committed voters are not applied yet.
@@ -36,6 +54,7 @@ impl<S: LogStore> Replica<S> {
         let raft = &self.raw_node.raft;
         match term / GENERATION_TERMS > raft.term / GENERATION_TERMS {
             true if self.applied_index < raft.raft_log.committed => Ok(false),
+            true if self.is_only_voter() && self.ignores_later_generations => Ok(false),
             true if self.is_only_voter() => Err(Error::Diverged(raft.raft_log.committed)),
             true | false => Ok(true),
         }

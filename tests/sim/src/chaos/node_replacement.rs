@@ -46,6 +46,7 @@ impl World {
         } else {
             self.fake_foreign_runtime_state(host);
         }
+        self.provisional_writes.remove(&host);
         let machine = &mut self.hosts[host];
         machine.disk.provisioned = false;
         machine.disk.roster.clear();

@@ -12,7 +12,7 @@ use crate::edit::lint;
 use crate::host::clock;
 
 const NO_POWER_FENCING_WARNING: &str = "no automatic failover: with two nodes, the survivor continues only after it has powered \
-    off its peer, and this configuration cannot do that. Enable fencing with a power device, or add a tie-breaker \
+    off its peer, and this configuration cannot do that. Add a power device, or add a tie-breaker \
     ('rota quorum device add') or a witness";
 const SBD_WARNING: &str = "to convert SBD: delete the SBD device, disable sbd.service to free the watchdog, and run 'rota \
     property set stonith-watchdog-timeout=30s'. With two nodes, also erase the SBD disk and run 'rota quorum device add \
@@ -31,10 +31,10 @@ pub fn import_warnings(config: &Config) -> Vec<String> {
         agent == "external/ipmi"
             || agent.starts_with("fence_") && !STORAGE_OR_WATCHDOG.contains(&agent)
     };
-    let can_power_off = parse_bool(&cluster_property(config, "stonith-enabled")) != Some(false)
-        && devices.filter_map(|primitive| primitive.agent.as_deref()).any(cuts_power);
+    let fails_over = parse_bool(&cluster_property(config, "stonith-enabled")) == Some(false)
+        || devices.filter_map(|primitive| primitive.agent.as_deref()).any(cuts_power);
     let mut lines = Vec::new();
-    if config.nodes.len() == 2 && !can_power_off {
+    if config.nodes.len() == 2 && !fails_over {
         lines.push(NO_POWER_FENCING_WARNING.to_owned());
     }
     let is_sbd = |agent: &str| matches!(agent, "fence_sbd" | "external/sbd");

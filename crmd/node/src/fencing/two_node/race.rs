@@ -1,29 +1,33 @@
 //! A fence race between two nodes that have lost contact: the node that fences its peer continues alone.
 //!
-//! Each node waits for its [`FenceSlotSchedule`], unless the devices report that the peer is already off, or the
+//! Each node waits for its turn, unless the devices report that the peer is already off, or the
 //! optional ARP check shows that the peer cannot reach them.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use rota_fencing::arp_check::IsolatedHost;
-use rota_fencing::two_node::{FenceSlotSchedule, GRACE};
+use rota_fencing::two_node::GRACE;
 use rota_fencing::{
-    AttemptId, Event, FenceGoal, Fencer, RandomFraction, Reply, Request, RequestDelay,
+    AttemptId, Device, Event, FenceGoal, Fencer, RandomFraction, Reply, Request, RequestDelay,
     WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 
-use crate::limits::{ARP_CHECK_VALIDITY, RACE_SECOND_SLOT_DELAY};
+use super::Turns;
+use crate::limits::ARP_CHECK_VALIDITY;
 
 /// The attempt numbers that are reserved for power status queries.
-const QUERIES_MAX: u64 = 64;
+const QUERIES_MAX: u64 = 1 << 15;
+
+/// How often a node that waits for its turn asks whether the peer has gone off meanwhile.
+const QUERY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// When the contact between the two nodes ended.
 #[derive(Clone, Copy)]
 pub struct SplitTimes {
-    /// When either node lost the other. Both nodes count their slots from here, so a node that does not know
-    /// it has no slots.
-    pub began: Option<Moment>,
+    /// When either node lost the other. Both nodes count their turns from here.
+    pub began: Moment,
     /// When this node lost its peer, which is later if the split began in one direction.
     pub peer_lost: Moment,
     /// Whether the peer's host has announced that its daemon is dead.
@@ -37,7 +41,7 @@ pub struct FenceRace {
     started_at: Moment,
     /// When a fence device first responded. A power-off sent earlier could take effect whenever the network returns.
     first_response_at: Option<Moment>,
-    turn: FenceSlotSchedule,
+    turns: Turns,
     /// Whether the peer stays off, in place of a reboot.
     stays_off: bool,
     has_begun: bool,
@@ -47,6 +51,7 @@ pub struct FenceRace {
     arp_result: Option<IsolatedHost>,
     /// The peer's power status according to each device.
     queries: BTreeMap<AttemptId, Option<Reply>>,
+    queried_at: Option<Moment>,
     fencer: Fencer,
 }
 
@@ -55,7 +60,7 @@ impl FenceRace {
     pub fn new(
         (peer_name, incarnation): (NodeName, Incarnation),
         me: NodeId,
-        (turn, stays_off): (FenceSlotSchedule, bool),
+        (turns, stays_off): (Turns, bool),
         first_attempt: AttemptId,
         now: Moment,
     ) -> Self {
@@ -64,22 +69,47 @@ impl FenceRace {
             incarnation,
             started_at: now,
             first_response_at: None,
-            turn,
+            turns,
             stays_off,
             has_begun: false,
             first_attempt,
             arp_result: None,
             queries: BTreeMap::new(),
+            queried_at: None,
             fencer: Fencer::new(me, AttemptId(first_attempt.0 + QUERIES_MAX)),
         }
     }
 
-    /// Records that a power status query was sent to `device` and awaits its reply.
-    pub fn await_status(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
-        if !device.detects_unreachable() {
-            self.first_response_at = Some(self.started_at);
+    /// The power status queries to send now.
+    pub fn due_queries(&mut self, devices: &[Device], now: Moment) -> Vec<(AttemptId, Device)> {
+        let first = self.queries.keys().next_back().map_or(self.first_attempt.0, |it| it.0 + 1);
+        // Only a device that has said "on" is asked again, because BMCs lock out repeated failed logins.
+        let is_due = |at| {
+            now.since(at) >= QUERY_INTERVAL
+                && self.queries.values().all(|it| matches!(it, Some(Reply::On | Reply::Off)))
+                && first - self.first_attempt.0 < QUERIES_MAX / 2
+        };
+        if self.has_begun || !self.queried_at.is_none_or(is_due) {
+            return Vec::new();
         }
-        self.queries.insert(attempt, None);
+        let usable = devices.iter().filter(|it| it.can_fence(&self.peer_name)).cloned();
+        let queries: Vec<_> = (first..).map(AttemptId).zip(usable).collect();
+        if queries.iter().any(|(_, device)| !device.detects_unreachable()) {
+            self.first_response_at.get_or_insert(now);
+        }
+        self.queries = queries.iter().map(|(attempt, _)| (*attempt, None)).collect();
+        self.queried_at = Some(now);
+        queries
+    }
+
+    /// Whether a fence device has responded.
+    pub const fn has_response(&self) -> bool {
+        self.first_response_at.is_some()
+    }
+
+    /// Whether the power-off has been sent.
+    pub const fn has_begun(&self) -> bool {
+        self.has_begun
     }
 
     /// Records the result of an ARP check, if it belongs to this race.
@@ -130,16 +160,14 @@ impl FenceRace {
         if !is_alive && (is_off || is_cut_off || split.is_peer_dead) {
             return true;
         }
-        let responded =
-            if self.queries.is_empty() { Some(self.started_at) } else { self.first_response_at };
-        responded.zip(split.began).is_some_and(|(at, began)| {
+        self.first_response_at.is_some_and(|at| {
             // If this node failed the ARP check, wait: the peer may have sent its power-off at once.
             let gives_way = self.arp_result == Some(IsolatedHost::Caller)
-                && now.since(at) < 2 * RACE_SECOND_SLOT_DELAY;
+                && now.since(at) < 2 * (GRACE + self.turns.length);
             !gives_way
-                && now >= began
+                && now >= split.began
                 && now.since(split.peer_lost) >= GRACE
-                && self.turn.is_due(now.since(began), now.since(at))
+                && self.turns.own.is_due(now.since(split.began), now.since(at))
         })
     }
 

@@ -1,68 +1,87 @@
 //! Which of two nodes that have lost contact fences first.
 
-use std::cmp::Ordering;
 use std::time::Duration;
 
+use rota_cib::internal::FENCING_TURN;
+use rota_cib::zone::Zone;
 use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
 use rota_fencing::{AttemptId, Device, RandomFraction, arp_check};
-use rota_ids::{NodeId, NodeName};
+use rota_ids::{NodeId, NodeName, WallTime};
 use rota_replica::LogStore;
 
+use crate::cib;
 use crate::context::Context;
 use crate::event::Output;
 use crate::fencing::configured;
+use crate::protocol::internal::SUSPICION;
 use crate::protocol::level::INSTANCE_TABLE;
+use crate::state::ClusterState;
 
-/// This node's standing against its peer.
-pub(super) struct Preference {
+/// The turns in which the two nodes may fence each other.
+#[derive(Clone, Copy)]
+pub(crate) struct Turns {
+    pub length: Duration,
+    /// Whether the configuration favours this node.
     pub is_preferred: bool,
-    /// The time slots in which this node may fence its peer.
-    pub schedule: FenceSlotSchedule,
+    pub own: FenceSlotSchedule,
+    /// How long after the first turn begins the peer's first turn ends.
+    pub peer_first_turn_end: Duration,
 }
 
-/// Ranks the two nodes. The preferred node is the one that `pcmk_delay_base`
-/// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
-pub(super) fn preference(
-    (peer, peer_name): (NodeId, &NodeName),
-    was_dc: bool,
-    trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
-    cx: &Context<impl LogStore>,
-) -> Preference {
-    let devices_of = |name: &NodeName| {
-        let devices = trusted_devices(name).into_iter();
-        devices.filter(|device| device.can_fence(name)).collect::<Vec<_>>()
+impl Turns {
+    /// Ranks the two nodes. The preferred node is the one that `pcmk_delay_base`
+    /// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
+    pub(super) fn against(
+        peer: NodeId,
+        was_dc: bool,
+        trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
+        cx: &Context<impl LogStore>,
+    ) -> Self {
+        let own = &cx.config.name;
+        let other = cx.state.name_of(peer).unwrap_or(own);
+        let protection = |name: &NodeName| {
+            let devices = trusted_devices(name).into_iter().filter(|it| it.can_fence(name));
+            devices.map(|it| it.delay.for_target(name, RandomFraction(0))).max().unwrap_or_default()
+        };
+        let priority = rota_policy::priority_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
+        let weight =
+            |name| priority.weights.get(name).copied().filter(|_| !priority.delay.is_zero());
+        let by_weight = weight(own).unwrap_or_default().cmp(&weight(other).unwrap_or_default());
+        let by_delay = protection(own).cmp(&protection(other));
+        let (is_preferred, owns_even_slots) = if cx.state.feature_level() >= INSTANCE_TABLE {
+            let by_id = peer.cmp(&cx.config.me);
+            (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt())
+        } else {
+            // Earlier releases break the tie in favour of the last DC, which then uses the first slot.
+            let is_first = by_delay.is_gt() || by_delay.is_eq() && by_weight.is_ge() && was_dc;
+            (is_first, is_first)
+        };
+        let length = turn_length(&cx.state, cx.now.wall, &cx.zone);
+        let (winner, lead) =
+            if is_preferred { (own, by_weight) } else { (other, by_weight.reverse()) };
+        let delay =
+            protection(winner).max(if lead.is_gt() { priority.delay } else { Duration::ZERO });
+        let first = FenceSlotSchedule::preferred(owns_even_slots == is_preferred, length);
+        let second =
+            FenceSlotSchedule::non_preferred(owns_even_slots != is_preferred, length, delay);
+        let (own, theirs) = if is_preferred { (first, second) } else { (second, first) };
+        Self { length, is_preferred, own, peer_first_turn_end: theirs.delay() + length }
+    }
+}
+
+/// The length of a turn. Both nodes must use the same, so earlier feature levels keep theirs.
+pub(crate) fn turn_length(state: &ClusterState, now: WallTime, zone: &Zone) -> Duration {
+    let is_cloud = |device: &Device| {
+        device.acts_asynchronously()
+            && !device.unfences
+            && state.roster.values().any(|it| device.can_fence(&it.name))
     };
-    let protection = |name: &NodeName| {
-        let delays =
-            devices_of(name).into_iter().map(|it| it.delay.for_target(name, RandomFraction(0)));
-        delays.max().unwrap_or_default()
-    };
-    let own = &cx.config.name;
-    let priority = rota_policy::priority_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
-    let weight = |name| priority.weights.get(name).copied().filter(|_| !priority.delay.is_zero());
-    let by_weight = weight(own).unwrap_or_default().cmp(&weight(peer_name).unwrap_or_default());
-    let by_delay = protection(own).cmp(&protection(peer_name));
-    let (is_preferred, owns_even_slots) = if cx.state.feature_level() >= INSTANCE_TABLE {
-        let by_id = peer.cmp(&cx.config.me);
-        (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt())
-    } else {
-        // Earlier releases break the tie in favour of the last DC, which then uses the first slot.
-        let is_first = by_delay.is_gt() || by_delay.is_eq() && by_weight.is_ge() && was_dc;
-        (is_first, is_first)
-    };
-    let has_cloud_agent =
-        [own, peer_name].into_iter().flat_map(devices_of).any(|it| it.acts_asynchronously());
-    let slot = if has_cloud_agent { CLOUD_SLOT } else { SLOT };
-    let by_priority = if by_weight == Ordering::Less { priority.delay } else { Duration::ZERO };
-    let schedule = match is_preferred {
-        true => FenceSlotSchedule::preferred(owns_even_slots, slot),
-        false => FenceSlotSchedule::non_preferred(
-            owns_even_slots,
-            slot,
-            protection(peer_name).max(by_priority),
-        ),
-    };
-    Preference { is_preferred, schedule }
+    let least =
+        if configured::devices(state, now, zone).iter().any(is_cloud) { CLOUD_SLOT } else { SLOT };
+    match state.reached >= SUSPICION {
+        true => least.max(cib::typed_property(&state.cib, &FENCING_TURN, now, zone)),
+        false => least,
+    }
 }
 
 /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.

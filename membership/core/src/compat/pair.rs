@@ -1,7 +1,4 @@
-//! Decides when one of two voters continues without the other.
-//!
-//! With two voters, every committed entry is on both disks, unless one of them has already continued alone. A node may
-//! therefore continue alone if it can rule that out for its peer, now and until the peer has caught up again.
+//! The rule of release 0.3.0 for when one of two voters continues without the other.
 
 use crate::tie_breaker::ClaimOutcome;
 
