@@ -10,4 +10,5 @@ mod selection;
 mod simulation;
 mod stale_heartbeats;
 mod stories;
+mod survival_model;
 mod voters;

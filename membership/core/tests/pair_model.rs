@@ -1,10 +1,9 @@
-//! A model check of two voters with a tie-breaker, over the production `Claimant` and `pair_step`.
+//! A model check of two voters with a tie-breaker, over the production `Claimant`.
 //!
 //! Each node may suspect its peer at any time, rightly or wrongly. An exchange's write and read are separate steps. A
 //! fault fails the exchange or restarts the daemon, and its write may then reach the store at any later time. The store
 //! is the disk's: one block for each state of the claim. A Raft log is reduced to its length.
 
-use rota_membership::pair::{Evidence, PairStep, PeerCondition, pair_step};
 use rota_membership::tie_breaker::{Claim, ClaimOutcome, Claimant, Demand, Record};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
@@ -126,12 +125,9 @@ impl PairModel {
     }
 
     fn continue_alone(&self, own: &mut Node) -> Option<()> {
-        let evidence = match self.has(Weakening::TrustsItsBoot) {
-            true => Evidence::UnbrokenBoot,
-            false => Evidence::TieBreaker(own.claimant.outcome(self.log_of(own))),
-        };
         own.is_alone = true;
-        (pair_step(PeerCondition::Down, evidence) == PairStep::ContinueAlone).then_some(())
+        let has_won = own.claimant.outcome(self.log_of(own)) == ClaimOutcome::Won;
+        (has_won || self.has(Weakening::TrustsItsBoot)).then_some(())
     }
 }
 
@@ -171,6 +167,11 @@ impl Model for PairModel {
                 let acquire = Step::Begin(Demand::Acquire(self.log_of(own)));
                 steps.extend([Step::Begin(Demand::Nothing), acquire, Step::ContinueAlone]);
                 steps.extend(is_settled.then_some(Step::Begin(Demand::Release((0, shared)))));
+                // A claim that has committed nothing goes back with its old floor.
+                let floor = own.claimant.confirmed().map(|it| it.0.floor);
+                let is_unused = own.last_alone <= shared;
+                steps
+                    .extend(floor.filter(|_| is_unused).map(|it| Step::Begin(Demand::Release(it))));
             }
             if state.faults < self.faults {
                 steps.extend([Step::Fail, Step::Restart]);

@@ -44,8 +44,8 @@ pub struct SafetyChecker {
     exclusive_resources: Vec<Text>,
     cloned_resources: Vec<Text>,
     promotables: Vec<(Text, usize)>,
-    /// Digest of the state at each applied index.
-    digests: BTreeMap<u64, (usize, u64)>,
+    /// Digest of the state at each applied index; for each recovery generation if the log may fork.
+    digests: BTreeMap<(u64, u64), (usize, u64)>,
     /// Acknowledged writes: name, value, and the applied index of the node that answered.
     acked_writes: Vec<(Text, Text, u64)>,
     /// The leader of each term.
@@ -108,6 +108,11 @@ impl SafetyChecker {
     /// Accepts the loss of the writes so far, which a recovery from an older state entails.
     pub(crate) fn forget_acked_writes(&mut self) {
         self.acked_writes.clear();
+    }
+
+    /// Accepts the loss of these writes, which a history that is set aside has acknowledged.
+    pub(crate) fn forget_acked_writes_of(&mut self, names: &[Text]) {
+        self.acked_writes.retain(|(name, ..)| !names.contains(name));
     }
 
     /// The number of acknowledged writes.
@@ -236,6 +241,7 @@ impl World {
 
     /// Checks a node's state after a round.
     pub(crate) fn check_replica(&mut self, host_index: usize, daemon_serial: u64) {
+        let may_fork = self.may_fork();
         let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
         if daemon.serial != daemon_serial {
             return;
@@ -250,7 +256,8 @@ impl World {
                 return self.record_violation(description);
             }
         }
-        let applied = replica.applied_index().0;
+        let (applied, generation) =
+            (replica.applied_index().0, if may_fork { replica.generation() } else { 0 });
         if applied <= daemon.checked || !self.checks.compares_states {
             return;
         }
@@ -261,7 +268,7 @@ impl World {
             hasher.write(&bytes);
             let digest = hasher.finish();
             let (other, known) =
-                *self.checks.digests.entry(applied).or_insert((host_index, digest));
+                *self.checks.digests.entry((generation, applied)).or_insert((host_index, digest));
             if known != digest {
                 let description =
                     format!("n{} and n{} differ at entry {applied}", other + 1, host_index + 1);
@@ -270,7 +277,8 @@ impl World {
         }
         self.check_ended_incarnations(host_index);
         self.update_latest_table(host_index);
-        if applied % 32 == 0 {
+        // A forked history lacks the writes of the other until they have merged.
+        if applied % 32 == 0 && !may_fork {
             self.check_acked_writes(host_index);
         }
     }
@@ -328,7 +336,8 @@ impl World {
             .filter_map(|pair| Some((pair.name.as_deref()?, pair.value.as_deref()?)))
             .collect();
         let lost = self.checks.acked_writes.iter().find(|(name, value, since)| {
-            *since <= applied && !there.contains(&(name.as_str(), value.as_str()))
+            (*since <= applied || self.may_fork())
+                && !there.contains(&(name.as_str(), value.as_str()))
         });
         if let Some((name, _, since)) = lost {
             let description =
@@ -421,7 +430,7 @@ impl World {
             }
         }
         let voters = self.voters();
-        if voters.len() == 2 && self.setup.fences {
+        if voters.len() == 2 || self.may_fork() {
             // One of two nodes keeps its resources until it is fenced.
             return false;
         }

@@ -387,6 +387,7 @@ impl World {
                     .as_ref()
                     .map_or(0, |daemon| daemon.node.replica().applied_index().0);
                 if let Some((name, value)) = value {
+                    self.record_sole_write(host_index, &name);
                     self.checks.record_acked_write(name, value, applied);
                 }
             }

@@ -349,10 +349,13 @@ impl World {
     /// The disk failed under the node: the host loses its power in the middle of a write.
     pub(crate) fn on_node_error(&mut self, host_index: usize, error: &rota_node::Error) {
         let root = format!("{error:?}");
+        let is_fork = matches!(error, rota_node::Error::Replica(rota_replica::Error::Diverged(_)));
         if root.contains("simulated crash") {
             self.power_off(host_index);
             let downtime = self.rng.between(SECOND, 20 * SECOND);
             self.schedule(downtime, SimEvent::Undo(crate::chaos::FaultEvent::PowerOn(host_index)));
+        } else if is_fork && self.may_fork() {
+            self.set_log_aside(host_index);
         } else {
             self.record_violation(format!("{} cannot go on: {root}", self.hosts[host_index].name));
         }
@@ -456,6 +459,9 @@ impl World {
 
     fn on_log_event(&mut self, host_index: usize, log_event: rota_node::LogEvent) {
         self.observe_event(&log_event);
+        if log_event == rota_node::LogEvent::QuorumLost {
+            self.check_survivor_keeps_serving(host_index);
+        }
         if let Some(reports) = &mut self.reports {
             reports.push((host_index, log_event.clone()));
         }

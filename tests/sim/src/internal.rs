@@ -1,3 +1,4 @@
 //! Items that only the workspace uses. They are not part of the public API.
 
 pub use crate::blips::{Blip, BlipRun, MOVABLE_ADDRESS, run_with_blips};
+pub use crate::pairs::run_with_advice;

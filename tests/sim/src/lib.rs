@@ -27,6 +27,7 @@ mod main_loop;
 mod manual_actions;
 pub mod net;
 pub mod operator;
+mod pairs;
 pub mod quorum;
 pub mod remotes;
 pub mod resources;

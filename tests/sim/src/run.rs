@@ -20,10 +20,10 @@ pub use crate::compat::run_aliases::*;
 pub(crate) const BOOTSTRAP_TIMEOUT: Time = 40 * SECOND;
 
 /// How long the cluster may take to converge after all faults have ended.
-const CONVERGENCE_TIMEOUT: Time = 150 * SECOND;
+pub(crate) const CONVERGENCE_TIMEOUT: Time = 150 * SECOND;
 
 /// How long it must have been quiet by then.
-const QUIET_PERIOD: Time = 30 * SECOND;
+pub(crate) const QUIET_PERIOD: Time = 30 * SECOND;
 
 /// How a seed is run.
 #[derive(Clone, Debug)]

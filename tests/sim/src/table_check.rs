@@ -37,9 +37,10 @@ impl World {
 
     /// Whatever an agent has started or promoted on this host, the table considers possible.
     pub(crate) fn check_instance_table(&mut self, host_index: usize) {
-        // Without fencing the cluster guesses, and a planted bug is for another checker to find. Operator runs keep
+        // Without fencing the cluster guesses, a fork has no latest table, and a planted bug is for another checker to find. Operator runs keep
         // the truth by service, and the table by resource.
-        let applies = self.setup.fences && self.bug.is_none() && self.operator.is_none();
+        let applies =
+            self.setup.fences && !self.may_fork() && self.bug.is_none() && self.operator.is_none();
         let Some(table) = self.checks.latest_table.table.as_ref().filter(|_| applies) else {
             return;
         };

@@ -190,6 +190,7 @@ pub struct World {
     pub planning_time: Option<Time>,
     /// The agent and the harm checker of an operator run.
     pub(crate) operator: Option<crate::operator::OperatorState>,
+    pub(crate) pair: crate::pairs::PairState,
     /// The provisional attribute writes on each host's disk.
     pub(crate) provisional_writes: BTreeMap<usize, Vec<u8>>,
     /// The inputs that wait for each host's main loop.
@@ -234,6 +235,7 @@ impl World {
             reports: None,
             planning_time: None,
             operator: None,
+            pair: Default::default(),
             provisional_writes: BTreeMap::new(),
             inputs: BTreeMap::new(),
             reported_as_off: BTreeSet::new(),
@@ -541,6 +543,7 @@ impl World {
         self.log(format!("* {} loses its power", self.hosts[host_index].name));
         self.record_outage(host_index);
         self.record_requester_failure(host_index);
+        self.record_pair_power_off(host_index);
         self.terminate_daemon(host_index);
         let unsynced = self.hosts[host_index].disk.log.unsynced_steps();
         let keep = self.rng.index(unsynced + 1);

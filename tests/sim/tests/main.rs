@@ -24,6 +24,7 @@ mod movable_address;
 mod node_lifecycle;
 mod operator_actions;
 mod pair_restarts;
+mod pair_survival;
 mod random_faults;
 mod recovery_races;
 mod regressions;

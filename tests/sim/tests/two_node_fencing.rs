@@ -343,13 +343,13 @@ fn a_refusing_bmc_is_retried_with_back_off() {
     assert!(asked < 60, "{asked} times\n{}", log_tail(&world));
 }
 
-/// Without fencing, both nodes stop their resources when they lose contact.
+/// Earlier releases cannot merge two histories, so neither node continues by itself.
 #[test]
-fn a_manual_confirmation_works_with_fencing_disabled() {
+fn without_fencing_an_unfinalized_pair_needs_a_confirmation() {
     let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
     let setup =
         ClusterSetup { hosts: 2, fences: false, ..ClusterSetup::from_resources(specs, Vec::new()) };
-    let mut world = settled_world(setup);
+    let mut world = crate::common::settled_world_at(rota_node::internal::SUSPICION - 1, setup);
     let survivor = 1 - sole_host(&world, "vip");
     world.power_off(1 - survivor);
     world.run_for(20 * SECOND);

@@ -62,7 +62,7 @@ fn the_arp_check_is_not_used_by_default() {
     let mut world = two_node_cluster();
     set_isolated(&mut world, 0, true);
     world.net.no_bmc[0] = true;
-    world.run_for(GRACE + 6 * SECOND);
+    world.run_for(GRACE + 16 * SECOND);
     assert!(world.hosts[0].boot.is_some(), "{}", log_tail(&world));
     assert_within(&mut world, 2 * SECOND, "n2 does not take over", |w| {
         w.active_hosts("vip") == [1]

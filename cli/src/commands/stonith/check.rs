@@ -288,8 +288,12 @@ mod tests {
             verdict: "n2 can be fenced".into(),
             ..CoverageReport::default()
         };
-        let output = render_report(&CheckReport { reach: coverage, query_failures: Vec::new(), fence_race: None })
-            .into_plain();
+        let output = render_report(&CheckReport {
+            reach: coverage,
+            query_failures: Vec::new(),
+            fence_race: None,
+        })
+        .into_plain();
         let below = "fence-n2: cipher suite 17, operator, response time 400 µs\n  \
                      ! fence-n2: it has a hole\n\nn2 can be fenced.\n";
         assert_eq!(output, expected.to_owned() + below);

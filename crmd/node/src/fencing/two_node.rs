@@ -95,7 +95,10 @@ impl TwoNode {
                 "no device has confirmed the power-off yet".into()
             }
             (Some(error), _) if !self.is_device_working() => error.clone(),
-            _ => "waiting for this node's turn to fence".into(),
+            (_, Some(race)) if race.has_response() => {
+                "waiting for this node's turn to fence".into()
+            }
+            _ => "no fence device has responded yet".into(),
         };
         let stuck = lost.last_error.is_some();
         Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck })

@@ -51,7 +51,7 @@ pub(super) fn warnings(
         let fencing = match stuck.get(name) {
             None if snapshot.obstacle.is_some() => continue,
             // Do not suggest a manual confirmation, which needs quorum.
-            None if !report.quorum => {
+            None if !report.quorum && !snapshot.is_in_fence_race => {
                 warnings.push(Warning::LostWithoutQuorum { node: name.clone() });
                 continue;
             }
@@ -61,8 +61,8 @@ pub(super) fn warnings(
                 continue;
             }
             None => match report.fencing_now.iter().find(|now| now.target == *name) {
-                Some(now) if node.watchdog_s.is_some() => {
-                    FencingProgress::Watchdog(now.phase.clone())
+                Some(now) if node.watchdog_s.is_some() || !report.quorum => {
+                    FencingProgress::Phase(now.phase.clone())
                 }
                 None if is_maintenance_mode => FencingProgress::Suspended,
                 _ => FencingProgress::Running,

@@ -279,7 +279,7 @@ pub(super) enum FencingProgress {
     #[error("fencing fails: {0}")]
     Failing(Text),
     #[error("{0}")]
-    Watchdog(Text),
+    Phase(Text),
     #[error("no node is fenced in maintenance mode")]
     Suspended,
 }

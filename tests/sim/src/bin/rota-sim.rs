@@ -7,7 +7,7 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
-use rota_sim::internal::{BlipRun, run_with_blips};
+use rota_sim::internal::{BlipRun, run_with_advice, run_with_blips};
 use rota_sim::quorum::QuorumSetup;
 use rota_sim::run::{RunOptions, run_with_quorum};
 use rota_sim::setup::ClusterSetup;
@@ -115,6 +115,12 @@ struct Args {
     /// Only short disturbances, and one real failure at the end. Any power-off or stop before it fails the seed.
     #[arg(long, conflicts_with_all = ["rough", "operator", "disks", "walls", "regrets", "drivers"])]
     blips: bool,
+    /// With two hosts: an operator follows the advice of their status.
+    #[arg(long, requires = "hosts", conflicts_with_all = ["remotes", "operator", "blips"])]
+    advice: bool,
+    /// Fencing is disabled.
+    #[arg(long)]
+    unfenced: bool,
     /// Measure the cost of fleets with these numbers of remote nodes.
     #[arg(long, value_delimiter = ',')]
     fleets: Vec<usize>,
@@ -140,6 +146,7 @@ fn run_options(args: &Args, seed: u64) -> RunOptions {
     };
     setup.hosts = args.hosts.unwrap_or(setup.hosts);
     setup.witness = args.witness;
+    setup.fences &= !args.unfenced;
     setup.watchdog_s = args.watchdog;
     setup.watchdog_has_s = args.watchdog_has.unwrap_or(setup.watchdog_has_s);
     profile.regrets = args.regrets;
@@ -221,6 +228,7 @@ fn main() -> ExitCode {
     (quorum.tie_breaker, quorum.last_man_standing) = (args.tie_breaker, args.last_man_standing);
     let run_seed = |options: &RunOptions| match (args.remotes, args.operator) {
         _ if args.blips => run_with_blips(options, BlipRun { quorum, has_remotes: args.remotes }),
+        _ if args.advice => run_with_advice(options, quorum),
         (true, _) => remotes::run(options),
         (_, true) => operator::run(options),
         _ => run_with_quorum(options, quorum),

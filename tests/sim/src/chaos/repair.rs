@@ -10,6 +10,9 @@ use crate::world::{SimEvent, World};
 impl World {
     pub(crate) fn on_fault_event(&mut self, event: FaultEvent) {
         match event {
+            FaultEvent::PowerOn(host) if self.is_held_off(host) => {
+                self.schedule(5 * SECOND, SimEvent::Undo(event))
+            }
             FaultEvent::PowerOn(host) => {
                 let boot_time = self.rng.between(2 * SECOND, 10 * SECOND);
                 self.power_on(host, boot_time);

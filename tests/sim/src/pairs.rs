@@ -1,0 +1,160 @@
+//! Pairs: an operator who does what the status advises, and Raft logs that fork.
+
+use std::collections::BTreeMap;
+
+use rota_ids::Text;
+use rota_node::ClientRequest;
+use rota_node::internal::{SUSPICION, full_status};
+use rota_node::status_snapshot::StatusSnapshot;
+
+use crate::chaos::FaultEvent;
+use crate::client::ClientAction;
+use crate::clock::{MS, SECOND, Time};
+use crate::quorum::QuorumSetup;
+use crate::run::{CONVERGENCE_TIMEOUT, Outcome, QUIET_PERIOD, RunOptions, founded_world};
+use crate::world::World;
+
+/// The phrases with which the status says that a confirmation may lose committed changes.
+const LOSS_WARNINGS: [&str; 3] =
+    ["gives up any changes", "give up its changes", "may have newer state"];
+
+/// How long a peer must have been off before a node that stops its resources is blamed for it.
+const BLAME_AFTER: Time = 3 * SECOND;
+
+/// What the world knows about a pair.
+#[derive(Default)]
+pub(crate) struct PairState {
+    /// Whether the operator has accepted the loss of changes.
+    has_accepted_loss: bool,
+    /// The host that the operator keeps off until the nodes can reach each other.
+    held_off: Option<usize>,
+    /// The writes that each host has acknowledged as the only voter.
+    sole_writes: BTreeMap<usize, Vec<Text>>,
+    /// Since when each host has been off, and the boot in which its peer had quorum until then.
+    off_since: BTreeMap<usize, (Time, Option<rota_ids::BootId>)>,
+}
+
+/// Runs a seed of two hosts with an operator who follows the advice of their status.
+pub fn run_with_advice(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
+    let mut world = founded_world(options, quorum);
+    let end = (options.minutes * 60 * SECOND).saturating_sub(CONVERGENCE_TIMEOUT);
+    world.start_faults();
+    while world.violation.is_none() && world.now < end {
+        let pause = world.rng.between(SECOND, 20 * SECOND);
+        world.run_for(pause);
+        (0..world.hosts.len()).for_each(|host| world.follow_advice(host));
+    }
+    if world.violation.is_none() {
+        world.heal();
+        world.run_for(CONVERGENCE_TIMEOUT);
+        world.check_converged(QUIET_PERIOD);
+    }
+    Outcome { violation: world.violation.clone(), world }
+}
+
+impl World {
+    /// Whether both hosts may continue alone, so that one history is set aside.
+    pub(crate) fn may_fork(&self) -> bool {
+        self.pair.has_accepted_loss
+            || self.hosts.len() == 2
+                && !self.setup.fences
+                && self.lowest_feature_level() >= SUSPICION
+    }
+
+    /// Reads a host's status. If it advises a confirmation, powers the peer off and confirms that.
+    fn follow_advice(&mut self, host: usize) {
+        let Some(daemon) =
+            self.hosts[host].daemon.as_ref().filter(|_| self.hosts[host].is_working(self.now))
+        else {
+            return;
+        };
+        let snapshot = StatusSnapshot::capture(&daemon.node);
+        let status = full_status(&snapshot, &self.name(host), self.local_now(host).wall);
+        let (peer, target) = (1 - host, self.name(1 - host));
+        let advises = |it: &&Text| {
+            it.contains("'rota quorum unblock'")
+                || it.contains(&format!("'rota stonith confirm {target}'"))
+        };
+        let Some(advice) = status.warnings.iter().find(advises) else { return };
+        if self.violation.is_some() || self.pair.held_off == Some(host) || self.rng.chance(500) {
+            return;
+        }
+        self.log(format!("* the operator of {} follows this advice: {advice}", self.name(host)));
+        self.pair.has_accepted_loss |= LOSS_WARNINGS.iter().any(|it| advice.contains(it));
+        if !status.is_awaited_node_wiped {
+            self.power_off(peer);
+            self.pair.held_off = Some(peer);
+            // The command is refused while the peer's last heartbeats count.
+            self.run_for(SECOND);
+            let downtime = self.rng.between(5 * SECOND, 40 * SECOND);
+            self.schedule(downtime, crate::world::SimEvent::Undo(FaultEvent::PowerOn(peer)));
+        }
+        if status.is_awaited_node_wiped || self.hosts[peer].boot.is_none() {
+            self.send_request(
+                host,
+                ClientAction::Admin,
+                ClientRequest::Confirm { target, by: "admin".into() },
+            );
+        }
+    }
+
+    /// Whether the operator still keeps this host off, as `rota quorum unblock` demands.
+    pub(crate) fn is_held_off(&mut self, host: usize) -> bool {
+        if self.pair.held_off != Some(host) {
+            return false;
+        }
+        let is_connected =
+            self.net.fully_connected(0, 1) && self.hosts[1 - host].is_working(self.now);
+        self.pair.held_off.take_if(|_| is_connected || self.calm).is_none()
+    }
+
+    /// Records an acknowledged write that a fork could discard.
+    pub(crate) fn record_sole_write(&mut self, host: usize, name: &Text) {
+        if self.hosts[host].daemon.as_ref().is_some_and(|it| it.node.replica().is_sole_voter()) {
+            self.pair.sole_writes.entry(host).or_default().push(name.clone());
+        }
+    }
+
+    /// Does what the daemon and its supervisor do with a Raft log that has forked.
+    pub(crate) fn set_log_aside(&mut self, host: usize) {
+        self.log(format!("* {} sets its Raft log aside", self.name(host)));
+        self.crash(host, 500 * MS);
+        let store = 10_000_000 + self.next_serial();
+        self.hosts[host].disk.log.wipe(store);
+        let lost = self.pair.sole_writes.remove(&host).unwrap_or_default();
+        self.checks.forget_acked_writes_of(&lost);
+    }
+
+    /// Records a power cut, before it takes effect.
+    pub(crate) fn record_pair_power_off(&mut self, host: usize) {
+        let peer = self.hosts.get(usize::from(host == 0));
+        let serving = peer.filter(|it| it.daemon.as_ref().is_some_and(|it| it.node.is_quorate()));
+        self.pair.off_since.insert(host, (self.now, serving.and_then(|it| it.boot)));
+    }
+
+    /// A node that had quorum when its peer lost power does not apply `no-quorum-policy`, unless it needs a tie-breaker
+    /// or has a fault of its own.
+    pub(crate) fn check_survivor_keeps_serving(&mut self, host: usize) {
+        let [_, _] = self.hosts.as_slice() else { return };
+        let (own, peer) = (&self.hosts[host], 1 - host);
+        let is_survivor = self.hosts[peer].boot.is_none()
+            && self
+                .pair
+                .off_since
+                .get(&peer)
+                .is_some_and(|(at, boot)| *boot == own.boot && self.now > at + BLAME_AFTER);
+        let is_sound = !own.has_lost_memory
+            && !own.disk.log.is_faulty()
+            && own.daemon.as_ref().is_some_and(|it| !it.node.is_leaving());
+        if is_survivor
+            && is_sound
+            && self.tie_breaker.records.is_none()
+            && !own.run.services.active.is_empty()
+        {
+            self.record_violation(format!(
+                "{} stops its resources because its peer is off",
+                own.name
+            ));
+        }
+    }
+}
