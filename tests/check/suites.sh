@@ -316,7 +316,7 @@ suite_topologies() {
 suite_services() {
     require_service_packages
     build_release
-    run_all "tests/services/run all" tests/services/galera-eviction
+    run_all "tests/services/run all" tests/services/{galera-eviction,postgresql-pair}
 }
 
 suite_services_smoke() {

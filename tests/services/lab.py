@@ -33,7 +33,7 @@ class Lab:
         self._directory = os.open(os.path.dirname(power), os.O_PATH)
         self._socket = f"/proc/self/fd/{self._directory}/{os.path.basename(power)}"
         #: All hosts, those last whose power was cut last.
-        self.by_age = list(NODES)
+        self.by_age = NODES[:hosts]
         self._be_the_client(client)
 
     @staticmethod
@@ -50,7 +50,7 @@ class Lab:
     def keep_logs(self):
         """Copies what the hosts have written down; where to."""
         kept = f"{self.files}-logs"
-        for node in NODES:
+        for node in self.by_age:
             os.makedirs(f"{kept}/{node}")
             subprocess.run(["cp", "-a", f"{self.files}/{node}/disk/var/log/.", f"{kept}/{node}"], check=True)
         return kept
