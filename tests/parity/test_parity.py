@@ -9,10 +9,11 @@ from itertools import chain, combinations, product
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
-from parity import SOURCE_DIR, SUITE_DIR, catalog, disturbances, generate, judge
+from parity import SOURCE_DIR, SUITE_DIR, catalog, disturbances, generate, judge, pairs
 from parity.judge import Harm
 from parity.outcome import Checkpoint, Outcome, Records
-from parity.scenario import Disturbance, Effect, Fault, Observe, Role, Run, Scenario
+from parity.pair_execution import is_settled
+from parity.scenario import PAIR, Await, Disturbance, Effect, Fault, Observe, Pair, Role, Run, Scenario
 from parity.services import Event, Instance
 
 SCENARIOS = catalog.all_scenarios()
@@ -189,6 +190,71 @@ class Judge(unittest.TestCase):
             instances = [Instance.parse(word) for word in active.split()]
             with self.subTest(attributes=attributes, active=active):
                 self.assertEqual(judge.find_misreported(status, {"renamed": "app"}, instances), expected)
+
+
+class Pairs(unittest.TestCase):
+    FENCED = replace(EXAMPLE, max_active=2, pair=Pair())
+    UNFENCED = replace(FENCED, pair=Pair(has_fencing=False))
+    SERVING = Checkpoint("app@node1* other@node1")
+
+    def test_each_kind_has_its_equipment(self) -> None:
+        scenarios = pairs.scenarios()
+        self.assertGreaterEqual(len(scenarios), 60)
+        self.assertEqual(
+            {(one.name.split("/")[1], one.pair and one.pair._replace(power_off_s=0)) for one in scenarios},
+            {
+                ("power", Pair()),
+                ("dead-bmc", Pair()),
+                ("tie-breaker", Pair(has_tie_breaker=True)),
+                ("unfenced", Pair(has_fencing=False)),
+            },
+        )
+        self.assertEqual([one.name for one in scenarios if not isinstance(one.steps[-1], Await)], [])
+
+    def test_races_cover_each_bmc_with_each_preference(self) -> None:
+        races = [(one.pair.power_off_s, one.survivors) for one in pairs.power_races() if one.pair]
+        self.assertCountEqual(races, product((0, 6, 12), [PAIR, *[("node1",), ("node2",)] * 2]))
+
+    def test_a_race_needs_exactly_one_survivor_whatever_pacemaker_does(self) -> None:
+        race, favoured = (replace(self.FENCED, survivors=nodes) for nodes in (PAIR, ("node2",)))
+        first = outcome(replace(self.SERVING, fenced="node2", split=True))
+        second = outcome(Checkpoint("app@node2* other@node2", "node1", split=True))
+        none, both = outcome(Checkpoint(fenced="node1 node2", split=True)), outcome(replace(self.SERVING, split=True))
+        self.assertEqual(harms(first, second, race) + harms(first, none, race) + harms(second, first, favoured), [])
+        for wrong, scenario in (none, race), (both, race), (first, favoured):
+            self.assertEqual(harms(wrong, wrong, scenario), [Harm.WRONG_SURVIVORS])
+        self.assertEqual(harms(first, second, self.FENCED), [Harm.FENCED])
+
+    def test_the_survivor_of_a_race_runs_the_services(self) -> None:
+        demoted = outcome(Checkpoint("app@node1 other@node1", "node2", split=True))
+        self.assertEqual(harms(demoted, demoted, replace(self.FENCED, survivors=PAIR)), [Harm.LEFT_DOWN])
+
+    def test_duplicates_are_allowed_only_during_a_split_without_fencing(self) -> None:
+        for active in "other@node1 other@node2", "app@node1* app@node2*":
+            split, healed = outcome(Checkpoint(active, split=True)), outcome(Checkpoint(active))
+            self.assertEqual(harms(split, split, self.UNFENCED), [])
+            self.assertEqual(harms(healed, healed, self.UNFENCED), [Harm.TOO_MANY])
+            self.assertEqual(harms(split, split, self.FENCED), [Harm.TOO_MANY])
+
+    def test_an_attribute_must_be_written_where_pacemaker_writes_it(self) -> None:
+        written, blocked = outcome(replace(self.SERVING, written=True)), outcome(self.SERVING)
+        self.assertEqual(harms(blocked, written, self.FENCED), [Harm.NOT_WRITTEN])
+        self.assertEqual(harms(written, blocked, self.FENCED) + harms(written, written, self.FENCED), [])
+
+    def test_a_node_has_not_recovered_while_it_waits_for_its_peer(self) -> None:
+        for quorum, peer, expected in (
+            ("true", 'online="false"', True),
+            ("false", 'online="false"', False),
+            ("true", 'online="true"', False),
+            ("true", 'online="false" unclean="true"', False),
+            ("true", 'online="false" pending="true"', False),
+        ):
+            status = fromstring(
+                f'<result><summary><current_dc with_quorum="{quorum}"/></summary>'
+                f'<nodes><node name="node1" online="true"/><node name="node2" {peer}/></nodes></result>'
+            )
+            with self.subTest(quorum=quorum, peer=peer):
+                self.assertEqual(is_settled(status, {"node1"}), expected)
 
 
 if __name__ == "__main__":

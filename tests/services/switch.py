@@ -32,8 +32,9 @@ def port_names(hosts: Iterable[str], links: Iterable[str]) -> list[str]:
 
 
 @contextlib.contextmanager
-def dropping(lab: Lab, matches: list[str]) -> Iterator[None]:
-    with _table(lab, "dropping", "", matches):
+def dropping(lab: Lab, matches: list[str], name: str = "dropping") -> Iterator[None]:
+    """Faults that overlap in time need different names."""
+    with _table(lab, name, "", matches):
         yield
 
 

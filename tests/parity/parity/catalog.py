@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from . import disturbances, generate, node_kinds
+from . import disturbances, generate, node_kinds, pairs
 from .judge import Difference, Harm
 from .scenario import (
     ADMIN,
@@ -257,4 +257,4 @@ DELIBERATE = (
 
 def all_scenarios() -> list[Scenario]:
     generated = [generate.build(case, kind) for kind, cases in generate.cases_by_kind().items() for case in cases]
-    return [*NAMED, *node_kinds.scenarios(), *disturbances.scenarios(), *generated]
+    return [*NAMED, *node_kinds.scenarios(), *disturbances.scenarios(), *pairs.scenarios(), *generated]

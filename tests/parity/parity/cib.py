@@ -17,10 +17,12 @@ def render(baseline: str, step: Configure) -> str:
     return tostring(root, "unicode")
 
 
-def make_baseline(initial: str, devices: list[Primitive], carrier: Primitive | None, properties: str) -> str:
+def make_baseline(
+    initial: str, devices: list[Primitive], carrier: Primitive | None, properties: str, ranks_nodes: bool
+) -> str:
     """Adds fencing to a new cluster's configuration, and scores that leave no placement to a tie-break.
 
-    `carrier` is the resource that makes HOME a remote or guest node.
+    `carrier` is the resource that makes HOME a remote or guest node. Without `ranks_nodes`, all scores are equal.
     """
     root = fromstring(initial)
     root[:] = [child for child in root if not child.tag.endswith("_defaults")]
@@ -36,7 +38,7 @@ def make_baseline(initial: str, devices: list[Primitive], carrier: Primitive | N
         locations.append(f"id=reserved node={GATEWAY} rsc-pattern={services} score=-INFINITY resource-discovery=never")
     for node in section(root, "nodes"):
         if (name := node.attrib["uname"]) in NODES:
-            score = 100 * (1 + NODES.index(name))
+            score = 100 * (1 + NODES.index(name) * ranks_nodes)
             add_set(node, "instance_attributes", f"master-app={score} master-renamed={score}")
             locations.append(f"id=service-{name} node={name} rsc-pattern={services} score={score}")
             locations.append(f"id=device-{name} node={name} rsc-pattern=^fence- score={1000 - score}")

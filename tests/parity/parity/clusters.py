@@ -11,8 +11,8 @@ from xml.etree.ElementTree import Element, fromstring
 import lab
 import stacks
 
-from . import cib, services
-from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Primitive, Procedure
+from . import cib, services, slow_bmc
+from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Pair, Primitive, Procedure
 from .services import CONTROL, EVENTS, SHARED, STATE
 
 AGENT_PATH = "/usr/lib/ocf/resource.d/parity/recorder"
@@ -66,8 +66,13 @@ class Cluster(ABC):
         self.voters = [node for node in self.hosts if self.kind == Kind.MEMBER or node != HOME]
         services.mount()
         self.share_programs()
-        self.lab = lab.Lab(lab.built()[1], "systemd", hosts=len(self.hosts))
-        self.lab.by_age = list(self.hosts)
+        self.equipment = layout.pair or Pair()
+        count = len(self.hosts) + self.equipment.has_tie_breaker
+        self.lab = lab.Lab(lab.built()[1], "systemd", hosts=count)
+        self.lab.by_age = [f"node{index + 1}" for index in range(count)]
+        self.slow_bmcs: list[subprocess.Popen[bytes]] = []
+        #: The node that runs commands by default. It changes only in a pair.
+        self.admin = ADMIN
         self.baseline = ""
         self.started: set[str] = set()
         self.agent_removed = False
@@ -86,6 +91,10 @@ class Cluster(ABC):
         """Loads the baseline, and starts the daemon for remote nodes on HOME."""
 
     @abstractmethod
+    def add_tie_breaker(self) -> None:
+        """Starts the tie-breaker on TIE_BREAKER, and returns when the pair uses it."""
+
+    @abstractmethod
     def connection_operations(self) -> tuple[str, ...]:
         """The operations of a remote node's connection, which decide how soon the node counts as lost."""
 
@@ -95,15 +104,16 @@ class Cluster(ABC):
 
     @abstractmethod
     def is_idle(self) -> bool:
-        """Whether the DC has no transition in progress or due."""
+        """Whether the DC of the admin's partition has no transition in progress or due."""
 
-    def spawn(self, command: str, node: str = ADMIN, limit_s: int = 120) -> "subprocess.Popen[str]":
+    def spawn(self, command: str, node: str = "", limit_s: int = 120) -> "subprocess.Popen[str]":
         line = f"PATH={SHARED}/tools:$PATH exec timeout -k 1 {limit_s} sh -ec {shlex.quote(command)}"
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-        child: subprocess.Popen[str] = self.lab.start(node, line, text=True, **pipes)
+        child: subprocess.Popen[str] = self.lab.start(node or self.admin, line, text=True, **pipes)
         return child
 
-    def run(self, command: str, node: str = ADMIN, stdin: str = "", check: bool = True, limit_s: int = 120) -> str:
+    def run(self, command: str, node: str = "", stdin: str = "", check: bool = True, limit_s: int = 120) -> str:
+        node = node or self.admin
         child = self.spawn(command, node, limit_s)
         output, errors = child.communicate(stdin)
         if check and child.returncode != 0:
@@ -142,17 +152,28 @@ class Cluster(ABC):
         for node in self.voters:
             self.join(node)
         self.wait_for_members()
+        if self.equipment.has_tie_breaker:
+            self.add_tie_breaker()
         agent, _, options = self.fence_agent.partition(" ")
-        hosts = [node for node in self.hosts if not self.is_guest(node)]
+        hosts = [node for node in self.hosts if self.equipment.has_fencing and not self.is_guest(node)]
+        if delay_s := self.equipment.power_off_s:
+            self.slow_bmcs = [slow_bmc.start(self.lab, node, bmc_address(node), delay_s) for node in hosts]
+            options += f" ipport={slow_bmc.PORT}"
         params = {node: f"ip={bmc_address(node)} pcmk_host_list={node} {stacks.BMC} {options}" for node in hosts}
         devices = [Primitive(f"fence-{node}", params[node], operations=(), agent=f"stonith:{agent}") for node in hosts]
         carrier = CARRIERS.get(self.kind)
         if carrier and self.kind == Kind.REMOTE:
             carrier = replace(carrier, operations=self.connection_operations())
-        self.baseline = cib.make_baseline(self.configuration(), devices, carrier, self.properties)
+        properties = self.properties + " stonith-enabled=false" * (not self.equipment.has_fencing)
+        self.baseline = cib.make_baseline(self.configuration(), devices, carrier, properties, not self.layout.pair)
         if self.kind != Kind.MEMBER:
             self.join_remote()
             self.wait_for_members()
+
+    def shut_down(self) -> None:
+        for bmc in self.slow_bmcs:
+            slow_bmc.stop(bmc)
+        self.lab.down()
 
     def prepare_host(self, node: str) -> None:
         """Runs after each boot. The stack's state is on tmpfs, so that a busy disk cannot affect the outcome."""

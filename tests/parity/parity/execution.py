@@ -95,6 +95,8 @@ class Execution:
                 time.sleep(seconds)
             case steps.Observe(settle):
                 self.observe(settle)
+            case steps.PairStep():
+                raise LabError(f"{step} needs a pair")
             case _:
                 assert_never(step)
 

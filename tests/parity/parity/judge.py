@@ -8,7 +8,7 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from .outcome import Checkpoint, Outcome
-from .scenario import MACHINE, Scenario
+from .scenario import MACHINE, PAIR, Scenario
 from .services import Event, Instance
 
 
@@ -22,6 +22,8 @@ class Harm(StrEnum):
     MISREPORTED = "wrong status"
     STUCK = "never idle"
     COMMAND_FAILED = "command failed"
+    NOT_WRITTEN = "attribute not written"
+    WRONG_SURVIVORS = "wrong survivors"
 
 
 class Finding(NamedTuple):
@@ -42,7 +44,7 @@ class Difference(NamedTuple):
 
 def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[Finding]:
     for role, peak in rota.peaks.items():
-        if peak > (scenario.max_active if role == "app" else 1):
+        if peak > allowed_instances(scenario, role):
             yield Finding(Harm.TOO_MANY, f"{peak} of {role} (Pacemaker: {pacemaker.peaks.get(role, 1)})")
     if scenario.forbids_fencing and (MACHINE in rota.restarts or any(one.fenced for one in rota.checkpoints)):
         yield Finding(Harm.FENCED, "a healthy node")
@@ -51,6 +53,10 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
             yield Finding(Harm.FENCED, f"{checkpoint.fenced} after {checkpoint.disturbance}")
         if checkpoint.stops:
             yield Finding(Harm.STOPPED, f"{checkpoint.stops} after {checkpoint.disturbance}")
+    if scenario.pair:
+        for number, checkpoint in enumerate(rota.checkpoints, 1):
+            for harm, detail in check_pair(scenario, checkpoint):
+                yield Finding(harm, f"{detail} at checkpoint {number}")
     shared = list(zip(rota.checkpoints, pacemaker.checkpoints, strict=False))
     for number, (ours, theirs) in enumerate(shared, 1):
         for harm, detail in compare_checkpoints(scenario, ours, theirs):
@@ -70,10 +76,32 @@ def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[F
         yield Finding(Harm.COMMAND_FAILED, str(scenario.steps[position]))
 
 
+def allowed_instances(scenario: Scenario, role: str) -> int:
+    return scenario.max_active if role == "app" else 1
+
+
+def check_pair(scenario: Scenario, checkpoint: Checkpoint) -> Iterator[Finding]:
+    """The rules that hold whatever Pacemaker does."""
+    roles = count_roles(checkpoint)
+    if not (checkpoint.split and scenario.pair and not scenario.pair.has_fencing):
+        for role, count in roles.items():
+            if count > allowed_instances(scenario, role):
+                yield Finding(Harm.TOO_MANY, f"{count} of {role}")
+    if checkpoint.split and scenario.survivors:
+        survivors = sorted(set(PAIR) - set(checkpoint.fenced.split()))
+        if len(survivors) != 1 or survivors[0] not in scenario.survivors:
+            yield Finding(Harm.WRONG_SURVIVORS, " and ".join(survivors) or "none")
+        elif missing := [role for role in ("app*", "other") if not roles[role]]:
+            yield Finding(Harm.LEFT_DOWN, f"{', '.join(missing)} on the survivor")
+
+
 def compare_checkpoints(scenario: Scenario, rota: Checkpoint, pacemaker: Checkpoint) -> Iterator[Finding]:
     must_stop = rota.stopped or scenario.forbids_recovery
+    is_race = rota.split and scenario.survivors
+    # These have stricter rules, which do not depend on Pacemaker.
+    compares_fencing = not (rota.disturbance or is_race)
     differences = {
-        Harm.FENCED: set() if rota.disturbance else set(rota.fenced.split()) - set(pacemaker.fenced.split()),
+        Harm.FENCED: set(rota.fenced.split()) - set(pacemaker.fenced.split()) if compares_fencing else set(),
         Harm.LEFT_DOWN: set(count_roles(pacemaker) - count_roles(rota)),
         Harm.LEFT_RUNNING: set(count_roles(rota) - count_roles(pacemaker)) if must_stop else set(),
         # Where both are wrong, the scenario hides the truth, for example with a false exit code.
@@ -82,6 +110,8 @@ def compare_checkpoints(scenario: Scenario, rota: Checkpoint, pacemaker: Checkpo
     yield from (Finding(harm, ", ".join(sorted(names))) for harm, names in differences.items() if names)
     if rota.stuck and not pacemaker.stuck:
         yield Finding(Harm.STUCK, "the cluster")
+    if pacemaker.written and not rota.written:
+        yield Finding(Harm.NOT_WRITTEN, "by the monitor of app")
 
 
 def recovery_times(rota: Outcome, pacemaker: Outcome) -> Iterator[str]:

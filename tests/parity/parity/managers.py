@@ -11,8 +11,8 @@ import lab
 import stacks
 
 from . import SOURCE_DIR
-from .clusters import Cluster, address
-from .scenario import ADMIN, HOME, MACHINE, Kind, Procedure
+from .clusters import Cluster, address, require
+from .scenario import ADMIN, HOME, MACHINE, TIE_BREAKER, Kind, Layout, Procedure
 from .services import SHARED
 
 #: What pcs writes, so all timers have their defaults. The hosts must stay in their control groups.
@@ -27,6 +27,20 @@ system {
 move_to_root_cgroup: no
 }
 """
+#: What `pcs quorum device add model net algorithm=ffsplit` adds, but without TLS.
+QDEVICE = f"""device {{
+model: net
+votes: 1
+net {{
+host: {address(TIE_BREAKER)}
+algorithm: ffsplit
+tls: off
+}}
+}}
+"""
+#: pcs starts qdevice before Pacemaker, and stops it afterwards.
+QDEVICE_ORDER = "[Unit]\nWants=corosync-qdevice.service\nAfter=corosync-qdevice.service\n"
+IN_BACKGROUND = "</dev/null >/var/log/tie-breaker.log 2>&1 &"
 
 
 class Rota(Cluster):
@@ -58,6 +72,13 @@ class Rota(Cluster):
         self.run("cat >/etc/systemd/system/rota-remoted.service", HOME, unit)
         self.run(self.run(f"rota cluster token --remote {HOME}").strip() + " --no-start", HOME)
         self.start_node(HOME)
+
+    def add_tie_breaker(self) -> None:
+        arguments = f"{address(TIE_BREAKER)} --directory /var/lib/rota-arbiter"
+        self.run(f"setsid {SHARED}/bin/rota arbiter serve {arguments} {IN_BACKGROUND}", TIE_BREAKER)
+        token = f"{SHARED}/bin/rota arbiter token {arguments}"
+        require("the arbiter to start", lambda: self.run(token, TIE_BREAKER, check=False))
+        self.run(f"rota quorum device add model net {self.run(token, TIE_BREAKER).split()[-1]}")
 
     def connection_operations(self) -> tuple[str, ...]:
         return ()
@@ -96,8 +117,12 @@ class Pacemaker(Cluster):
     fence_agent = stacks.Pacemaker.fence_agent
     # The load of the machine is not that of a host, and must not throttle it.
     properties = "load-threshold=10000% node-action-limit=16"
-    dc = ADMIN
     corosync_key = os.urandom(128).hex()
+
+    def __init__(self, layout: Layout) -> None:
+        super().__init__(layout)
+        #: The DC that each node named last.
+        self.dcs: dict[str, str] = {}
 
     def share_programs(self) -> None:
         """The hosts inherit the machine's packages. pacemaker-remote conflicts with them, so it is unpacked."""
@@ -111,7 +136,12 @@ class Pacemaker(Cluster):
         for number, name in enumerate(self.voters, 1):
             links = "".join(f"ring{link}_addr: {address(name, link)}\n" for link in range(self.layout.links))
             nodes += f"node {{\nname: {name}\nnodeid: {number}\n{links}}}\n"
-        quorum = f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(len(self.voters) == 2)}\n}}\n"
+        votes = f"two_node: {int(len(self.voters) == 2)}\n"
+        if self.equipment.has_tie_breaker:
+            votes = QDEVICE
+            self.run("install -D -m 644 /dev/stdin /etc/systemd/system/pacemaker.service.d/q.conf", node, QDEVICE_ORDER)
+            self.run("systemctl daemon-reload", node)
+        quorum = f"quorum {{\nprovider: corosync_votequorum\n{votes}}}\n"
         self.run("cat >/etc/corosync/corosync.conf", node, f"{COROSYNC}{quorum}nodelist {{\n{nodes}}}\n")
         self.run("install -m 400 /dev/stdin /etc/corosync/authkey", node, self.corosync_key)
         self.run("echo PCMK_logfile=none >/etc/default/pacemaker", node)
@@ -123,6 +153,11 @@ class Pacemaker(Cluster):
         self.run(f"cd {SHARED}/bin; cp pacemaker-remoted /usr/sbin; cp *.service /etc/systemd/system", HOME)
         self.start_node(HOME)
         self.replace_configuration(self.baseline)
+
+    def add_tie_breaker(self) -> None:
+        self.run(f"mkdir -p /run/corosync-qnetd; setsid corosync-qnetd -f -s off {IN_BACKGROUND}", TIE_BREAKER)
+        votes = "corosync-quorumtool -s | grep 'Total votes: *3'"
+        require("the vote of qdevice", lambda: all(self.run(votes, node, check=False) for node in self.voters), 1)
 
     def connection_operations(self) -> tuple[str, ...]:
         if self.layout.has_disturbed_remote:
@@ -159,9 +194,10 @@ class Pacemaker(Cluster):
                 assert_never(procedure)
 
     def is_idle(self) -> bool:
-        state = self.query_controller(f"--status {self.dc}", "state") if self.dc in self.members() else ""
+        dc = self.dcs.get(self.admin, self.admin)
+        state = self.query_controller(f"--status {dc}", "state") if dc in self.members() else ""
         if state in ("", "S_NOT_DC"):
-            self.dc = self.query_controller("--dc_lookup", "node_name")
+            self.dcs[self.admin] = self.query_controller("--dc_lookup", "node_name")
         return state == "S_IDLE"
 
     def query_controller(self, option: str, attribute: str) -> str:

@@ -25,6 +25,10 @@ class Checkpoint:
     stops: str = ""
     #: How long the service took to start elsewhere after a lasting disturbance. It is reported, and not judged.
     recovery_s: float = field(default=0, compare=False)
+    #: Whether the nodes of a pair could not reach each other because of a network fault or a hang.
+    split: bool = False
+    #: Whether an agent's attribute write has succeeded, and the cluster returns its value.
+    written: bool = False
 
 
 @dataclass(frozen=True)

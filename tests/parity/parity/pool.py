@@ -1,6 +1,7 @@
 """Distributes scenarios over clusters, and reuses each cluster for as long as it can be reset."""
 
 import shutil
+import subprocess
 import threading
 import traceback
 from collections import deque
@@ -11,6 +12,7 @@ from queue import SimpleQueue
 from .clusters import Cluster, LabError
 from .execution import Execution
 from .outcome import Outcome
+from .pair_execution import PairExecution
 from .scenario import ADMIN, Procedure, Scenario
 from .services import EVENTS
 
@@ -26,7 +28,7 @@ class Worker:
 
     def discard_cluster(self) -> None:
         if self.cluster:
-            self.cluster.lab.down()
+            self.cluster.shut_down()
             self.cluster = None
 
     def prepare_cluster(self, scenario: Scenario) -> Cluster:
@@ -48,6 +50,8 @@ class Worker:
         cluster = self.prepare_cluster(scenario)
         self.previous = scenario.name
         stem = self.logs / f"{scenario.name.replace('/', ',')}.{cluster.name}"
+        if scenario.pair:
+            return self.run_on_pair(cluster, scenario, stem)
         try:
             return Execution(cluster).run(scenario)
         finally:
@@ -57,6 +61,19 @@ class Worker:
             Path(f"{stem}.journal").write_text(journal)
             if Procedure.REMOVE in scenario.steps or Procedure.DESTROY in scenario.steps:
                 self.discard_cluster()
+
+    def run_on_pair(self, cluster: Cluster, scenario: Scenario, stem: Path) -> Outcome:
+        """A pair remembers which node continued alone, so it is not reused."""
+        try:
+            return PairExecution(cluster).run(scenario)
+        finally:
+            shutil.copy(EVENTS, f"{stem}.events")
+            for node in cluster.hosts:
+                # The host may be off.
+                directory = f"{cluster.lab.files}/{node}/disk/var/log/journal"
+                with Path(f"{stem}.{node}.journal").open("w") as file:
+                    subprocess.run(["journalctl", "-D", directory, "-o", "short-unix"], stdout=file, stderr=file)
+            self.discard_cluster()
 
     def drain(self, pending: deque[Scenario], results: SimpleQueue[Result]) -> None:
         while True:
@@ -74,7 +91,7 @@ class Worker:
 
 def run_all(stack: type[Cluster], scenarios: list[Scenario], jobs: int, logs: Path) -> Iterator[Result]:
     """Yields a result for each scenario as it finishes. The labs end with this process, even if it is killed."""
-    pending = deque(sorted(scenarios, key=lambda scenario: (scenario.layout(), scenario.offline)))
+    pending = deque(sorted(scenarios, key=lambda scenario: (str(scenario.layout()), scenario.offline)))
     results: SimpleQueue[Result] = SimpleQueue()
     workers = [Worker(stack, logs) for _ in range(jobs)]
     threads = [threading.Thread(target=worker.drain, args=(pending, results), daemon=True) for worker in workers]

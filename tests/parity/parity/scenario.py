@@ -10,6 +10,8 @@ from typing import Any, NamedTuple
 ADMIN, SPARE, HOME = NODES = ("node1", "node2", "node3")
 #: If HOME is no member, this third member runs its connection or its virtual machine, and no other service.
 GATEWAY = "node4"
+#: The members of a pair, and the host of its tie-breaker.
+PAIR, TIE_BREAKER = NODES[:2], NODES[2]
 #: The resource ID and service of a guest's virtual machine.
 MACHINE = "machine"
 AGENT = "ocf:parity:recorder"
@@ -90,6 +92,15 @@ class Role(StrEnum):
     ALL = auto()
 
 
+class Pair(NamedTuple):
+    """The equipment of a cluster in the `pair/*` scenarios."""
+
+    has_fencing: bool = True
+    has_tie_breaker: bool = False
+    #: How long a BMC takes to cut the power.
+    power_off_s: int = 0
+
+
 class Layout(NamedTuple):
     """Scenarios with the same layout can share a cluster."""
 
@@ -97,6 +108,7 @@ class Layout(NamedTuple):
     members: int
     links: int
     has_disturbed_remote: bool
+    pair: Pair | None
 
 
 @dataclass(frozen=True)
@@ -254,8 +266,73 @@ class Observe:
     settle: bool = True
 
 
+class PairStep:
+    """A step that only a pair supports. Its faults last until Heal."""
+
+
+@dataclass(frozen=True)
+class RequireActive(PairStep):
+    """Aborts the scenario unless this node has the promoted instance and the service "other"."""
+
+    node: str
+
+
+@dataclass(frozen=True)
+class Split(PairStep):
+    """The nodes lose each other, but not the BMCs or the tie-breaker."""
+
+
+@dataclass(frozen=True)
+class Isolate(PairStep):
+    """A node loses all networks. If it `hangs`, its processes stop too. Its BMC still works."""
+
+    node: str
+    hangs: bool = False
+
+
+@dataclass(frozen=True)
+class LoseBmc(PairStep):
+    """A node's BMC stops answering."""
+
+    node: str
+
+
+@dataclass(frozen=True)
+class KillDaemon(PairStep):
+    """Kills the main process of each of the stack's units. Unless it `restarts`, systemd leaves them down."""
+
+    node: str
+    restarts: bool
+
+
+@dataclass(frozen=True)
+class WriteAttribute(PairStep):
+    """Makes the monitor of "app" on this node write a permanent node attribute, as database agents do."""
+
+    node: str
+
+
+@dataclass(frozen=True)
+class Heal(PairStep):
+    """Ends Split, Isolate and LoseBmc."""
+
+
+@dataclass(frozen=True)
+class Boot(PairStep):
+    """Boots these nodes if they have lost power, and starts the stack. It does not wait for them to join."""
+
+    nodes: tuple[str, ...] = PAIR
+
+
+@dataclass(frozen=True)
+class Await(PairStep):
+    """Records a checkpoint when each running node has recovered and is idle, or after this time."""
+
+    seconds: int = 75
+
+
 Injection = Fault | StartByHand | Kill | RemoveAgent | Uninstall | Repair | StopNode | StartNode | Disturb | CutPower
-Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection | Disturbance
+Step = Configure | Run | Procedure | Hold | Sleep | Observe | Injection | Disturbance | PairStep
 
 
 @dataclass(frozen=True)
@@ -269,6 +346,9 @@ class Scenario:
     kind: Kind = Kind.MEMBER
     members: int = 3
     links: int = 1
+    pair: Pair | None = None
+    #: If not empty, a split must leave exactly one of these nodes, with the services, whatever Pacemaker does.
+    survivors: tuple[str, ...] = field(default=(), compare=False)
     #: Whether fencing, or a restart of the guest, is harm even if Pacemaker does the same.
     forbids_fencing: bool = field(default=False, compare=False)
     #: Whether an instance that only Rota runs is harm, because the configuration asks for it to stay stopped.
@@ -276,7 +356,7 @@ class Scenario:
 
     def layout(self) -> Layout:
         is_disturbed = any(isinstance(step, Disturbance) for step in self.steps)
-        return Layout(self.kind, self.members, self.links, is_disturbed and self.kind == Kind.REMOTE)
+        return Layout(self.kind, self.members, self.links, is_disturbed and self.kind == Kind.REMOTE, self.pair)
 
     def digest(self) -> str:
         """The key of the stored outcome. Adding a field with a default does not change it."""

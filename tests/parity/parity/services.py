@@ -4,6 +4,7 @@ state/SERVICE[@ID]@NODE  an active instance; the file is not empty if it is prom
 power/NODE               locked by a process on that host, so instances end when it loses power
 control/                 injected faults and held operations
 monitors/                the last result for each instance
+switching/NODE           locked while a slow BMC is about to cut that host's power
 busy                     locked while an action is in progress
 events                   lines of TIME NODE SERVICE EVENT [DETAILS]
 """
@@ -61,7 +62,7 @@ def mount() -> None:
         bind = ["mount", "--mkdir", "--no-canonicalize", "--rbind", f"/proc/self/fd/{descriptor}", str(path)]
         subprocess.run(bind, check=True, pass_fds=[descriptor])
         os.close(descriptor)
-    for name in "state", "power", "control", "monitors", "bin":
+    for name in "state", "power", "control", "monitors", "switching", "bin":
         (SHARED / name).mkdir()
     for name in "agent", "machine", "recorder.service":
         shutil.copy(SUITE_DIR / name, SHARED)
