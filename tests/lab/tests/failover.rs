@@ -7,7 +7,7 @@ use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP, wait_until};
 use crate::common::{should_skip, start_vip_cluster};
 
 const AGENTS: &str = "/usr/lib/ocf/resource.d";
-const WAIT_TIMEOUT: Duration = Duration::from_secs(40);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Generous: these tests prove that it happens, the lab's measurements say how fast.
 const OUTAGE_MAX: Duration = Duration::from_secs(25);
 
@@ -64,9 +64,10 @@ fn survivor_of_two_nodes_takes_over_the_address() {
     let second = assert_failover(&probe, &first, || lab.host(&first).unwrap().power_off().unwrap());
     wait_for_rejoin(&lab, &cluster, &first);
 
-    // The leader may try to fence first, but is isolated from the BMCs.
-    let third =
-        assert_failover(&probe, &second, || lab.isolate(lab.host(&second).unwrap()).unwrap());
+    // The isolated node may have the first turn in the fence race, which its peer has to wait out.
+    let from = Instant::now();
+    lab.isolate(lab.host(&second).unwrap()).unwrap();
+    let (third, _) = probe.wait_for_failover(&second, from, WAIT_TIMEOUT).unwrap();
     assert_eq!(third, first);
     lab.heal().unwrap();
     wait_for_rejoin(&lab, &cluster, &second);

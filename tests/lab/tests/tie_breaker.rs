@@ -1,114 +1,41 @@
 //! Pairs with a tie-breaker on a file or on an arbiter: one node continues, and only with the current state.
 
-use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use rota_lab::{BootstrapOptions, Host, Lab, wait_until};
 
 use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
 use crate::common::skip::should_skip;
+use crate::common::tie_breaker_store::{Model, TieBreakerStore, wait_until_usable};
 
-/// The address of the lab's client, where the arbiter runs.
-const ARBITER_ADDRESS: &str = "10.10.0.200";
-
-/// Longer than a claim, and than the wait before `no-quorum-policy` applies.
-const DECISION_WAIT: Duration = Duration::from_secs(10);
-
-#[derive(Clone, Copy)]
-enum Model {
-    Disk,
-    Arbiter,
-}
+/// Longer than `dc-deadtime` or the detection time, followed by a claim and the wait before `no-quorum-policy` applies.
+const DECISION_WAIT: Duration = Duration::from_secs(35);
 
 struct Pair<'a> {
     fixture: ClusterFixture<'a>,
-    model: Model,
-    /// The disk file, or the arbiter's directory.
-    path: String,
-    arbiter: Option<Child>,
+    store: TieBreakerStore<'a>,
 }
 
 impl<'a> Pair<'a> {
     fn start(lab: &'a Lab, model: Model) -> Self {
         let fixture = ClusterFixture::start(lab, BootstrapOptions::default());
         // The test powers hosts on itself.
-        fixture.run(fixture.host(1), "property set stonith-action=off dc-deadtime=2s");
-        let mut pair = Self {
-            fixture,
-            model,
-            path: format!("{}/tie-breaker", lab.dir().display()),
-            arbiter: None,
-        };
-        pair.wipe();
+        fixture.run(fixture.host(1), "property set stonith-action=off");
+        let pair = Self { store: TieBreakerStore::create(&fixture, model), fixture };
         pair.add();
         pair
     }
 
     fn add(&self) {
-        let store = match self.model {
-            Model::Disk => format!("disk device={}", self.path),
-            Model::Arbiter => {
-                let issue = || self.arbiter_command("token").output().unwrap();
-                wait_until("the arbiter has a key", WAIT_TIMEOUT, || Ok(issue().status.success()))
-                    .unwrap();
-                format!(
-                    "net {}",
-                    String::from_utf8(issue().stdout).unwrap().split_whitespace().last().unwrap()
-                )
-            }
-        };
-        self.fixture.run(self.fixture.host(1), &format!("quorum device add model {store}"));
+        self.store.add_to(&self.fixture);
         self.restore();
-    }
-
-    fn arbiter_command(&self, verb: &str) -> Command {
-        let mut command = Command::new(self.fixture.cluster.program_path("rota"));
-        command.args(["arbiter", verb, ARBITER_ADDRESS, "--directory", &self.path]);
-        command
-    }
-
-    /// Makes the store unreachable.
-    fn lose(&mut self) {
-        if let Some(mut arbiter) = self.arbiter.take() {
-            arbiter.kill().unwrap();
-            arbiter.wait().unwrap();
-        }
-        // The daemons keep the disk open, so removing its file would not affect them.
-        let _absent = match self.model {
-            Model::Disk => std::fs::write(&self.path, []),
-            Model::Arbiter => std::fs::remove_dir_all(&self.path),
-        };
-    }
-
-    /// Replaces the store with an empty one.
-    fn wipe(&mut self) {
-        self.lose();
-        match self.model {
-            Model::Disk => std::fs::write(&self.path, vec![0; 1 << 20]).unwrap(),
-            Model::Arbiter => {
-                let mut serve = self.arbiter_command("serve");
-                self.arbiter = Some(
-                    self.fixture
-                        .lab
-                        .as_client(move || serve.stdin(Stdio::null()).spawn())
-                        .unwrap()
-                        .unwrap(),
-                );
-            }
-        }
     }
 
     /// Waits until both nodes vote, and neither holds the claim.
     fn restore(&self) {
         self.fixture.lab.heal().unwrap();
         self.fixture.restore_all_hosts();
-        let usable = || {
-            self.fixture
-                .run(self.fixture.host(1), "quorum device status")
-                .matches(": usable\n")
-                .count()
-        };
-        wait_until("the claim is clear", WAIT_TIMEOUT, || Ok(usable() == 2)).unwrap();
+        wait_until_usable(&self.fixture);
     }
 
     fn wait_for_warning(&self, host: &Host, text: &str) {
@@ -169,8 +96,8 @@ impl<'a> Pair<'a> {
     fn check_unusable_store(&mut self) {
         let (lab, holder) = (self.fixture.lab, self.fixture.vip_host());
         let (from, boots) = (Instant::now(), lab.boot_counts());
-        for fault in [Self::lose, Self::wipe] {
-            fault(self);
+        for fault in [TieBreakerStore::lose, TieBreakerStore::wipe] {
+            fault(&mut self.store);
             self.wait_for_warning(holder, "node1 cannot use the tie-breaker");
             self.wait_for_warning(holder, "node2 cannot use the tie-breaker");
             self.fixture.write_marker(holder, 13);
@@ -201,12 +128,6 @@ impl<'a> Pair<'a> {
         assert!(self.fixture.has_marker(a, 13));
         self.fixture.run(a, "quorum device remove");
         self.add();
-    }
-}
-
-impl Drop for Pair<'_> {
-    fn drop(&mut self) {
-        self.lose();
     }
 }
 

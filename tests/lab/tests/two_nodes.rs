@@ -7,8 +7,8 @@ use rota_lab::{BootstrapOptions, Host, Lab};
 use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
 use crate::common::skip::should_skip;
 
-/// Longer than any startup wait.
-const COLD_START_WAIT: Duration = Duration::from_secs(25);
+/// Longer than `dc-deadtime`, followed by the beginning of each node's turn in a fence race.
+const COLD_START_WAIT: Duration = Duration::from_secs(45);
 
 /// The time for both nodes to complete an ARP check on the BMC network.
 const ARP_CHECK_WAIT: Duration = Duration::from_secs(7);
@@ -59,7 +59,10 @@ fn assert_service_unaffected(
     let service = || holder.sh("pgrep -f '[r]ota-lab-tool names 7778'").expect("the service");
     let before = service();
     fault(victim);
-    // Longer than the grace period without quorum, and than the two-node fencing delay.
+    let state = || fixture.cluster.state_of(victim.name(), holder).ok().flatten();
+    let is_offline = || Ok(state().as_deref() == Some("offline"));
+    rota_lab::wait_until("the lost host is offline", WAIT_TIMEOUT, is_offline).expect(description);
+    // Longer than the grace period without quorum.
     std::thread::sleep(Duration::from_secs(10));
     assert_eq!(service(), before, "{description}: the service was restarted");
     fixture.probe.ensure_sole_responder(holder.name(), from).expect(description);
@@ -201,7 +204,8 @@ fn two_hosts_survive_twenty_splits_with_reachable_bmcs() {
             _ => lab.drop_ring_traffic(&[(from, to)]).unwrap(),
         }
         if kind == "one way, then both" {
-            std::thread::sleep(Duration::from_millis(300 * round as u64));
+            // From 3 to 25 s: before and after the detection time, and in each node's turn.
+            std::thread::sleep(Duration::from_millis(1500 * round as u64));
             lab.disconnect(a, b).unwrap();
         }
         rota_lab::wait_until("one node is off", WAIT_TIMEOUT, || Ok(on().len() < 2)).unwrap();

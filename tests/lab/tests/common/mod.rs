@@ -7,6 +7,7 @@ use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP};
 pub mod fixture;
 pub mod remote_site;
 pub mod skip;
+pub mod tie_breaker_store;
 
 pub use skip::should_skip;
 
