@@ -1,6 +1,8 @@
 //! Rolling upgrades from the real earlier releases, under a writer and with failures while the cluster is mixed.
 //! `tests/releases/build` makes their programs.
 
+mod pairs;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
