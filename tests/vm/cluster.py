@@ -32,7 +32,7 @@ class Cluster:
             node.power_on()
         for node in self.nodes:
             node.wait_for_boot()
-        first.run(f"rota cluster init vm --link {first.address}; rota cluster timing 5s")
+        first.run(f"rota cluster init vm --link {first.address}")
         second.run(f"rota cluster join {self._token()} --link {second.address}")
         for node in self.nodes:
             node.run("rota cluster enable; sync")

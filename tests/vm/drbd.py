@@ -15,13 +15,18 @@ CONSTRAINT = "drbd-fence-by-handler"
 SCHEMA = """CREATE DATABASE ledger; CREATE TABLE ledger.entries (id INT PRIMARY KEY) ENGINE=InnoDB;
 CREATE USER writer; GRANT ALL ON ledger.* TO writer; FLUSH TABLES"""
 
-# Longer than the limit for an ordinary commit: 30 s, plus the increase of the detection time.
-LATE_CONFIRMATION_S = 40
+# DRBD's handler waits 90 s for fencing. Its cibadmin must then outlast the limit for an ordinary commit, about 40 s.
+LATE_CONFIRMATION_S = 150
 
 
 def drbd_state(node: Guest) -> str:
     """The content of /proc/drbd, or an error message."""
     return node.attempt('echo "$(</proc/drbd)"', timeout=20)[1]
+
+
+def server_identity(node: Guest) -> str:
+    """Changes at each start of MariaDB, and fails unless it runs."""
+    return node.run("systemctl is-active mariadb; systemctl show -P InvocationID mariadb")
 
 
 class Drbd:
@@ -30,16 +35,26 @@ class Drbd:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.writer = Writer()
+        self.has_tie_breaker = False
 
     def scenarios(self) -> dict[str, Callable[[], str]]:
-        """In this order, each node fails once with its BMC and once without."""
-        return {
-            "primary-power-cut": partial(self.power_cut, "Primary", with_bmc=True),
-            "secondary-and-bmc-power-cut": partial(self.power_cut, "Secondary", with_bmc=False),
-            "primary-and-bmc-power-cut": partial(self.power_cut, "Primary", with_bmc=False),
-            "secondary-power-cut": partial(self.power_cut, "Secondary", with_bmc=True),
-            "replication-cut-twice": self.replication_cuts,
-        }
+        """Each node fails in each role, with and without its BMC. In this order, the primary rarely has to move."""
+        first, second = self.cluster.nodes
+        cuts = [
+            (first, "Primary", False),
+            (first, "Secondary", False),
+            (second, "Primary", False),
+            (second, "Secondary", False),
+            (first, "Primary", True),
+            (second, "Primary", True),
+            (second, "Secondary", True),
+            (first, "Secondary", True),
+        ]
+        scenarios: dict[str, Callable[[], str]] = {"replication-cut-twice": self.replication_cuts}
+        for victim, role, loses_bmc in cuts:
+            name = f"{role.lower()}{'-and-bmc' if loses_bmc else ''}-power-cut-{victim.name}"
+            scenarios[name] = partial(self.power_cut, victim, role, loses_bmc)
+        return scenarios | {"tie-breaker": self.secondary_lost_with_tie_breaker}
 
     def set_up(self) -> None:
         """Configures fencing, and follows the recipe."""
@@ -79,41 +94,62 @@ class Drbd:
         """Whether DRBD's handler has banned a replica from promotion."""
         return CONSTRAINT in via.run("cibadmin -Q -o constraints")
 
-    def power_cut(self, role: str, with_bmc: bool) -> str:
-        """Cuts the power of a node. Without its BMC, the only manual step is the confirmation."""
-        victim = self.node_in_role(role)
+    def place_primary(self, node: Guest) -> None:
+        """Moves the database, unless it runs there."""
+        if self.node_in_role("Primary") is not node:
+            node.run(f"rota resource move db {node.name} --wait=280; rota resource clear db")
+            self.wait_until_redundant()
+        require(self.node_in_role("Primary") is node, f"{node.name} was not promoted")
+
+    def power_cut(self, victim: Guest, role: str, loses_bmc: bool) -> str:
+        """Cuts the power of a node. If its BMC fails too, the only manual step is the confirmation."""
         survivor = self.cluster.peer_of(victim)
+        self.place_primary(victim if role == "Primary" else survivor)
+        server = server_identity(survivor) if role == "Secondary" else None
         boots = (survivor.power_ons, len(survivor.resets))
         began = time.monotonic()
-        if not with_bmc:
+        if loses_bmc:
             victim.stop_bmc()
         victim.power_off()
-        if not with_bmc:
+        if loses_bmc:
             self.confirm_late(victim, survivor, role)
         self.writer.wait_for_writes()
         require("ro:Primary/" in drbd_state(survivor), f"{survivor.name} is not the primary")
-        require(self.has_constraint(survivor), "the outdated replica is not banned from promotion")
+        # A node that fencing has rebooted may have resynchronised already.
+        is_protected = self.has_constraint(survivor) or "ds:UpToDate/UpToDate" in drbd_state(survivor)
+        require(is_protected, "the outdated replica is not banned from promotion")
         self.writer.verify(began)
+        server = server or server_identity(survivor)
         log(f"{survivor.name} serves alone")
-        if not with_bmc:
+        if loses_bmc:
             victim.start_bmc()
             victim.power_on()
         victim.wait_for_boot()
         self.wait_until_redundant()
         require((survivor.power_ons, len(survivor.resets)) == boots, f"{survivor.name} was fenced too")
-        return f"{victim.name}: {self.writer.verify(began)}"
+        require(server_identity(survivor) == server, f"MariaDB was restarted on {survivor.name}")
+        return self.writer.verify(began)
+
+    def secondary_lost_with_tie_breaker(self) -> str:
+        """A tie-breaker lets the primary commit the handler's constraint, so writes resume before the confirmation."""
+        first = self.cluster.nodes[0]
+        first.run("rota quorum device add model disk device=/dev/vdc")
+        until("the disk is usable", lambda: first.run("rota quorum device status").count(": usable\n") == 2)
+        self.has_tie_breaker = True
+        return self.power_cut(first, "Secondary", loses_bmc=True)
 
     def confirm_late(self, victim: Guest, survivor: Guest, role: str) -> None:
         """Confirms the fencing as late as an operator would."""
         until(f"{victim.name} is unclean", lambda: node_status(survivor, victim.name).get("state") == "unclean")
-        if role == "Secondary":
-            is_waiting = partial(survivor.attempt, "pgrep -f '^cibadmin -C'")
-            until("the handler creates its constraint", lambda: is_waiting()[0] == 0, interval=5)
+        if role == "Secondary" and self.has_tie_breaker:
+            until("the handler has resumed I/O", lambda: "ds:UpToDate/Outdated C r" in drbd_state(survivor), interval=5)
+            self.writer.wait_for_writes()
+        elif role == "Secondary":
             time.sleep(LATE_CONFIRMATION_S)
-            require(is_waiting()[0] == 0, "the handler's cibadmin gave up before the confirmation")
+            require(survivor.attempt("pgrep -f '^cibadmin -C'")[0] == 0, "the handler's cibadmin does not wait")
             require(" s---" in drbd_state(survivor), "I/O was not suspended while the peer was unclean")
         else:
-            time.sleep(15)
+            time.sleep(60)
             require("ro:Secondary/" in drbd_state(survivor), "the replica was promoted before fencing")
         state = survivor.run(f"""cibadmin -Q --xpath "//node_state[@uname='{victim.name}']" --no-children""")
         require('in_ccm="false"' in state and 'expected="member"' in state, f"not unclean in the CIB: {state}")
