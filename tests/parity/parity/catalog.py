@@ -194,12 +194,13 @@ NAMED = (
     commands("tag", "tag create both app other", "resource disable both"),
 )
 
-#: One scenario of each shape, and one with blips.
+#: One scenario of each shape, one with blips, and one pair.
 QUICK = (
     "clone/disable/healthy/on-fail=restart/idle",
     "disturbance/brief/3-members/1-link",
     "group/move/healthy/on-fail=block/idle",
     "migratable/recreate/start-rc8/on-fail=standby/idle",
+    "pair/power/power-cut/active-node1",
     "primitive/move/stop-slow/on-fail=stop/busy",
     "promotable/disable/stop-rc3/on-fail=demote/idle",
     "systemd/restart/stop-rc1/requires=quorum/busy",

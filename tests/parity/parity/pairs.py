@@ -86,9 +86,11 @@ def attribute(kind: str, fault: str, node: str) -> Scenario:
     return scenario(f"{kind}/attribute/{fault}/idle-{node}", peer_of(node), *steps)
 
 
-def each_in_turn(kind: str) -> Scenario:
-    steps = (CutPower(node=SECOND), Await(), *RETURN, CutPower(node=FIRST), Await())
-    return scenario(f"{kind}/power-cut/each-in-turn", SECOND, *steps)
+def each_in_turn(kind: str, renews_score: bool = True) -> Scenario:
+    """The survivor fails after its peer has returned. Agents renew their promotion score then; operators do not."""
+    renewal: Steps = (Run(f"crm_attribute --node {SECOND} --name master-app --update 100"), Await()) * renews_score
+    steps = (CutPower(node=SECOND), Await(), *RETURN, *renewal, CutPower(node=FIRST), Await())
+    return scenario(f"{kind}/power-cut/each-in-turn" + "-with-static-score" * (not renews_score), SECOND, *steps)
 
 
 def cold_start(kind: str, cause: str, wait: Await, *then: Step) -> Scenario:
@@ -135,6 +137,7 @@ def with_power_fencing() -> Iterator[Scenario]:
     yield race("power/split/heals", FIRST, PAIR, Split(), Await(), *RETURN)
     yield scenario("power/split/loser-boots", SECOND, *favour(SECOND), Split(), Await(), Boot(), UNFENCEABLE, *RETURN)
     yield each_in_turn("power")
+    yield each_in_turn("power", renews_score=False)
     yield attribute("power", "hang", FIRST)
     yield cold_start("power", "blackout", ALONE, Run("pcs quorum unblock --force"), Await())
     yield cold_start("power", "survivor", ALONE)
