@@ -166,7 +166,7 @@ suite_clippy() {
 suite_model() {
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance ::a_ -- --nocapture
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-node remote_model:: -- --nocapture
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-membership pair_model:: -- --nocapture
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-membership _model:: -- --nocapture
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-sim voting_model:: -- --nocapture
 }
 

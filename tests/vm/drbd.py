@@ -15,9 +15,6 @@ CONSTRAINT = "drbd-fence-by-handler"
 SCHEMA = """CREATE DATABASE ledger; CREATE TABLE ledger.entries (id INT PRIMARY KEY) ENGINE=InnoDB;
 CREATE USER writer; GRANT ALL ON ledger.* TO writer; FLUSH TABLES"""
 
-# DRBD's handler waits 90 s for fencing. Its cibadmin must then outlast the limit for an ordinary commit, about 40 s.
-LATE_CONFIRMATION_S = 150
-
 
 def drbd_state(node: Guest) -> str:
     """The content of /proc/drbd, or an error message."""
@@ -35,7 +32,6 @@ class Drbd:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.writer = Writer()
-        self.has_tie_breaker = False
 
     def scenarios(self) -> dict[str, Callable[[], str]]:
         """Each node fails in each role, with and without its BMC. In this order, the primary rarely has to move."""
@@ -131,23 +127,18 @@ class Drbd:
         return self.writer.verify(began)
 
     def secondary_lost_with_tie_breaker(self) -> str:
-        """A tie-breaker lets the primary commit the handler's constraint, so writes resume before the confirmation."""
+        """With a tie-breaker, the primary commits the handler's constraint before the confirmation."""
         first = self.cluster.nodes[0]
         first.run("rota quorum device add model disk device=/dev/vdc")
         until("the disk is usable", lambda: first.run("rota quorum device status").count(": usable\n") == 2)
-        self.has_tie_breaker = True
         return self.power_cut(first, "Secondary", loses_bmc=True)
 
     def confirm_late(self, victim: Guest, survivor: Guest, role: str) -> None:
         """Confirms the fencing as late as an operator would."""
         until(f"{victim.name} is unclean", lambda: node_status(survivor, victim.name).get("state") == "unclean")
-        if role == "Secondary" and self.has_tie_breaker:
+        if role == "Secondary":
             until("the handler has resumed I/O", lambda: "ds:UpToDate/Outdated C r" in drbd_state(survivor), interval=5)
             self.writer.wait_for_writes()
-        elif role == "Secondary":
-            time.sleep(LATE_CONFIRMATION_S)
-            require(survivor.attempt("pgrep -f '^cibadmin -C'")[0] == 0, "the handler's cibadmin does not wait")
-            require(" s---" in drbd_state(survivor), "I/O was not suspended while the peer was unclean")
         else:
             time.sleep(60)
             require("ro:Secondary/" in drbd_state(survivor), "the replica was promoted before fencing")

@@ -6,8 +6,11 @@
 
 use std::collections::BTreeSet;
 
+use rota_cib::Score;
 use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
+use rota_cib::constraint::{Constraint, Role};
 use rota_cib::options::{CLUSTER, find as find_option};
+use rota_cib::rule::{Comparison, Condition};
 use rota_ids::{BootId, Text};
 use rota_replica::LogStore;
 use serde::{Deserialize, Serialize};
@@ -28,7 +31,8 @@ enum Target<'a> {
     Node(&'a Text, &'a Text, Lifetime),
     Private(&'a Text, &'a Text),
     Dampened(&'a Text, &'a Text),
-    PropertySet(&'a Text),
+    /// A top-level element of the configuration, by its ID.
+    Element(&'a Text),
 }
 
 /// The content of the file.
@@ -206,15 +210,32 @@ fn target(entry: &Entry) -> Option<Target<'_>> {
             let (node, value) = it.write.as_ref()?;
             (Target::Dampened(&node.0, &it.name), &it.name, value)
         }
-        // Some agents keep attributes in a property set of their own.
         Entry::Change(Change::Configure(change)) => {
             let [Edit::Put { item, .. }] = change.edits.as_slice() else { return None };
-            let Item::Properties(set) = &**item else { return None };
-            let mut names = set.pairs.iter().filter_map(|pair| pair.name.as_deref());
-            let has_option = names.any(|name| find_option(CLUSTER, name).is_some());
-            return set.id.as_ref().filter(|_| !has_option).map(Target::PropertySet);
+            return agents_element(item).map(Target::Element);
         }
         _ => return None,
     };
     (!COMMANDS.contains(&name.as_str()) && !matches!(value, NewValue::Add(_))).then_some(target)
+}
+
+/// The ID of a configuration element that stands in for an attribute: an agent's own property set, or the constraint
+/// with which DRBD marks all other replicas as outdated.
+fn agents_element(item: &Item) -> Option<&Text> {
+    match item {
+        Item::Properties(set) => {
+            let mut names = set.pairs.iter().filter_map(|pair| pair.name.as_deref());
+            let has_option = names.any(|name| find_option(CLUSTER, name).is_some());
+            set.id.as_ref().filter(|_| !has_option)
+        }
+        Item::Constraint(Constraint::Location(location)) => {
+            let [rule] = location.rules.as_slice() else { return None };
+            let [Condition::Attribute(test)] = rule.conditions.as_slice() else { return None };
+            let bans_promotion_elsewhere = rule.role == Some(Role::Promoted)
+                && rule.score == Some(Score::NEG_INFINITY)
+                && test.operation == Comparison::Ne;
+            bans_promotion_elsewhere.then_some(&location.id)
+        }
+        _ => None,
+    }
 }
