@@ -11,6 +11,7 @@ use rota_monitoring::LogObserver;
 use rota_node::entry::Member;
 use rota_node::internal::{Input, Output};
 use rota_node::keys::KeyRotation;
+use rota_node::links::LinkTrial;
 use rota_node::state::ClusterState;
 use rota_node::{HostAcknowledgement, Node, ObserverEvent, RequestId};
 use rota_protocol::extension::Extension;
@@ -151,10 +152,7 @@ impl EffectDispatcher {
             Output::AccessTieBreaker(exchange) => self.tie_breaker.begin(*exchange),
             Output::Roster(members) => self.set_members(&members, state),
             Output::RotateKeys(change) => self.rotate_keys(change),
-            Output::TryLinks(trial) => {
-                let refused = self.links.validate_change(&trial, &self.heartbeat, state);
-                self.acknowledge(HostAcknowledgement::Links { number: trial.number, refused });
-            }
+            Output::TryLinks(trial) => self.try_links(&trial, state),
             Output::RecordLevel(level) => {
                 self.write_state(move |dir| versions::record_level(dir, level))
             }
@@ -236,6 +234,11 @@ impl EffectDispatcher {
     fn update_settings(&self, edit: impl FnOnce(&mut Settings) + Send + 'static) {
         let directory = self.directory.clone();
         self.files.submit(move || config::update(&directory, edit));
+    }
+
+    fn try_links(&mut self, trial: &LinkTrial, state: &ClusterState) {
+        let refused = self.links.validate_change(trial, &self.heartbeat, state);
+        self.acknowledge(HostAcknowledgement::Links { number: trial.number, refused });
     }
 
     fn rotate_keys(&self, change: Box<KeyRotation>) {

@@ -68,7 +68,7 @@ fn outage_counts(check: &Assessment<'_>) -> Vec<usize> {
 fn two_nodes_survive_only_with_power_fencing() {
     let pair = cluster(2, DB, "");
     assert_eq!(forecast(&assessment(&pair, &FencingAbility::Power)).status, HealthLevel::Ok);
-    assert_eq!(outage_counts(&assessment(&pair, &FencingAbility::Fabric)), [1, 1]);
+    assert_eq!(outage_counts(&assessment(&pair, &FencingAbility::Fabric)), [1, 0]);
     assert_eq!(outage_counts(&assessment(&pair, &FencingAbility::Failing("x".into()))), [1, 0]);
 }
 

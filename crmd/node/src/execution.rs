@@ -12,7 +12,7 @@ use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
 use rota_ids::{Moment, NodeId, Text};
-use rota_instance::{Op, ProbeCause};
+use rota_instance::Op;
 use rota_replica::LogStore;
 use rota_transition::{Graph, ResourceOp};
 
@@ -372,7 +372,7 @@ impl Execution {
 
     pub fn has_lost_runtime_state(&self) -> bool {
         match &self.backend {
-            Backend::Table(backend, _) => backend.reprobe_cause() == Some(ProbeCause::Unknown),
+            Backend::Table(backend, _) => backend.has_lost_runtime_state(),
             Backend::Legacy(backend) => backend.local().has_lost_its_memory(),
         }
     }

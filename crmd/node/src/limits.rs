@@ -63,7 +63,7 @@ pub const REMEMBERED_ATTEMPTS: usize = 256;
 /// The delay from the loss of contact to the first time slot of a two-node fence race.
 pub const RACE_FIRST_SLOT_DELAY: Duration = rota_fencing::two_node::GRACE;
 
-/// The delay from the loss of contact to the second time slot of a two-node fence race.
+/// The delay from the loss of contact to the second time slot of a two-node fence race with the shortest turns.
 pub const RACE_SECOND_SLOT_DELAY: Duration =
     RACE_FIRST_SLOT_DELAY.saturating_add(rota_fencing::two_node::SLOT);
 
@@ -83,7 +83,7 @@ pub const RACE_QUERY_INTERVAL: Duration = Duration::from_secs(1);
 /// The longest [`RACE_RETRY_DELAY`].
 pub const RACE_RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 
-/// How long clients wait while one of two nodes cannot fence its peer.
+/// Without effect: one of two nodes that cannot fence its peer accepts attribute writes provisionally.
 pub const RACE_CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long this node may lack quorum before it applies `no-quorum-policy`. An election after a leader's loss takes

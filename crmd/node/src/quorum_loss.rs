@@ -96,6 +96,7 @@ impl QuorumLoss {
         let keeps_resources = !leaves_during_stall
             && (quorate
                 || is_about_to_rejoin(cx)
+                || voting.is_in_charge_alone(cx) && cx.is_member_in_this_boot() && !was_alone
                 || voting.wait().is_some_and(|it| it.keeps_resources)
                 || self.keeps_resources_during_stall(cx, health));
         if keeps_resources {

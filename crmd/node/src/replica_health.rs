@@ -87,7 +87,11 @@ impl ReplicaHealth {
     }
 
     pub fn begin_comparison(&mut self, leader: NodeId, index: u64, cx: &Context<impl LogStore>) {
-        if index >= cx.replica.applied_index().0 && self.own_status().level >= LEADER_VALIDATION {
+        // A sole voter follows no other leader, whose history may have forked from its own.
+        if index >= cx.replica.applied_index().0
+            && self.own_status().level >= LEADER_VALIDATION
+            && (leader == cx.config.me || !cx.replica.is_sole_voter())
+        {
             self.consistency.begin(cx.now.moment, leader, index);
         }
     }

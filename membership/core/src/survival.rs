@@ -295,7 +295,7 @@ impl Standing {
             (Peer::Wiped, _) if !is_member => Wait::because(Reason::PeerWiped),
             _ if !is_member => Wait::because(Reason::Restarted),
             _ if facts.waited == Waited::Briefly => serving(Reason::Silent),
-            (Peer::Down | Peer::Wiped, _) => return Decision::Continue { may_fork: false },
+            (Peer::Down | Peer::Wiped, _) => return Decision::Continue { may_fork: is_unfenced },
             (_, Means::Disabled) if may_act => return Decision::Continue { may_fork: true },
             (_, Means::Disabled) => serving(Reason::Silent),
             (_, Means::Suspended) => serving(Reason::Maintenance),

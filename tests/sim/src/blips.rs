@@ -134,7 +134,9 @@ impl World {
         } else {
             self.pause(host, 60 * SECOND);
         }
-        if !self.run_until_true(15 * SECOND, |it| it.checks.fenced > fenced) {
+        // One of two nodes may have to wait for its peer's turn.
+        let limit = if self.hosts.len() == 2 { 28 } else { 15 } * SECOND;
+        if !self.run_until_true(limit, |it| it.checks.fenced > fenced) {
             return self.record_violation(format!("{} was not fenced in time", self.name(host)));
         }
         self.heal();

@@ -10,6 +10,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_ids::{Incarnation, NodeId, Text};
 use rota_node::LogEvent;
+use rota_replica::LogStore as _;
 
 use crate::clock::{SECOND, Time};
 use crate::setup::ClusterSetup;
@@ -44,7 +45,7 @@ pub struct SafetyChecker {
     exclusive_resources: Vec<Text>,
     cloned_resources: Vec<Text>,
     promotables: Vec<(Text, usize)>,
-    /// Digest of the state at each applied index; for each recovery generation if the log may fork.
+    /// Digest of the state at each applied index; for each term of that entry if the log may fork.
     digests: BTreeMap<(u64, u64), (usize, u64)>,
     /// Acknowledged writes: name, value, and the applied index of the node that answered.
     acked_writes: Vec<(Text, Text, u64)>,
@@ -256,19 +257,21 @@ impl World {
                 return self.record_violation(description);
             }
         }
-        let (applied, generation) =
-            (replica.applied_index().0, if may_fork { replica.generation() } else { 0 });
+        let applied = replica.applied_index().0;
+        let term = if may_fork { replica.store().term(applied).ok() } else { Some(0) };
         if applied <= daemon.checked || !self.checks.compares_states {
             return;
         }
         daemon.checked = applied;
-        if applied % REPLICA_COMPARE_INTERVAL == 0 || self.bug.is_some() {
+        if let Some(term) = term
+            && (applied % REPLICA_COMPARE_INTERVAL == 0 || self.bug.is_some())
+        {
             let Ok(bytes) = daemon.node.state().encode() else { return };
             let mut hasher = DefaultHasher::new();
             hasher.write(&bytes);
             let digest = hasher.finish();
             let (other, known) =
-                *self.checks.digests.entry((generation, applied)).or_insert((host_index, digest));
+                *self.checks.digests.entry((term, applied)).or_insert((host_index, digest));
             if known != digest {
                 let description =
                     format!("n{} and n{} differ at entry {applied}", other + 1, host_index + 1);

@@ -15,8 +15,8 @@ use crate::run::{CONVERGENCE_TIMEOUT, Outcome, QUIET_PERIOD, RunOptions, founded
 use crate::world::World;
 
 /// The phrases with which the status says that a confirmation may lose committed changes.
-const LOSS_WARNINGS: [&str; 3] =
-    ["gives up any changes", "give up its changes", "may have newer state"];
+const LOSS_WARNINGS: [&str; 4] =
+    ["gives up any changes", "give up its changes", "may have newer state", "the one that it lost"];
 
 /// How long a peer must have been off before a node that stops its resources is blamed for it.
 const BLAME_AFTER: Time = 3 * SECOND;
@@ -46,13 +46,24 @@ pub fn run_with_advice(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
     }
     if world.violation.is_none() {
         world.heal();
-        world.run_for(CONVERGENCE_TIMEOUT);
+        // Only an operator can accept the loss of a whole Raft log.
+        for _ in 0..5 {
+            world.run_for(CONVERGENCE_TIMEOUT / 10);
+            (0..world.hosts.len()).for_each(|host| world.follow_advice(host));
+        }
+        world.run_for(CONVERGENCE_TIMEOUT / 2);
         world.check_converged(QUIET_PERIOD);
     }
     Outcome { violation: world.violation.clone(), world }
 }
 
 impl World {
+    /// Declares that an operator accepts the loss of one node's changes.
+    #[doc(hidden)]
+    pub const fn accept_forks(&mut self) {
+        self.pair.has_accepted_loss = true;
+    }
+
     /// Whether both hosts may continue alone, so that one history is set aside.
     pub(crate) fn may_fork(&self) -> bool {
         self.pair.has_accepted_loss
@@ -76,11 +87,15 @@ impl World {
                 || it.contains(&format!("'rota stonith confirm {target}'"))
         };
         let Some(advice) = status.warnings.iter().find(advises) else { return };
-        if self.violation.is_some() || self.pair.held_off == Some(host) || self.rng.chance(500) {
+        let is_ignored =
+            if self.calm { !status.is_awaited_node_wiped } else { self.rng.chance(500) };
+        if self.violation.is_some() || self.pair.held_off == Some(host) || is_ignored {
             return;
         }
         self.log(format!("* the operator of {} follows this advice: {advice}", self.name(host)));
-        self.pair.has_accepted_loss |= LOSS_WARNINGS.iter().any(|it| advice.contains(it));
+        if LOSS_WARNINGS.iter().any(|it| advice.contains(it)) {
+            self.accept_loss_of_peers_writes(host);
+        }
         if !status.is_awaited_node_wiped {
             self.power_off(peer);
             self.pair.held_off = Some(peer);
@@ -96,6 +111,16 @@ impl World {
                 ClientRequest::Confirm { target, by: "admin".into() },
             );
         }
+    }
+
+    /// Accepts the loss of the writes that the peer has acknowledged alone, and that this host lacks.
+    fn accept_loss_of_peers_writes(&mut self, host: usize) {
+        self.accept_forks();
+        let nodes = self.hosts[host].daemon.iter().flat_map(|it| &it.node.state().cib.config.nodes);
+        let sets: Vec<_> = nodes.flat_map(|node| &node.attributes).collect();
+        let mut lost = self.pair.sole_writes.get(&(1 - host)).cloned().unwrap_or_default();
+        lost.retain(|name| sets.iter().all(|set| set.get(name).is_none()));
+        self.checks.forget_acked_writes_of(&lost);
     }
 
     /// Whether the operator still keeps this host off, as `rota quorum unblock` demands.

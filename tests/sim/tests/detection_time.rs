@@ -83,7 +83,7 @@ fn a_hung_host_is_replaced_after_the_detection_time_and_not_before() {
             assert_eq!(world.active_hosts("vip"), [host], "{}", log_tail(&world));
             assert_within(
                 &mut world,
-                if hosts == 2 { 8 } else { 2 } * SECOND,
+                if hosts == 2 { 18 } else { 2 } * SECOND,
                 "nothing is recovered",
                 |w| w.active_hosts("vip").iter().any(|it| *it != host),
             );

@@ -26,6 +26,19 @@ fn assert_program_succeeds(calls: &[&str]) {
 }
 
 #[test]
+fn slow_the_advice_of_a_pair_is_safe_to_follow() {
+    assert_program_succeeds(&[
+        "--hosts 2 --advice --seed 1060",
+        "--hosts 2 --advice --unfenced --seed 1007 --until 140",
+        "--hosts 2 --advice --unfenced --seed 1038 --until 360",
+        "--hosts 2 --advice --unfenced --seed 1051 --until 150",
+        "--hosts 2 --advice --tie-breaker --seed 1001 --until 60",
+        "--hosts 2 --advice --tie-breaker --seed 1019 --until 100",
+        "--hosts 2 --advice --tie-breaker --watchdog 10 --seed 1064",
+    ]);
+}
+
+#[test]
 fn regression_seeds_pass_short_runs_with_options() {
     assert_program_succeeds(&[
         "--tangled --seed 70000777 --until 40",

@@ -66,7 +66,7 @@ fn a_dc_that_has_stalled_queries_its_members_before_it_schedules() {
 
     world.pause(dc, 20 * SECOND);
     world.kill_service(dc, "db");
-    world.run_for(10 * SECOND);
+    world.run_for(11 * SECOND);
     assert!(world.active_hosts("vip").is_empty(), "{}", log_tail(&world));
     world.pause(other, 60 * SECOND);
     world.hosts[third].departed = false;

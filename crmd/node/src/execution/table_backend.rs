@@ -41,6 +41,8 @@ pub(super) struct TableBackend {
     newest_token: FencingToken,
     /// Why this daemon must request probes of all resources when it next registers with the cluster.
     reprobe: Option<ProbeCause>,
+    /// Whether instances may run that `executor` does not know of, until this daemon has registered.
+    has_lost_state: bool,
     takeover: Option<SavedTakeover>,
     is_unsaved: bool,
     /// When the latest client request was made that then waited for its commit.
@@ -60,6 +62,7 @@ impl TableBackend {
             guest_connections: Connections::default(),
             newest_token: FencingToken::default(),
             reprobe,
+            has_lost_state: reprobe == Some(ProbeCause::Unknown),
             takeover: None,
             is_unsaved: false,
             blocked_request_at: None,
@@ -70,13 +73,13 @@ impl TableBackend {
     pub fn from_saved(saved: RuntimeState<'_>, cx: &Context<impl LogStore>) -> Self {
         let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
         let mut backend = Self::new(saved.executor.into_owned(), last_run, saved.reprobe, cx);
-        backend.takeover = saved.takeover;
+        (backend.takeover, backend.has_lost_state) = (saved.takeover, saved.is_in_doubt);
         // Ignore a token from a term beyond the Raft log's, which means the log was restored from a backup.
         if saved.token.term <= cx.replica.term() {
             backend.raise_token(saved.token);
         } else {
             // The cluster's log may also lack what was done here.
-            backend.reprobe.get_or_insert(ProbeCause::Refresh);
+            backend.reprobe.get_or_insert(ProbeCause::Unknown);
         }
         backend
     }
@@ -111,7 +114,7 @@ impl TableBackend {
                 .keys()
                 .map(|name| (name.clone(), ()))
                 .collect(),
-            is_in_doubt: self.reprobe == Some(ProbeCause::Unknown),
+            is_in_doubt: self.has_lost_state,
             takeover: self.takeover,
         };
         state.encode()
@@ -150,15 +153,19 @@ impl TableBackend {
         let Some(table) = cx.state.instance_table() else { return };
         if table.is_registered(node, incarnation) {
             self.is_unsaved |= self.reprobe.take().is_some();
+            self.has_lost_state = false;
         } else if cx.is_member()
             && table.accepts_reports_from(node, incarnation)
             && !cx.proposals.has_pending(ProposalPurpose::Itself)
             && self.executor.uncommitted_reports().next().is_none()
         {
             let mut running = self.executor.persistent_state().running.clone();
-            running.retain(|name, _| {
+            running.retain(|name, definitions| {
                 let row = table.get(&Key { node, name: name.clone() });
-                row.is_none_or(|row| row.possible_definitions().next().is_none())
+                let known = || row.iter().flat_map(|row| row.possible_definitions());
+                known().next().is_none()
+                    || self.reprobe == Some(ProbeCause::Unknown)
+                        && definitions.iter().any(|own| known().all(|it| it != own))
             });
             let event = ExecutorEvent::Registered { incarnation, reprobe: self.reprobe, running };
             cx.propose_for(ProposalPurpose::Itself, Entry::Executor { node, event });
@@ -246,7 +253,12 @@ impl TableBackend {
         self.reprobe
     }
 
+    pub const fn has_lost_runtime_state(&self) -> bool {
+        self.has_lost_state
+    }
+
     pub const fn record_shutdown(&mut self) {
+        self.has_lost_state = false;
         (self.reprobe, self.is_unsaved) = (Some(ProbeCause::Refresh), true);
     }
 

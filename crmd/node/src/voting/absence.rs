@@ -116,7 +116,13 @@ impl Absence {
             (Some(_), Peer::Down | Peer::Wiped) => (since, since + turns.length),
             (Some(_), _) => {
                 let delay = if turns.is_preferred { CLAIM_DELAYS.0 } else { CLAIM_DELAYS.1 };
-                (since + delay, since.max(self.could_fence_at) + turns.length)
+                // A new daemon has not timed the peer's silence itself.
+                let lost = if cx.peers.has_been_seen(peer) || facts.logged == Logged::Earlier {
+                    since
+                } else {
+                    since.max(split)
+                };
+                (lost + delay, lost.max(self.could_fence_at) + turns.length)
             }
             (None, Peer::Lost) if facts.means == Means::Disabled => (split, peer_turn_end),
             (None, _) => (since, peer_turn_end),

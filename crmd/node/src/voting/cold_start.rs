@@ -75,7 +75,8 @@ impl ColdStart {
         if !is_cold(cx) || cx.replica.leader().is_none() || deps.shutdown.is_requested() {
             return BTreeSet::new();
         }
-        let is_absent = |node: &NodeId| *node != cx.config.me && !cx.peers.has_been_seen(*node);
+        let present = [Some(cx.config.me), cx.replica.leader()];
+        let is_absent = |it: &NodeId| !present.contains(&Some(*it)) && !cx.peers.has_been_seen(*it);
         let absent = || cx.state.roster.keys().copied().filter(is_absent);
         let members: Vec<NodeId> =
             absent().filter(|it| cx.state.view.members.contains_key(it)).collect();
@@ -85,16 +86,17 @@ impl ColdStart {
         // could fence such a node.
         let has_watchdogs = cx.state.supports_watchdogs(cx.state.roster.len())
             && watchdog::fencing_wait(&cx.state.cib, cx.now.wall, &cx.zone).is_some();
-        let may_be_on = |it: &NodeId| match deps.fencing.power_status(*it) {
-            None | Some(PowerStatus::On) => true,
-            Some(PowerStatus::Off) => false,
-            Some(PowerStatus::Unknown(_) | PowerStatus::NoDevice) => !has_watchdogs,
-        };
-        self.awaited = departed.iter().copied().filter(may_be_on).collect();
-
         let deadtime = cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
         let waited = cx.now.moment.since(*self.since.get_or_insert(cx.now.moment));
-        if waited < deadtime.max(Timing::default().absent + cx.timers().grace()) {
+        let is_early = waited < deadtime.max(Timing::default().absent + cx.timers().grace());
+        let may_be_on = |it: &NodeId| match deps.fencing.power_status(*it) {
+            Some(PowerStatus::On) => true,
+            Some(PowerStatus::Off) => false,
+            None if is_early => true,
+            None | Some(PowerStatus::Unknown(_) | PowerStatus::NoDevice) => !has_watchdogs,
+        };
+        self.awaited = departed.iter().copied().filter(may_be_on).collect();
+        if is_early {
             self.awaited.extend(members);
         } else if deps.is_dc_idle.is_some() {
             for peer in members {
