@@ -54,9 +54,10 @@ impl StatusView {
         let zone = rota_settings::system_zone();
         let options = Options { zone: zone.clone(), ..Options::default() };
         let mut snapshot = status_tree::from_cib(&cib, now, &options);
+        let fences = report.as_ref().is_some_and(|report| report.fencing);
         for reported in report.iter().flat_map(|report| &report.nodes) {
             let known = snapshot.nodes.iter_mut().find(|node| node.name == reported.name.0);
-            known.into_iter().for_each(|node| apply_live_state(node, reported.state));
+            known.into_iter().for_each(|node| apply_live_state(node, reported.state, fences));
         }
         let dc = snapshot.nodes.iter().find(|node| Some(&node.id) == dc.as_ref()).cloned();
         let (is_live, node_count) = (report.is_some(), snapshot.nodes.len());
@@ -142,7 +143,7 @@ impl StatusView {
 }
 
 /// Applies the live membership, which is newer than the CIB's status.
-fn apply_live_state(node: &mut Node, condition: NodeCondition) {
+fn apply_live_state(node: &mut Node, condition: NodeCondition, fences: bool) {
     let is_member = match condition {
         NodeCondition::Online | NodeCondition::Standby | NodeCondition::Maintenance => true,
         NodeCondition::Pending | NodeCondition::Unclean | NodeCondition::Offline => false,
@@ -150,7 +151,7 @@ fn apply_live_state(node: &mut Node, condition: NodeCondition) {
     node.online = is_member;
     node.expected_up |= is_member;
     node.pending = condition == NodeCondition::Pending;
-    node.unclean = condition == NodeCondition::Unclean;
+    node.unclean = fences && condition == NodeCondition::Unclean;
 }
 
 /// The instances that `id` selects: those of a primitive, group, clone or bundle, or one numbered instance.

@@ -123,7 +123,7 @@ impl StatusSnapshot {
                     rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
             }
         }
-        for change in self.uncommitted_losses() {
+        for change in self.uncommitted_losses().chain(self.uncommitted_reboots()) {
             let _ = rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
         }
         if self.doings.orders.iter().any(|request| request.begun.is_some()) {
@@ -140,6 +140,15 @@ impl StatusSnapshot {
         let mut cib = self.state.cib.without_history();
         cib::revoke_tickets(&mut cib, &self.lost_tickets);
         cib
+    }
+
+    /// CIB changes that clear the status of members that have rebooted, while there is no quorum to record that.
+    fn uncommitted_reboots(&self) -> impl Iterator<Item = rota_cib::change::Change> {
+        let rebooted = self.state.view.members.iter().filter(|(node, logged)| {
+            !self.quorum
+                && self.hearing.rows.get(node).is_some_and(|it| it.incarnation.boot != logged.boot)
+        });
+        rebooted.map(|(node, _)| cib::clear_node_status(*node))
     }
 
     /// CIB changes that mark unreachable members as lost while there is no quorum to record the loss. Without them,

@@ -208,6 +208,16 @@ QUICK = (
 
 DELIBERATE = (
     Difference(
+        "A promotion deletes the permanent promotion scores of offline nodes",
+        (Harm.LEFT_DOWN,),
+        ("pair/power/power-cut/each-in-turn-with-static-score",),
+    ),
+    Difference(
+        "The deletion counts as a change when",
+        (Harm.NOT_WRITTEN,),
+        ("pair/unfenced/attribute/isolation/idle-node1",),
+    ),
+    Difference(
         "`multiple-active=stop_only` adds a fail count on each node, and the resource stays stopped",
         (Harm.LEFT_DOWN,),
         (

@@ -146,18 +146,26 @@ impl World {
         self.crash(host, 500 * MS);
         let store = 10_000_000 + self.next_serial();
         self.hosts[host].disk.log.wipe(store);
-        let lost = self.pair.sole_writes.remove(&host).unwrap_or_default();
-        self.checks.forget_acked_writes_of(&lost);
+        self.discard_forked_writes(host);
+    }
+
+    /// Accepts the loss of the writes that only this host's Raft log may have held, if that log may have forked.
+    pub(crate) fn discard_forked_writes(&mut self, host: usize) {
+        let lost = self.pair.sole_writes.remove(&host).filter(|_| self.may_fork());
+        self.checks.forget_acked_writes_of(&lost.unwrap_or_default());
     }
 
     /// Records a power cut, before it takes effect.
     pub(crate) fn record_pair_power_off(&mut self, host: usize) {
         let peer = self.hosts.get(usize::from(host == 0));
-        let serving = peer.filter(|it| it.daemon.as_ref().is_some_and(|it| it.node.is_quorate()));
+        let serving = peer.filter(|peer| {
+            let mut nodes = peer.daemon.iter().map(|it| &it.node);
+            nodes.any(|it| it.is_quorate() && it.members().voters.contains(&peer.id))
+        });
         self.pair.off_since.insert(host, (self.now, serving.and_then(|it| it.boot)));
     }
 
-    /// A node that had quorum when its peer lost power does not apply `no-quorum-policy`, unless it needs a tie-breaker
+    /// A voter that had quorum when its peer lost power does not apply `no-quorum-policy`, unless it needs a tie-breaker
     /// or has a fault of its own.
     pub(crate) fn check_survivor_keeps_serving(&mut self, host: usize) {
         let [_, _] = self.hosts.as_slice() else { return };

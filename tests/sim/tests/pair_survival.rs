@@ -1,6 +1,6 @@
 //! Losing one of two nodes never harms the other.
 
-use rota_cib::change::{AttributeChange, Change, Lifetime, NewValue};
+use rota_cib::change::{AttributeChange, Change, Configure, Lifetime, NewValue, diff};
 use rota_node::internal::Input;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, ExtendedRequest};
@@ -46,7 +46,11 @@ fn attribute_write(world: &World, name: &str) -> ClientRequest {
 
 /// Writes a permanent attribute as `crm_attribute` does, and returns whether that succeeds in time.
 fn write_as_agent(world: &mut World, host: usize, name: &str, timeout: Time) -> bool {
-    let request = ExtendedRequest::FromTool(Box::new(attribute_write(world, name).into()));
+    request_as_tool(world, host, attribute_write(world, name), timeout)
+}
+
+fn request_as_tool(world: &mut World, host: usize, request: ClientRequest, timeout: Time) -> bool {
+    let request = ExtendedRequest::FromTool(Box::new(request.into()));
     world.client.done.clear();
     world.send_extended_request(host, ClientAction::Admin, request);
     world.run_until_true(timeout, |w| w.client.done.contains(&ClientAction::Admin))
@@ -131,6 +135,60 @@ fn a_provisional_write_survives_a_power_cut_and_is_committed_before_anything_sta
         });
         assert_eq!(attribute_state(&world, 1 - survivor, "replica-is-stale"), (true, true));
     }
+}
+
+#[test]
+fn only_a_constraint_that_bans_promotion_elsewhere_is_accepted_provisionally() {
+    let specs = vec![ResourceSpec::promotable("db", AgentModel::Stateful)];
+    let mut world =
+        settled_world(ClusterSetup { hosts: 2, ..ClusterSetup::from_resources(specs, Vec::new()) });
+    let primary = world.promoted_hosts("db")[0];
+    lose_with_bmc(&mut world, 1 - primary);
+    world.run_for(45 * SECOND);
+    for (id, role, operation, is_accepted) in [
+        ("drbd-fence", "Master", "ne", true),
+        ("stop-elsewhere", "Started", "ne", false),
+        ("demote-elsewhere", "Promoted", "eq", false),
+    ] {
+        let node = world.name(if operation == "ne" { primary } else { 1 - primary });
+        let xml = format!(
+            r##"<cib><configuration><constraints><rsc_location id="{id}" rsc="db-clone">
+              <rule id="{id}-rule" role="{role}" score="-INFINITY">
+                <expression id="{id}-test" attribute="#uname" operation="{operation}" value="{node}"/>
+              </rule></rsc_location></constraints></configuration></cib>"##
+        );
+        let edits = diff(&Default::default(), &rota_cib::xml::read(xml.as_bytes()).unwrap().config);
+        let change = Change::Configure(Configure { edits, ..Default::default() });
+        let request = ClientRequest::Change(change);
+        assert_eq!(request_as_tool(&mut world, primary, request, SECOND), is_accepted, "{id}");
+    }
+    confirm(&mut world, primary);
+    world.run_for(5 * SECOND);
+    let cib = &world.hosts[primary].daemon.as_ref().unwrap().node.state().cib;
+    assert!(cib.config.constraints.iter().any(|it| it.id() == "drbd-fence"));
+    assert_eq!(world.promoted_hosts("db"), [primary]);
+}
+
+#[test]
+fn a_node_that_has_rebooted_alone_shows_no_resources_on_itself() {
+    let mut world = settled_world(vip_setup(2));
+    let host = sole_host(&world, "vip");
+    (0..2).for_each(|host| world.power_off(host));
+    world.power_on(host, SECOND);
+    world.run_for(10 * SECOND);
+    let status = status_of(&world, host).0;
+    assert!(status.resources.iter().all(|it| !it.nodes.contains(&world.name(host))), "{status:?}");
+}
+
+#[test]
+fn a_daemon_restart_during_a_blip_claims_no_tie_breaker() {
+    let mut world = settled_world(vip_setup(2));
+    world.add_tie_breaker();
+    let since = world.now;
+    world.crash(1, 100 * MS);
+    world.pause(0, 5 * SECOND);
+    world.run_for(30 * SECOND);
+    assert_not_logged(&world, since, &["is told 'off'", "vip_stop_0"]);
 }
 
 #[test]

@@ -123,7 +123,8 @@ pub fn display_id<'h>(view: &StatusView, history_id: &'h str) -> &'h str {
 pub fn pending_fence_targets(view: &StatusView) -> Vec<(String, String)> {
     let Some(report) = &view.report else { return Vec::new() };
     let origin = report.dc.as_ref().unwrap_or(&report.via).to_string();
-    let lost = report.all_nodes().filter(|node| node.state == NodeCondition::Unclean);
+    let lost =
+        report.all_nodes().filter(|node| report.fencing && node.state == NodeCondition::Unclean);
     let mut names: Vec<String> = lost.map(|node| node.name.to_string()).collect();
     names.extend(report.fencing_now.iter().map(|job| job.target.to_string()));
     names.sort();

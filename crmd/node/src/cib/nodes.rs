@@ -84,7 +84,7 @@ pub(super) fn node_state_change(
     })
 }
 
-pub(super) fn clear_node_status(id: NodeId) -> Change {
+pub(crate) fn clear_node_status(id: NodeId) -> Change {
     Change::ClearTransient { node: node_uuid(id), attributes: true, history: true }
 }
 

@@ -47,6 +47,7 @@ impl World {
             self.fake_foreign_runtime_state(host);
         }
         self.provisional_writes.remove(&host);
+        self.discard_forked_writes(host);
         let machine = &mut self.hosts[host];
         machine.disk.provisioned = false;
         machine.disk.roster.clear();

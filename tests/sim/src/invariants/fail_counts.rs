@@ -21,6 +21,8 @@ pub(super) struct FailCountChecker {
     fail_counts: BTreeMap<(Text, Text), i64>,
     /// The log index of those counts.
     applied_index: u64,
+    /// The leader that had them.
+    leader: Option<usize>,
 }
 
 impl FailCountChecker {
@@ -130,6 +132,11 @@ impl World {
             .collect();
         self.expect.fail_counts.fail_counts = now_counted;
         self.expect.fail_counts.applied_index = applied;
+        // Two histories have unrelated counts.
+        let previous = std::mem::replace(&mut self.expect.fail_counts.leader, leader);
+        if previous != leader && self.may_fork() {
+            return;
+        }
         for (node, name) in grown {
             let about = name.trim_start_matches("fail-count-").split('#').next();
             let resource: Text = about.unwrap_or_default().into();
