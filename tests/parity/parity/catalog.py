@@ -208,6 +208,11 @@ QUICK = (
 
 DELIBERATE = (
     Difference(
+        "a node that boots alone waits if it lacks committed changes",
+        (Harm.LEFT_DOWN, Harm.STUCK),
+        ("pair/tie-breaker/cold-start/outdated",),
+    ),
+    Difference(
         "A promotion deletes the permanent promotion scores of offline nodes",
         (Harm.LEFT_DOWN,),
         ("pair/power/power-cut/each-in-turn-with-static-score",),

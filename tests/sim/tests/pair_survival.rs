@@ -10,7 +10,7 @@ use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::resources::ResourceSpec;
 use rota_sim::setup::ClusterSetup;
-use rota_sim::world::World;
+use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
     assert_healthy, assert_no_violation, assert_within, log_tail, power_losses, set_isolated,
@@ -289,15 +289,20 @@ fn a_removed_node_neither_claims_nor_can_be_unblocked() {
 
 #[test]
 fn a_node_that_was_shut_down_does_not_block_a_pair_with_watchdogs() {
-    let mut world = settled_world(ClusterSetup { watchdog_s: Some(30), ..vip_setup(2) });
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
-    world.add_tie_breaker();
-    for host in [1, 0] {
-        shut_down(&mut world, host);
-        world.power_off(host);
+    for pause in [0, 100 * MS, 5 * SECOND] {
+        let mut world = settled_world(ClusterSetup { watchdog_s: Some(30), ..vip_setup(2) });
+        world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+        world.add_tie_breaker();
+        world.schedule(0, SimEvent::Client(ClientAction::Leave(1)));
+        assert_within(&mut world, 10 * SECOND, "n2 does not leave", |w| w.hosts[1].departed);
+        world.run_for(pause);
+        shut_down(&mut world, 0);
+        (0..2).for_each(|host| world.power_off(host));
+        world.power_on(0, SECOND);
+        assert_within(&mut world, 30 * SECOND, "n1 does not start", |w| {
+            w.active_hosts("vip") == [0]
+        });
     }
-    world.power_on(0, SECOND);
-    assert_within(&mut world, 30 * SECOND, "n1 does not start", |w| w.active_hosts("vip") == [0]);
 }
 
 #[test]
@@ -400,7 +405,7 @@ fn the_status_warns_if_a_power_off_outlasts_the_turn() {
     let is_warned = (0..6).any(|_| {
         world.hosts[1].card = BmcBehaviour::Slow;
         world.run_for(SECOND);
-        world.schedule(0, rota_sim::world::SimEvent::Client(ClientAction::Fence(1)));
+        world.schedule(0, SimEvent::Client(ClientAction::Fence(1)));
         world.run_for(120 * SECOND);
         has_warning(&world, 0, "rota property set fencing-turn=")
     });

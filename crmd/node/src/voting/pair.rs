@@ -181,7 +181,9 @@ impl Pair {
         let (state, incarnation) = self.peer_state(peer, cx, deps);
         let own = if self.is_removed {
             Condition::Removed
-        } else if deps.shutdown.is_leaving()
+        } else if deps.shutdown.is_departing()
+            // A node that shuts down second still records that its peer has left.
+            || deps.shutdown.is_requested() && state != Peer::Down
             || deps.health.is_diverged()
             || cx.state.is_witness(cx.config.me)
             || state != Peer::Connected && !cx.replica.may_become_sole_voter(peer)
