@@ -44,7 +44,7 @@ pub const fn majority(nodes: usize) -> usize {
 pub fn even_votes_warning(votes: usize) -> Option<Text> {
     match votes {
         2 => Some(
-            "only two nodes vote: failover needs power fencing, and after a full outage both nodes must boot \
+            "only two nodes vote: safe failover needs power fencing, and after a full outage both nodes must boot \
              before resources start. \
              A shared disk or an arbiter removes both limits ('rota quorum device add'), and so does a third vote \
              ('rota cluster join … --witness')"

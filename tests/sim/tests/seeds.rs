@@ -32,6 +32,7 @@ fn slow_the_advice_of_a_pair_is_safe_to_follow() {
         "--hosts 2 --advice --unfenced --seed 1007 --until 140",
         "--hosts 2 --advice --unfenced --seed 1038 --until 360",
         "--hosts 2 --advice --unfenced --seed 1051 --until 150",
+        "--hosts 2 --advice --unfenced --seed 3037",
         "--hosts 2 --advice --tie-breaker --seed 1001 --until 60",
         "--hosts 2 --advice --tie-breaker --seed 1019 --until 100",
         "--hosts 2 --advice --tie-breaker --watchdog 10 --seed 1064",

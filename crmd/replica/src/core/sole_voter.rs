@@ -55,9 +55,19 @@ impl<S: LogStore> Replica<S> {
         match term / GENERATION_TERMS > raft.term / GENERATION_TERMS {
             true if self.applied_index < raft.raft_log.committed => Ok(false),
             true if self.is_only_voter() && self.ignores_later_generations => Ok(false),
-            true if self.is_only_voter() => Err(Error::Diverged(raft.raft_log.committed)),
+            true if self.is_only_voter() || self.may_have_committed_alone() => {
+                Err(Error::Diverged(raft.raft_log.committed))
+            }
             true | false => Ok(true),
         }
+    }
+
+    /// Whether the log ends with this replica as the only voter. A crash loses the commit index of its first entries.
+    fn may_have_committed_alone(&self) -> bool {
+        let changes = self.unapplied_conf_changes().unwrap_or_default();
+        changes.last().is_some_and(|(_, it)| {
+            it.node != self.me && !adds_voter(it) && self.is_only_other_voter(it.node)
+        })
     }
 
     /// Makes this replica the sole voter, because its only peer has returned with this empty store and needs a leader

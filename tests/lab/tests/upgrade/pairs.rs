@@ -194,13 +194,13 @@ impl<'a> Pair<'a> {
         }
     }
 
-    /// Before finalizing, neither side of a split without fencing continues, so nothing runs twice.
+    /// Before finalizing, neither side of a split without fencing takes over, so nothing runs twice.
     fn assert_split_duplicates_nothing(&self, holder: &Host, peer: &Host) {
         self.fixture.lab.disconnect(holder, peer).unwrap();
-        self.wait("the service stops", || !self.fixture.has_vip(holder));
+        self.wait("the peer loses quorum", || self.status(peer)["quorum"] == false);
         // Longer than the new release would need to take over.
-        std::thread::sleep(Duration::from_secs(10));
-        assert!(!self.fixture.has_vip(holder) && !self.fixture.has_vip(peer));
+        std::thread::sleep(Duration::from_secs(15));
+        assert!(!self.fixture.has_vip(peer));
         self.restore();
     }
 
