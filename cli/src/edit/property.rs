@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rota_cib::Config;
 use rota_cib::change::Edit;
-use rota_cib::internal::FENCING_TURN;
+use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX};
 use rota_cib::node::NodeKind;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{CLUSTER, OptionSpec, find as find_option, suggest};
@@ -155,17 +155,18 @@ pub(super) fn set_properties(
     Ok(())
 }
 
-/// Refuses a turn that is too short for a fence race, and warns if a pair is to run without fencing.
+/// Refuses a turn that is too short or too long, and warns if a pair is to run without fencing.
 fn check_pair_properties(
     session: &mut EditSession<'_>,
     pairs: &[(&str, &str)],
 ) -> Result<(), UserError> {
     let given: Vec<(Text, Text)> =
         pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
-    if FENCING_TURN.get(&given).is_some_and(|turn| turn < SLOT) {
+    if FENCING_TURN.get(&given).is_some_and(|turn| !(SLOT..=FENCING_TURN_MAX).contains(&turn)) {
         session.fail_unless_forced(format!(
-            "a fencing-turn below {0}s is extended to {0}s",
-            SLOT.as_secs()
+            "fencing-turn must be between {}s and {}s; other values are limited to that range",
+            SLOT.as_secs(),
+            FENCING_TURN_MAX.as_secs()
         ))?;
     }
     let members = session.config.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));

@@ -77,8 +77,8 @@ impl EventLoop {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
         }
-        // Leave room in the batch for the tick and the disk report.
-        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 3));
+        // Leave room in the batch for the inputs that accompany a tick.
+        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 4));
         let time = now().moment;
         if time >= self.next_tick {
             // Do not replay missed ticks: Raft would count them as time without messages from its peers.
@@ -87,6 +87,15 @@ impl EventLoop {
             let mut disk = self.effects.disk_health.report();
             disk.lost_log = self.effects.config_saver.lost_log_report(&self.node);
             self.batch.push_back(LoopInput::Node(Input::Disk(disk)));
+            let mut abandoned = Vec::new();
+            self.pending_replies.retain(|request, reply| {
+                let is_closed = reply.is_closed();
+                abandoned.extend(is_closed.then_some(*request));
+                !is_closed
+            });
+            if !abandoned.is_empty() {
+                self.batch.push_back(LoopInput::Node(Input::RequestsAbandoned(abandoned)));
+            }
         }
         internal::run_iteration(self)?;
         if self.exit_code.is_some() {

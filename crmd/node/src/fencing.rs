@@ -354,6 +354,7 @@ impl Fencing {
             dc.jobs.record_wrong_targets(dc.context.cx);
         }
         self.devices.start_local_power_ons(cx, deps.health);
+        self.devices.time_power_offs(cx);
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             dc.jobs.start_logged_power_ons(&mut dc.context);
         }

@@ -144,6 +144,7 @@ impl<S: LogStore> Node<S> {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
             Input::Request { id, request } => self.route_client_request(id, request),
+            Input::RequestsAbandoned(requests) => self.provisional.abandon(&requests, cx),
             Input::ProvisionalWrites(bytes) => self.provisional.load(&bytes, cx),
             Input::ProvisionalWritesSaved(serial, error) => {
                 self.provisional.save_ended(serial, error.as_ref(), cx)

@@ -81,6 +81,22 @@ impl ProvisionalWrites {
         self.tool_requests.insert(request);
     }
 
+    /// Withdraws the changes of clients that have stopped waiting, which could otherwise take effect hours later. An
+    /// agent's write records a fact, and stays.
+    pub fn abandon(&self, requests: &[RequestId], cx: &mut Context<impl LogStore>) {
+        cx.proposals.take_requests(|request, entry| {
+            requests.contains(&request)
+                && matches!(entry, Entry::Change(_))
+                && !entry.writes_transient_attribute()
+                && !self.is_agents_write(request, entry)
+        });
+    }
+
+    fn is_agents_write(&self, request: RequestId, entry: &Entry) -> bool {
+        target(entry).is_some()
+            && (entry.writes_transient_attribute() || self.tool_requests.contains(&request))
+    }
+
     /// How many writes are not committed yet. No transition may rely on the attributes until they are.
     pub const fn count(&self) -> usize {
         self.saved.writes.len()
@@ -149,11 +165,9 @@ impl ProvisionalWrites {
             cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
         }
         let is_supported = cx.state.instance_table().is_some();
-        let taken = cx.proposals.take_requests(|request, entry| {
-            is_supported
-                && target(entry).is_some()
-                && (entry.writes_transient_attribute() || self.tool_requests.contains(&request))
-        });
+        let taken = cx
+            .proposals
+            .take_requests(|request, entry| is_supported && self.is_agents_write(request, entry));
         cx.refuse_transient_writes();
         let waiting = self.unsaved.len();
         for (request, mut entry) in taken {

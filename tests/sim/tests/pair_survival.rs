@@ -70,6 +70,12 @@ fn lose_with_bmc(world: &mut World, host: usize) {
     world.power_off(host);
 }
 
+fn deliver(world: &mut World, host: usize, input: Input) {
+    let moment = world.hosts[host].clock.to_local(world.now);
+    let now = rota_node::Now { moment, wall: Default::default() };
+    world.hosts[host].daemon.as_mut().unwrap().node.handle(now, input).unwrap();
+}
+
 fn confirm(world: &mut World, host: usize) {
     let request = ClientRequest::Confirm { target: world.name(1 - host), by: "root".into() };
     world.send_request(host, ClientAction::Admin, request);
@@ -110,6 +116,7 @@ fn an_agents_write_is_accepted_after_the_peers_turn_and_committed_later() {
         world.crash(survivor, 100 * MS);
         world.run_for(5 * SECOND);
         assert_eq!(attribute_state(&world, survivor, "by-agent"), (true, false));
+        assert!(status_of(&world, survivor).0.nodes[survivor].state.is_member());
         confirm(&mut world, survivor);
         world.run_for(5 * SECOND);
         assert_eq!(
@@ -189,6 +196,21 @@ fn a_daemon_restart_during_a_blip_claims_no_tie_breaker() {
     world.pause(0, 5 * SECOND);
     world.run_for(30 * SECOND);
     assert_not_logged(&world, since, &["is told 'off'", "vip_stop_0"]);
+}
+
+#[test]
+fn a_change_is_dropped_when_its_client_gives_up() {
+    let mut world = settled_world(vip_setup(2));
+    lose_with_bmc(&mut world, 1);
+    world.run_for(10 * SECOND);
+    let standby = attribute_write(&world, "standby").into();
+    let request = world.send_extended_request(0, ClientAction::Admin, standby);
+    world.run_for(38 * SECOND);
+    deliver(&mut world, 0, Input::RequestsAbandoned(request.into_iter().collect()));
+    confirm(&mut world, 0);
+    world.run_for(10 * SECOND);
+    assert!(is_quorate(&world, 0), "{}", log_tail(&world));
+    assert_eq!(attribute_state(&world, 0, "standby"), (false, false));
 }
 
 #[test]
@@ -273,11 +295,7 @@ fn a_removed_node_neither_claims_nor_can_be_unblocked() {
     world.power_on(1, SECOND);
     // The rejection may arrive after the claim is won.
     assert_within(&mut world, 10 * SECOND, "n2 does not claim", |w| !w.leaders().is_empty());
-    let now = rota_node::Now {
-        moment: world.hosts[1].clock.to_local(world.now),
-        wall: Default::default(),
-    };
-    world.hosts[1].daemon.as_mut().unwrap().node.handle(now, Input::Removed(true)).unwrap();
+    deliver(&mut world, 1, Input::Removed(true));
     let since = world.now;
     world.run_for(60 * SECOND);
     assert!(!unblock(&mut world, 1) && has_warning(&world, 1, "never continues alone"));

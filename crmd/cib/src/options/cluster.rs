@@ -142,7 +142,7 @@ pub const CLUSTER: &[OptionSpec] = &[
         "fencing-turn",
         Duration,
         "15s",
-        "How long each of two nodes has to power off the other in a fence race; at least 5s",
+        "How long each of two nodes has to power off the other in a fence race; 5s to 5min",
     ),
     OptionSpec::new(
         "startup-fencing",

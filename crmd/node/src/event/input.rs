@@ -99,6 +99,8 @@ pub enum Input {
     Disk(DiskReport),
     /// The failure detection time of this host's settings, which applies unless the cluster has one.
     HostDetectionTime(Duration),
+    /// The clients of these requests have stopped waiting.
+    RequestsAbandoned(Vec<RequestId>),
     /// Whether a peer rejects this node as removed from the cluster.
     Removed(bool),
     /// What an earlier daemon last saved through [`Output::SaveProvisionalWrites`].

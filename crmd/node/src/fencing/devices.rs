@@ -37,8 +37,8 @@ pub(super) struct DeviceRunner {
     power_ons: PendingPowerOns,
     /// The confirmed power-offs of members, and when they were confirmed.
     power_offs: Vec<(Moment, PowerOff)>,
-    /// When the last power-off of each member began on this node.
-    power_offs_began: BTreeMap<NodeName, Moment>,
+    /// The running members that this node is powering off: when that began, and when it times out.
+    timed_power_offs: BTreeMap<NodeId, (Moment, Moment)>,
 }
 
 /// The fence devices of the current configuration.
@@ -51,6 +51,10 @@ fn is_power_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bo
     !configured::topology(state).is_sole_device(target, &DeviceId(device.clone()))
 }
 
+fn is_sending_heartbeats(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+    cx.peers.is_reachable(node) && cx.peers.suspicion_of(node).is_none()
+}
+
 impl DeviceRunner {
     pub fn new(saved: SavedPowerOns, now: Now) -> Self {
         let power_ons = PendingPowerOns::from_saved(saved, now.moment, now.wall);
@@ -59,7 +63,7 @@ impl DeviceRunner {
             local_runs: LocalDeviceRuns::default(),
             power_ons,
             power_offs: Vec::new(),
-            power_offs_began: BTreeMap::new(),
+            timed_power_offs: BTreeMap::new(),
         }
     }
 
@@ -135,10 +139,14 @@ impl DeviceRunner {
             cx.state.fence_request(&request.target).is_none_or(|it| it.wish != FenceGoal::Off);
         self.power_ons.adopt_saved();
         self.power_ons.record_leader_request(&request, cx.now.moment);
+        let target = cx.state.node_named(&request.target).map(|it| it.id);
         if request.action == Action::Off
-            && cx.state.roster.values().any(|it| it.name == request.target)
+            && cx.state.reached >= SUSPICION
+            && let Some(node) = target.filter(|it| is_sending_heartbeats(*it, cx))
         {
-            self.power_offs_began.insert(request.target.clone(), cx.now.moment);
+            let now = cx.now.moment;
+            self.timed_power_offs
+                .insert(node, (now, now + Duration::from_millis(request.timeout_ms)));
         }
         self.local_runs.start(requester, request, &mut cx.outputs);
     }
@@ -181,19 +189,14 @@ impl DeviceRunner {
                         DeviceProof { device, agent, executor: cx.config.me, how: how.clone() };
                     self.power_offs.push((now, (request.target.clone(), incarnation, proof)));
                 }
-                // A host that was already off says nothing about the device's speed.
-                let node = cx.state.node_named(&request.target).map(|it| it.id);
-                let was_running = |it: &NodeId| !cx.peers.is_known_to_be_down(*it);
-                let timed =
-                    node.filter(was_running).zip(self.power_offs_began.remove(&request.target));
-                if let Some((node, began)) = timed.filter(|_| cx.state.reached >= SUSPICION) {
-                    cx.propose(Extension::PowerOffTime(node, now.since(began)));
-                }
                 self.power_ons.record_power_off(request, now);
             }
             Reply::On => self.power_ons.record_power_on(&request),
             // A slow BMC may still execute the command after another node has powered the host on.
             Reply::TimedOut { .. } => self.power_ons.record_aborted_power_off(request, now),
+            _ if request.action == Action::Off => {
+                self.timed_power_offs.retain(|it, _| cx.state.name_of(*it) != Some(&request.target))
+            }
             _ => {}
         }
         // The device may have been reconfigured during the operation.
@@ -202,6 +205,18 @@ impl DeviceRunner {
             cx.send(requester, Message::DeviceReplied { attempt, reply: reply.clone() });
         }
         requester == cx.config.me
+    }
+
+    /// Records how long a power-off took to silence its target. The device's reply may come much later, or be cancelled.
+    pub fn time_power_offs(&mut self, cx: &mut Context<impl LogStore>) {
+        let now = cx.now.moment;
+        self.timed_power_offs.retain(|node, (began, deadline)| {
+            let is_silent = !is_sending_heartbeats(*node, cx);
+            if is_silent && now < *deadline {
+                cx.propose(Extension::PowerOffTime(*node, now.since(*began)));
+            }
+            !is_silent && now < *deadline
+        });
     }
 
     /// The recent power-offs for manual requests, if they cannot be committed.

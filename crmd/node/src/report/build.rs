@@ -276,7 +276,12 @@ fn node_condition(
         (None, None) => return NodeCondition::Offline,
         (None, Some(_)) => return NodeCondition::Pending,
         // This incarnation has not joined yet. That includes the local node just after boot, whatever its old log says.
-        (Some(member), Some(now)) if *member != now => return NodeCondition::Pending,
+        // A restarted daemon that waits for its only peer cannot join, but serves.
+        (Some(member), Some(now))
+            if *member != now && !(snapshot.is_in_fence_race && member.boot == now.boot) =>
+        {
+            return NodeCondition::Pending;
+        }
         (Some(_), None) if snapshot.departed.contains(&id) => return NodeCondition::Offline,
         // An unreachable node is shown as lost, even if no quorum has recorded that.
         (Some(_), None) => return lost,

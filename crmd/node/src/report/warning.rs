@@ -240,8 +240,8 @@ pub(super) enum Warning {
     )]
     FencePolicyWithoutWatchdog,
     #[error(
-        "{node} cannot use the tie-breaker ({store}): {reason}. Resources are unaffected, but {node} cannot continue \
-         without its peer. Repair it, or run 'rota quorum device remove'"
+        "{node} cannot use the tie-breaker ({store}): {reason}. {node} can therefore serve only together \
+         with its peer. Repair it, or run 'rota quorum device remove'"
     )]
     TieBreakerUnusable { node: NodeName, store: Text, reason: Text },
     #[error("no watchdog is armed until all nodes run a release that supports watchdogs")]

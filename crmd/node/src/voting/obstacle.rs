@@ -97,7 +97,9 @@ impl fmt::Display for Obstacle {
                  'rota quorum unblock' here"
                     .into()
             }
-            Some(Reason::YieldsClaim) => "It then continues alone, unless the peer has".into(),
+            Some(Reason::YieldsClaim) => {
+                "It continues alone after that turn, unless the peer claims first".into()
+            }
             Some(Reason::NoPowerDevice | Reason::Maintenance) => format!(
                 "This node keeps its resources and recovers none. Start the cluster on {nodes}, or power it off and \
                  run 'rota stonith confirm {nodes}'"

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_cib::internal::FENCING_TURN;
+use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX};
 use rota_cib::zone::Zone;
 use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
 use rota_fencing::{AttemptId, Device, RandomFraction, arp_check};
@@ -79,7 +79,9 @@ pub(crate) fn turn_length(state: &ClusterState, now: WallTime, zone: &Zone) -> D
     let least =
         if configured::devices(state, now, zone).iter().any(is_cloud) { CLOUD_SLOT } else { SLOT };
     match state.reached >= SUSPICION {
-        true => least.max(cib::typed_property(&state.cib, &FENCING_TURN, now, zone)),
+        true => {
+            cib::typed_property(&state.cib, &FENCING_TURN, now, zone).clamp(least, FENCING_TURN_MAX)
+        }
         false => least,
     }
 }
