@@ -113,7 +113,10 @@ impl<S: LogStore> Replica<S> {
     /// See [`ProposeError`]. The proposal is then not in the log.
     pub fn propose(&mut self, data: Vec<u8>) -> Result<Position, ProposeError> {
         self.require_leader()?;
-        if self.pending_ready.is_some() {
+        if self.unlogged_change.is_some() {
+            self.propose_next_conf_change();
+        }
+        if self.pending_ready.is_some() || self.unlogged_change.is_some() {
             return Err(ProposeError::Busy);
         }
         if data.is_empty() || data.len() > limits::PROPOSAL_BYTES_MAX {

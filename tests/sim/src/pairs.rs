@@ -136,6 +136,7 @@ impl World {
     /// Records an acknowledged write that a fork could discard.
     pub(crate) fn record_sole_write(&mut self, host: usize, name: &Text) {
         if self.hosts[host].daemon.as_ref().is_some_and(|it| it.node.replica().is_sole_voter()) {
+            self.log(format!("{} acknowledges {name} as the only voter", self.name(host)));
             self.pair.sole_writes.entry(host).or_default().push(name.clone());
         }
     }
