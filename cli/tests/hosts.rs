@@ -299,6 +299,8 @@ fn slow_a_removed_host_that_was_unblocked_reports_the_other_cluster() {
     hosts.run_ok_on("n2", "cluster start");
     hosts.wait_for_output("n2", "status", |output| output.contains("rota quorum unblock"));
     hosts.run_ok_on("n2", "quorum unblock --force");
+    // A rejection in the first moments of quorum still stops the host.
+    std::thread::sleep(std::time::Duration::from_secs(3));
     hosts.run_ok_on("n1", "cluster start");
     hosts.wait_for_output("n2", "status", |output| {
         output.contains("n1 is running as part of another cluster")

@@ -88,14 +88,14 @@ fn the_nodes_in_a_delay_map_are_checked() {
 }
 
 #[test]
-fn disabling_a_fence_device_of_two_nodes_warns_that_the_survivor_stops() {
+fn disabling_a_fence_device_of_two_nodes_warns_that_the_survivor_recovers_nothing() {
     assert_eq!(command_messages("stonith disable f1").as_deref(), Ok(""));
     let mut pair = cib();
     pair.config.nodes.pop();
     for command in ["disable", "delete"] {
         let args = ["stonith", command, "f1"].map(str::to_owned);
         let messages = run(&args, &super::file_context(&pair)).unwrap().messages.join("\n");
-        let warning = "n1 has no enabled fence device. If it fails, n2 loses quorum and stops";
+        let warning = "n1 has no enabled fence device. If it fails, n2 recovers no resources";
         assert!(messages.contains(warning), "{messages}");
     }
 }
