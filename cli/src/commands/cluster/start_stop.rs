@@ -363,10 +363,11 @@ fn check_quorum_after_stop(
     is_leaving: impl Fn(&str) -> bool,
     leaving: &[String],
 ) -> Result<(), Error> {
-    let (remaining, voters) = count_remaining_votes(nodes, |name| {
-        is_leaving(name) || leaving.iter().any(|one| one == name)
-    });
-    if remaining == 0 || retains_quorum(remaining, voters) {
+    let is_leaving = |name: &str| is_leaving(name) || leaving.iter().any(|one| one == name);
+    let (remaining, voters) = count_remaining_votes(nodes, is_leaving);
+    let stops_all =
+        nodes.iter().all(|node| !is_member(node.state) || is_leaving(node.name.as_str()));
+    if stops_all || retains_quorum(remaining, voters) {
         return Ok(());
     }
     Err(Error::Refused(format!(
@@ -514,6 +515,14 @@ mod tests {
         // Stopping all nodes is deliberate.
         assert!(requested(&[Online, Online, Offline], &["n1", "n2"]));
         assert!(requested(&[Online], &["n1"]));
+    }
+
+    #[test]
+    fn stopping_all_voters_is_refused_if_another_node_remains() {
+        let mut nodes = node_reports(&[NodeCondition::Online; 4]);
+        nodes[3].votes = false;
+        assert!(check_quorum_after_stop(&nodes, |name| name != "n4", &[]).is_err());
+        assert!(check_quorum_after_stop(&nodes, |_| true, &[]).is_ok());
     }
 
     /// Two concurrent stops must not lose quorum together.
