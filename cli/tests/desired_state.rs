@@ -114,6 +114,52 @@ fn an_export_of_every_kind_of_element_changes_nothing() {
     }
 }
 
+/// A CIB with a promotable clone, and optionally the constraint of DRBD's fence handler under this id.
+fn drbd_cib(ban: Option<&str>) -> String {
+    let ban = ban.map(|id| {
+        format!(
+            "<rsc_location id='{id}' rsc='r0-clone'><rule id='{id}-rule' role='Master' score='-INFINITY'>\
+             <expression id='{id}-expr' attribute='#uname' operation='ne' value='n2'/></rule></rsc_location>"
+        )
+    });
+    let resources = "<resources><clone id='r0-clone'><meta_attributes id='m'><nvpair id='p' name='promotable' \
+        value='true'/></meta_attributes><primitive id='r0' class='ocf' provider='test' type='x'/></clone></resources>";
+    let constraints = format!("<constraints>{}</constraints>", ban.unwrap_or_default());
+    EMPTY_CIB.replace("</nodes>", &format!("</nodes>{resources}{constraints}"))
+}
+
+#[test]
+fn a_file_neither_prunes_nor_restores_the_constraint_of_drbds_fence_handler() {
+    const ID: &str = "drbd-fence-by-handler-r0-r0-clone";
+    let (healthy, degraded) = (Site::new(&drbd_cib(None)), Site::new(&drbd_cib(Some(ID))));
+    for file in [healthy.export(), healthy.cib()] {
+        degraded.assert_no_change(&file, "--prune", 0, "No change");
+    }
+    assert!(!degraded.export().contains(ID));
+    // An export of an earlier release has the constraint.
+    let command = degraded.run("constraint config --output-format cmd", 0);
+    assert!(command.contains(ID), "{command}");
+    for file in [healthy.export() + &command, degraded.cib()] {
+        healthy.assert_no_change(&file, "", 0, "No change");
+    }
+}
+
+#[test]
+fn a_ban_of_other_replicas_with_another_id_is_pruned_only_by_force() {
+    let (healthy, degraded) =
+        (Site::new(&drbd_cib(None)), Site::new(&drbd_cib(Some("own-prefix"))));
+    degraded.assert_no_change(&healthy.export(), "--prune", 1, "outdated replica");
+    degraded.converge(&healthy.export(), "--prune --force");
+    assert!(!degraded.cib().contains("own-prefix"));
+}
+
+#[test]
+fn pruning_a_drbd_resource_removes_its_handlers_constraint() {
+    let site = Site::new(&drbd_cib(Some("drbd-fence-by-handler-r0-r0-clone")));
+    site.converge(SHOP, "--prune --force");
+    assert!(!site.cib().contains("drbd-fence"));
+}
+
 #[test]
 fn each_manual_edit_is_drift_and_only_prune_deletes() {
     for (edit, is_addition) in [

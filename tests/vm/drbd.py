@@ -152,10 +152,12 @@ class Drbd:
         secondary = self.cluster.peer_of(primary)
         boots = [(node.power_ons, len(node.resets)) for node in self.cluster.nodes]
         began = time.monotonic()
+        primary.run("rota config --output-format cmd >/root/cluster.rota")
         for _ in range(2):
             secondary.disconnect("replication")
             until("the peer is outdated", lambda: "ds:UpToDate/Outdated" in drbd_state(primary))
             self.writer.wait_for_writes()
+            primary.run("rota config apply /root/cluster.rota --prune")
             require(self.has_constraint(primary), "the outdated replica is not banned from promotion")
             handler = f"DRBD_RESOURCE=mysql DRBD_PEER={secondary.name} /usr/lib/drbd/crm-fence-peer.sh"
             code, _output = primary.attempt(handler)

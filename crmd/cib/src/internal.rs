@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
+use crate::Score;
+use crate::constraint::{Location, Role};
 use crate::options::CLUSTER;
+use crate::rule::{Comparison, Condition};
 use crate::typed_options::{TypedOption, duration_value};
 pub use crate::validate::movable_addresses::movable_addresses;
 
@@ -11,4 +14,14 @@ pub const FENCING_TURN: TypedOption<Duration> =
     TypedOption::new(CLUSTER, &["fencing-turn"], duration_value);
 
 /// The longest [`FENCING_TURN`]. One node waits a whole turn before it fences a hung peer.
-pub const FENCING_TURN_MAX: std::time::Duration = std::time::Duration::from_secs(300);
+pub const FENCING_TURN_MAX: Duration = Duration::from_secs(300);
+
+/// Whether a constraint does nothing but ban promotion on all nodes except one. That is how DRBD's fence handler marks
+/// the other replicas as outdated.
+pub fn bans_promotion_elsewhere(location: &Location) -> bool {
+    let [rule] = location.rules.as_slice() else { return false };
+    let [Condition::Attribute(test)] = rule.conditions.as_slice() else { return false };
+    rule.role == Some(Role::Promoted)
+        && rule.score == Some(Score::NEG_INFINITY)
+        && test.operation == Comparison::Ne
+}

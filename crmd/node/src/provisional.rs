@@ -6,11 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use rota_cib::Score;
 use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
-use rota_cib::constraint::{Constraint, Role};
+use rota_cib::constraint::Constraint;
+use rota_cib::internal::bans_promotion_elsewhere;
 use rota_cib::options::{CLUSTER, find as find_option};
-use rota_cib::rule::{Comparison, Condition};
 use rota_ids::{BootId, Text};
 use rota_replica::LogStore;
 use serde::{Deserialize, Serialize};
@@ -243,12 +242,7 @@ fn agents_element(item: &Item) -> Option<&Text> {
             set.id.as_ref().filter(|_| !has_option)
         }
         Item::Constraint(Constraint::Location(location)) => {
-            let [rule] = location.rules.as_slice() else { return None };
-            let [Condition::Attribute(test)] = rule.conditions.as_slice() else { return None };
-            let bans_promotion_elsewhere = rule.role == Some(Role::Promoted)
-                && rule.score == Some(Score::NEG_INFINITY)
-                && test.operation == Comparison::Ne;
-            bans_promotion_elsewhere.then_some(&location.id)
+            bans_promotion_elsewhere(location).then_some(&location.id)
         }
         _ => None,
     }

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::acl::are_enforced;
+use rota_cib::constraint::Constraint;
+use rota_cib::internal::bans_promotion_elsewhere;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::value::parse_bool;
 use rota_cib::{Config, Text};
 use rota_xml::Element;
 
+use super::is_drbd_fence;
 use super::replay::refusals;
 use crate::document::schema::config_to_element;
 use crate::edit::find::{is_fence_device, parent_ids, resource_exists};
@@ -27,6 +30,7 @@ pub(super) fn check_change(session: &mut EditSession<'_>) -> Result<(), UserErro
         problems.retain(|problem| !known.contains(problem));
     }
     problems.extend(dangerous_deletions(current, &session.config));
+    problems.extend(deleted_promotion_bans(current, &session.config));
     problems.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))
 }
 
@@ -82,6 +86,19 @@ fn dangerous_deletions(current: &Config, merged: &Config) -> Vec<String> {
         );
     }
     found
+}
+
+/// The deleted constraints that a fence handler may have created. Their resource may live on under another name.
+fn deleted_promotion_bans(current: &Config, merged: &Config) -> Vec<String> {
+    let is_ban = |constraint: &&Constraint| {
+        let Constraint::Location(location) = constraint else { return false };
+        let has_resource = location.rsc.iter().any(|id| resource_exists(merged, id));
+        bans_promotion_elsewhere(location) && (has_resource || is_drbd_fence(constraint))
+    };
+    let bans = current.constraints.iter().filter(is_ban).map(Constraint::id);
+    bans.filter(|id| merged.constraints.iter().all(|it| it.id() != *id))
+        .map(|id| format!("--prune would delete '{id}', which may keep an outdated replica from being promoted"))
+        .collect()
 }
 
 /// Refuses to end a resource's maintenance by deleting it, or by separating it from the parent that has the setting.

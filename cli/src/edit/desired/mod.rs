@@ -8,10 +8,12 @@ mod script;
 
 use std::collections::BTreeSet;
 
+use rota_cib::constraint::Constraint;
 use rota_cib::node::Node;
 use rota_cib::resource::Resource;
 use rota_cib::{Config, Text, remote, zone};
 
+use super::find::resource_exists;
 use super::nvsets::first_value;
 use super::resource::config_with_stopped;
 use super::session::{Context, EditSession, Outcome};
@@ -26,6 +28,12 @@ pub(crate) use script::{ScriptCommand, ScriptError, split_commands};
 
 /// The node attribute in which `rota cluster rolling` records its progress.
 pub(crate) const ROLLING_ATTRIBUTE: &str = "rota-rolling";
+
+/// Whether DRBD's fence handler maintains this constraint. Deleting it lets an outdated replica be promoted, and
+/// restoring it later bans the current one.
+pub(super) fn is_drbd_fence(constraint: &Constraint) -> bool {
+    constraint.id().starts_with("drbd-fence-by-handler-")
+}
 
 /// Removes the progress of `rota cluster rolling`, and the standby that it has set.
 pub(super) fn remove_rolling_state(node: &mut Node) {
@@ -53,9 +61,14 @@ pub(crate) fn plan_change(
     let mut session = EditSession::new(context, args);
     desired.nodes.iter_mut().for_each(remove_rolling_state);
     skip_unknown_nodes(&mut session, &mut desired);
+    let mut baseline = baseline.clone();
+    for config in [&mut baseline, &mut desired] {
+        config.constraints.retain(|it| !is_drbd_fence(it));
+    }
     let (merged, undeclared) =
-        reconcile::reconcile([current, baseline, &desired], session.has_option("--prune"))?;
+        reconcile::reconcile([current, &baseline, &desired], session.has_option("--prune"))?;
     session.config = merged;
+    remove_orphaned_drbd_fences(&mut session.config);
     if session.config != *current {
         checks::check_change(&mut session)?;
         report_uncovered_nodes(&mut session);
@@ -75,6 +88,17 @@ pub(crate) fn plan_change(
         outcome.text = preview::describe_change(context, config);
     }
     Ok(outcome)
+}
+
+/// A handler's constraint is deleted together with its resource.
+fn remove_orphaned_drbd_fences(config: &mut Config) {
+    let is_orphaned = |constraint: &&Constraint| {
+        let Constraint::Location(location) = constraint else { return false };
+        is_drbd_fence(constraint) && location.rsc.iter().any(|id| !resource_exists(config, id))
+    };
+    let orphans: Vec<Text> =
+        config.constraints.iter().filter(is_orphaned).map(|it| it.id().clone()).collect();
+    config.constraints.retain(|it| !orphans.contains(it.id()));
 }
 
 /// Members come from joins, never from a file.

@@ -4,7 +4,7 @@ use rota_cib::Config;
 use rota_cib::fencing::Level;
 use rota_cib::nvset::NvSet;
 
-use super::super::desired::remove_rolling_state;
+use super::super::desired::{is_drbd_fence, remove_rolling_state};
 use super::super::stonith::format_target;
 use super::alerts_and_acls::{export_acls, export_alerts};
 use super::{
@@ -106,7 +106,12 @@ pub(in super::super) fn export_config(config: &Config, show_secrets: bool) -> Ve
         export_resources(config.resources.iter(), show_secrets),
         export_fencing_levels(config),
         export_tags(config),
-        config.constraints.iter().flat_map(export_constraint).collect(),
+        config
+            .constraints
+            .iter()
+            .filter(|it| !is_drbd_fence(it))
+            .flat_map(export_constraint)
+            .collect(),
         export_alerts(config, show_secrets),
         export_acls(config),
     ]
