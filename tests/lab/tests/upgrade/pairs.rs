@@ -150,8 +150,11 @@ impl<'a> Pair<'a> {
 
     /// Waits until the survivor serves, checks that it commits a change alone, and brings the other host back.
     fn assert_continues_alone(&self, survivor: &Host, lost: &Host) {
+        // Without fencing or a confirmation, nothing shows that the lost node is down.
+        let is_assumed_down = self.kind == Kind::Unfenced && self.is_finalized;
+        let state = if is_assumed_down { "unclean" } else { "offline" };
         self.wait("the survivor serves alone", || {
-            self.node_field(survivor, lost, "state") == "offline"
+            self.node_field(survivor, lost, "state") == state
                 && self.status(survivor)["quorum"] == true
                 && service_pid(survivor).is_some()
         });
