@@ -342,6 +342,7 @@ fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> 
         return Err(match kind {
             RefusalKind::Stale => Error::Stale(reply.refused),
             RefusalKind::NoQuorum => Error::Alone(reply.refused),
+            RefusalKind::NeedsForce => Error::Doubted(reply.refused),
             _ => Error::Refused(reply.refused),
         });
     }

@@ -1,6 +1,6 @@
 //! The stages of a definition (agent and parameters) that has not run.
 //!
-//! A change to a running instance is first *proposed* to the agent ([`Validation`]). A definition that the agent
+//! A change to a running instance is first *proposed* to the agent, which validates it. A definition that the agent
 //! refuses to work with is *rejected* ([`Rejection`]). One that may have run is in [`crate::Instance::definitions`]
 //! until a stop, a probe or an administrator releases it.
 
@@ -15,7 +15,7 @@ use crate::role::Role;
 /// logged as [`Op::Notify`].
 pub const VALIDATE_ACTION: &str = "validate-all";
 
-/// The validation of the parameters that are to replace those of a running instance.
+/// The validation of committed parameters that are to replace those of a running instance, at feature level 33.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Validation {

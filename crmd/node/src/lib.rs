@@ -26,6 +26,7 @@ pub mod limits;
 mod log_event;
 mod membership;
 mod node;
+mod parameter_checks;
 mod peers;
 pub mod planner;
 mod proposer;

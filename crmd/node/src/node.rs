@@ -21,6 +21,7 @@ use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
 use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
+use crate::parameter_checks::ParameterChecks;
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
 use crate::provisional::ProvisionalWrites;
@@ -42,6 +43,7 @@ pub struct Node<S: LogStore> {
     health: ReplicaHealth,
     proposer: Proposer,
     provisional: ProvisionalWrites,
+    parameter_checks: ParameterChecks,
     membership: Membership,
     voting: Voting,
     /// The transition controller, which exists only while this node is the DC.
@@ -71,6 +73,7 @@ impl<S: LogStore> Node<S> {
             health: ReplicaHealth::new(&cx.config),
             proposer: Proposer::default(),
             provisional: ProvisionalWrites::default(),
+            parameter_checks: ParameterChecks::default(),
             membership: Membership::default(),
             voting: Voting::new(execution.saved_takeover(), &mut cx),
             controller: None,
@@ -144,7 +147,10 @@ impl<S: LogStore> Node<S> {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
             Input::Request { id, request } => self.route_client_request(id, request),
-            Input::RequestsAbandoned(requests) => self.provisional.abandon(&requests, cx),
+            Input::RequestsAbandoned(requests) => {
+                self.parameter_checks.abandon(&requests);
+                self.provisional.abandon(&requests, cx)
+            }
             Input::ProvisionalWrites(bytes) => self.provisional.load(&bytes, cx),
             Input::ProvisionalWritesSaved(serial, error) => {
                 self.provisional.save_ended(serial, error.as_ref(), cx)

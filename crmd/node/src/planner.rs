@@ -8,6 +8,7 @@ mod failure_times;
 mod forecast;
 mod moves;
 pub(crate) mod ordering;
+pub(crate) mod proposed_change;
 mod rejection;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +31,8 @@ use crate::cib;
 pub use crate::compat::planner_aliases::*;
 use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
-use crate::protocol::level::{DEFINITION_LIFECYCLE, TICKET_LIFECYCLE};
+use crate::protocol::internal::validates_after_commit;
+use crate::protocol::level::TICKET_LIFECYCLE;
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
 pub(crate) use displaced::DisplacedAddresses;
@@ -401,7 +403,7 @@ impl SchedulerJob {
             }
         };
         crate::planner::unreachable::remove_unenrolled_nodes(&mut cib);
-        definitions.validations.take_if(|_| self.lately.feature_level < DEFINITION_LIFECYCLE);
+        definitions.validations.take_if(|_| !validates_after_commit(self.lately.feature_level));
         (cib, context, unconfirmed_promotions, definitions)
     }
 }

@@ -41,6 +41,11 @@ pub(crate) enum RequestError {
          may have committed it: check 'rota status' there"
     )]
     GrantWithoutQuorum,
+    #[error(
+        "the agent of {resource} on {node} rejects the new parameters: {reason}. Nothing was changed. To apply them \
+         anyway, which will probably stop the resource, use --force"
+    )]
+    ParametersRejected { resource: Text, node: NodeName, reason: Text },
     #[error("too many clients are waiting for the cluster to be idle")]
     TooManyWaiters,
 
@@ -122,6 +127,11 @@ pub(crate) enum FinalizeError {
     Diverged(NodeName),
     #[error("{0} has not compared its state with the others yet; try again")]
     NotCompared(NodeName),
+    #[error(
+        "{0} runs with its old parameters, because its agent has rejected the configured ones, and finalizing would \
+         stop it. Correct them first; 'rota status' gives the agent's reason"
+    )]
+    RejectedParameters(Text),
 }
 
 impl RequestError {
@@ -131,6 +141,7 @@ impl RequestError {
             Self::Apply(error) => error.kind(),
             Self::TransientWithoutQuorum => RefusalKind::NoQuorum,
             Self::InvalidToken => RefusalKind::InvalidToken,
+            Self::ParametersRejected { .. } => RefusalKind::NeedsForce,
             _ => RefusalKind::Other,
         };
         Refusal::new(kind, self.to_string())

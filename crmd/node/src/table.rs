@@ -162,7 +162,7 @@ impl InstanceTable {
 
     /// Queues an operation request for an instance. A monitor replaces the monitor with the same name and interval.
     pub(crate) fn enqueue(&mut self, key: &Key, mut intent: Intent) {
-        self.track_proposed_change(key, &mut intent);
+        self.redirect_from_proposed(key, &mut intent);
         if let Some(call) = intent.payload.operation().filter(|call| call.interval > 0) {
             self.cancel_monitor(key, &call.key.operation, call.interval);
         }

@@ -1,16 +1,16 @@
 //! Expires tickets, and applies their loss on this node when the DC cannot.
 //!
 //! Another site may start a ticket's resources soon after the ticket has expired or was revoked, whether or not this
-//! cluster can commit anything. Normally the loss is committed and the DC stops the resources. If that does not happen
-//! within [`QUORUM_GRACE`], each node stops its own.
+//! cluster can commit anything. Normally the loss is committed and the DC stops the resources. Each node stops its own
+//! if the loss cannot be committed, or if their stop is overdue, for [`QUORUM_GRACE`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::TicketAction;
 use rota_cib::status::TicketState;
-use rota_ids::{Moment, Text};
-use rota_instance::Role;
-use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
+use rota_ids::{Moment, OpKind, Text, WallTime};
+use rota_instance::{Op, Role};
+use rota_policy::lifecycle::{TicketDependent, ticket_dependents, unmanaged_resources};
 use rota_replica::LogStore;
 
 use crate::cib;
@@ -37,11 +37,15 @@ pub(crate) struct Dependencies<'a> {
 #[derive(Default)]
 pub(crate) struct Tickets {
     dependents: BTreeSet<TicketDependent>,
+    /// The dependents that the cluster does not manage.
+    unmanaged: BTreeSet<Text>,
+    /// The expiry of each ticket's latest grant.
+    deadlines: BTreeMap<Text, WallTime>,
     /// The epochs of the configuration from which `dependents` were read.
     config_epochs: Option<(u64, u64)>,
     /// The tickets that have expired or were revoked, although the log may record them as granted.
     uncommitted_losses: BTreeSet<Text>,
-    /// Since when this node has been unable to commit, or has waited for the commit of a ticket's loss.
+    /// Since when this node has been unable to commit, or has waited for the commit of a ticket's loss or for a stop.
     blocked_since: Option<Moment>,
     /// The lost tickets whose resources this node is stopping without the DC.
     enforced: BTreeSet<Text>,
@@ -92,8 +96,11 @@ impl Tickets {
         if can_commit {
             self.propose_expiries(&expired, cx);
         }
-        let is_blocked =
-            !can_commit || !revoked.is_empty() || pending_expiries(cx).next().is_some();
+        self.record_deadlines(cx);
+        let is_blocked = !can_commit
+            || !revoked.is_empty()
+            || pending_expiries(cx).next().is_some()
+            || self.dependents.iter().any(|it| self.is_stop_overdue(it, cx));
         self.blocked_since = is_blocked.then(|| self.blocked_since.unwrap_or(cx.now.moment));
         self.uncommitted_losses = &revoked | &expired;
         if !can_commit {
@@ -117,9 +124,52 @@ impl Tickets {
         let epochs = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
         if self.config_epochs.replace(epochs) != Some(epochs) {
             self.dependents = ticket_dependents(&cx.state.cib, cx.now.wall, &cx.zone);
+            self.unmanaged = match self.dependents.is_empty() {
+                true => BTreeSet::new(),
+                false => unmanaged_resources(&cx.state.cib, cx.now.wall, &cx.zone),
+            };
             // The next round schedules again, with the new constraints.
             self.enforced.clear();
         }
+    }
+
+    fn record_deadlines(&mut self, cx: &Context<impl LogStore>) {
+        for ticket in cx.state.cib.status.tickets.iter().filter(|it| it.is_granted()) {
+            match ticket.expires() {
+                Some(expiry) => self.deadlines.insert(ticket.id.clone(), expiry),
+                None => self.deadlines.remove(&ticket.id),
+            };
+        }
+    }
+
+    /// Whether an instance still runs here without its ticket, and the DC has not requested its stop. Until the last
+    /// grant would have expired, it may wait for other stops, which keeps a planned handover to another site orderly.
+    fn is_stop_overdue(&self, dependent: &TicketDependent, cx: &Context<impl LogStore>) -> bool {
+        let (cib, Some(table)) = (&cx.state.cib, cx.state.instance_table()) else { return false };
+        if cib::ticket(cib, &dependent.ticket).is_some_and(TicketState::is_granted)
+            || !may_be_active_here(dependent, cx)
+            || self.unmanaged.contains(&dependent.resource)
+            || cib::is_in_maintenance(cib, &cx.config.name)
+        {
+            return false;
+        }
+        let is_stopping = |row: &rota_executor::Instance| {
+            row.pending.iter().any(|it| matches!(it.op, Op::Stop | Op::Demote))
+        };
+        let mut own =
+            table.rows_of(&dependent.resource).filter(|(key, _)| key.node == cx.config.me);
+        // After a failed stop, the DC fences this node or blocks the resource. An instance that awaits its probe may
+        // not be running at all.
+        let is_handled = own.all(|(key, row)| {
+            is_stopping(row)
+                || row.presumed == Role::Stopped
+                || table.records(key).failures().any(|it| it.kind() == OpKind::Stop)
+        });
+        let has_expired =
+            self.deadlines.get(&dependent.ticket).is_some_and(|at| *at <= cx.now.wall);
+        let others_stop =
+            || table.rows().any(|(key, row)| is_stopping(row) && !cx.state.is_lost(key.node));
+        !is_handled && (has_expired || !others_stop())
     }
 
     /// Only the DC and the nodes that depend on a ticket expire it, so that a wrong clock elsewhere stops nothing.

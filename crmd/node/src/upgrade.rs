@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
+use rota_ids::strip_instance_suffix;
+use rota_policy::definitions::current_rejections;
 use rota_replica::LogStore;
 
 use crate::consensus::proposals::ProposalPurpose;
@@ -69,7 +71,19 @@ pub(crate) fn check_finalize(
         };
         return Err(error(node.name.clone()).into());
     }
-    Ok(())
+    check_no_rejected_parameters(cx)
+}
+
+/// Only feature level 33 keeps an instance running whose configured parameters its agent has rejected.
+fn check_no_rejected_parameters(cx: &Context<impl LogStore>) -> Result<(), RequestError> {
+    let Some(table) = cx.state.instance_table() else { return Ok(()) };
+    let validations = table.validations(|node| Some(cx.state.name_of(node)?.0.clone()));
+    match current_rejections(&cx.state.cib, cx.now.wall, &cx.zone, validations).into_keys().next() {
+        Some((instance, _)) => {
+            Err(FinalizeError::RejectedParameters(strip_instance_suffix(&instance).into()).into())
+        }
+        None => Ok(()),
+    }
 }
 
 pub(crate) fn finalize_upgrade(

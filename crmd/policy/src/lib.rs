@@ -16,7 +16,10 @@ pub mod explain;
 mod graph;
 mod history;
 mod input;
+#[doc(hidden)]
+pub mod internal;
 pub mod left_running;
+mod legacy;
 pub mod lifecycle;
 mod limits;
 mod model;
@@ -30,6 +33,7 @@ mod score;
 pub mod simulate;
 pub mod status_tree;
 mod unpack;
+mod validation;
 
 pub use crate::compat::root_aliases::*;
 pub use cancel::{Cancellation, Cancelled};

@@ -45,6 +45,9 @@ pub enum Extension {
     /// A fence device took this long to power a member off.
     #[doc(hidden)]
     PowerOffTime(NodeId, std::time::Duration),
+    /// Asks an instance's agent to validate parameters that are not committed yet. Any member may propose this.
+    #[doc(hidden)]
+    Validation(Box<crate::intent::DispatchRequest>),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

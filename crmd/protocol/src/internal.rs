@@ -11,5 +11,14 @@ pub use timers::Timers;
 /// wait for it, and interruptions are recorded.
 pub const SUSPICION: u32 = 34;
 
+/// From this feature level on, changed parameters are validated before their commit, and whatever is committed is
+/// acted on.
+pub const VALIDATION_BEFORE_COMMIT: u32 = 34;
+
+/// Whether the DC validates committed parameters, and keeps an instance as it is if its agent rejects them.
+pub const fn validates_after_commit(level: u32) -> bool {
+    level >= crate::level::DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT
+}
+
 /// The gRPC metadata key with which the tools that agents call identify their changes.
 pub const TOOL_KEY: &str = "rota-tool";

@@ -18,6 +18,9 @@ pub enum RefusalKind {
     InvalidToken,
     /// Any other reason.
     Other,
+    /// An agent has rejected changed parameters. The client may force the change.
+    #[doc(hidden)]
+    NeedsForce,
 }
 
 impl RefusalKind {
@@ -32,12 +35,14 @@ impl RefusalKind {
             Self::NoQuorum => "no-quorum",
             Self::InvalidToken => "invalid-token",
             Self::Other => "other",
+            Self::NeedsForce => "needs-force",
         }
     }
 
     /// Parses a [`Self::name`]. The kinds of later releases become [`Self::Other`].
     pub fn from_name(name: &str) -> Self {
-        let mut known = [Self::Stale, Self::NoQuorum, Self::InvalidToken].into_iter();
+        let mut known =
+            [Self::Stale, Self::NoQuorum, Self::InvalidToken, Self::NeedsForce].into_iter();
         known.find(|kind| kind.name() == name).unwrap_or(Self::Other)
     }
 }

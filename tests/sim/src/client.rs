@@ -115,6 +115,19 @@ impl World {
         Some(request)
     }
 
+    /// Submits a change as `rota` does: the agents validate its parameters first.
+    #[doc(hidden)]
+    pub fn submit_validated_change(&mut self, change: Change) {
+        let Some(host) = self.random_working_host() else { return };
+        let Some(node) = self.hosts[host].daemon.as_ref().map(|it| &it.node) else { return };
+        let now = crate::clock::wall_clock(self.now, 0);
+        let calls =
+            rota_node::internal::required_validations(node.state(), &change, now, node.zone());
+        let request = Box::new(ClientRequest::Change(change).into());
+        let request = rota_node::ExtendedRequest::Validated(calls, request);
+        self.send_extended_request(host, ClientAction::Admin, request);
+    }
+
     /// Sends a request to a host's daemon, even a stalled one. None if there is no daemon.
     pub(crate) fn enqueue_request(
         &mut self,

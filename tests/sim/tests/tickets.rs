@@ -317,3 +317,50 @@ fn a_remote_node_that_has_lost_all_members_stops_at_the_expiry() {
     assert!(!has_started && world.remotes.fenced == 0, "{}", log_tail(&world));
     assert_no_violation(&world);
 }
+
+/// Makes `web` depend on `db`, and moves it to the third host.
+fn add_dependent_elsewhere(world: &mut World) {
+    let node = world.name(2);
+    add_constraints(
+        world,
+        &format!(
+            "<rsc_location id='l2' rsc='web' node='{node}' score='INFINITY'/>
+             <rsc_order id='o' first='db' then='web'/>"
+        ),
+    );
+    world.run_for(20 * SECOND);
+    assert_active(world, "web", &[2]);
+}
+
+#[test]
+fn resources_stop_without_their_ticket_while_a_dependent_awaits_fencing() {
+    for is_revoked in [false, true] {
+        let mut world = site(setup(3), "stop");
+        add_dependent_elsewhere(&mut world);
+        grant_for(&mut world, 0, if is_revoked { 600 } else { 30 });
+        break_fencing(&mut world);
+        world.power_off(2);
+        world.run_for(28 * SECOND);
+        assert_active(&world, "db", &[HOLDER]);
+        if is_revoked {
+            update(&mut world, 0, vec![TicketAction::Revoke]);
+        }
+        world.run_for(6 * SECOND);
+        assert_active(&world, "db", &[]);
+    }
+}
+
+#[test]
+fn a_dependents_slow_stop_delays_a_tickets_resources_only_until_the_expiry() {
+    for is_revoked in [false, true] {
+        let mut world = site(setup(3), "stop");
+        add_dependent_elsewhere(&mut world);
+        world.inject_one_shot_fault(2, "web", "stop", rota_sim::agents::AgentFault::Hang);
+        grant_for(&mut world, 0, if is_revoked { 600 } else { 1 });
+        if is_revoked {
+            update(&mut world, 0, vec![TicketAction::Revoke]);
+        }
+        world.run_for(4 * SECOND + 500 * MS);
+        assert_eq!(world.active_hosts("db").is_empty(), !is_revoked, "{}", log_tail(&world));
+    }
+}

@@ -2,6 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use rota_cib::change::Change;
+use rota_host::clock::now;
+use rota_node::internal::{may_change_parameters, required_validations};
 use rota_node::{ClientReply, ExtendedRequest, Node};
 use rota_protocol::refusal::RefusalKind;
 use rota_settings::AWAIT_FENCING_KEY;
@@ -11,7 +14,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
 use crate::inputs::{InputSender, NodeReply};
-use crate::rpc::shutting_down_error;
+use crate::rpc::{run_blocking, shutting_down_error};
 
 /// How long a request may wait for its commit when the failure detection time has its default value.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -72,6 +75,27 @@ impl ReplyFormat {
         }
         response
     }
+}
+
+/// Builds the request for a change, which the agents validate first if it edits the parameters of running instances.
+pub async fn with_validation(
+    inputs: &InputSender,
+    change: Change,
+    to_request: impl FnOnce(Change) -> ExtendedRequest,
+) -> Result<ExtendedRequest, Status> {
+    if !may_change_parameters(&change) {
+        return Ok(to_request(change));
+    }
+    let known = inputs.query(|node| (node.state().clone(), node.zone().clone())).await;
+    let (state, zone) = known.ok_or_else(shutting_down_error)?;
+    let find = move || Ok((required_validations(&state, &change, now().wall, &zone), change));
+    let (calls, change) = run_blocking(find).await?;
+    let request = to_request(change);
+    Ok(if calls.is_empty() {
+        request
+    } else {
+        ExtendedRequest::Validated(calls, Box::new(request))
+    })
 }
 
 /// Submits a request and waits for the node's reply.

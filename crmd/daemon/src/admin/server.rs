@@ -242,8 +242,12 @@ impl Admin for AdminService {
         });
         let mut change = translated.await.ok_or_else(shutting_down_error)?;
         access.authorize_change(self.inputs(), &mut change).await?;
-        let request = user.request(ClientRequest::Change(change));
-        let request = if is_tool { ExtendedRequest::FromTool(Box::new(request)) } else { request };
+        let attribute = |change| user.request(ClientRequest::Change(change));
+        let request = match is_tool {
+            // An agent that calls a tool would wait for a validation that is queued behind its own action.
+            true => ExtendedRequest::FromTool(Box::new(attribute(change))),
+            false => commit::with_validation(self.inputs(), change, attribute).await?,
+        };
         Ok(format.encode(self.submit(request, wait).await?))
     }
 

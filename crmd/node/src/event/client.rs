@@ -114,6 +114,9 @@ pub enum ExtendedRequest {
     /// A request of one of the tools that agents call, whose attribute writes may be accepted provisionally.
     #[doc(hidden)]
     FromTool(Box<Self>),
+    /// A change that is refused if one of these calls of `validate-all` rejects its parameters.
+    #[doc(hidden)]
+    Validated(Vec<(NodeName, rota_transition::ResourceOp)>, Box<Self>),
 }
 
 impl From<ClientRequest> for ExtendedRequest {

@@ -30,6 +30,9 @@ impl<S: LogStore> Node<S> {
         self.step_remotes(remote::Input::Advance);
         self.step_fencing(fencing::Input::Advance);
         self.dampening.advance(&mut self.cx);
+        for (id, request) in self.parameter_checks.take_validated(self.cx.now.moment) {
+            self.route_client_request(id, request);
+        }
         self.advance_controller(quorate);
         self.step_fencing(fencing::Input::Retry);
         self.report_activity();

@@ -172,6 +172,7 @@ impl<S: LogStore> Node<S> {
             &[]
         };
         self.execution.entry_applied(proposal, is_accepted, rows, &mut self.cx);
+        self.parameter_checks.entry_applied(extended, is_accepted, &mut self.cx);
         if is_accepted {
             self.delay_shutdown_for_dispatch(entry);
         }

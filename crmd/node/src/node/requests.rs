@@ -27,6 +27,9 @@ impl<S: LogStore> Node<S> {
                 self.provisional.requested_by_tool(id, &self.cx);
                 return self.route_client_request(id, *request);
             }
+            ExtendedRequest::Validated(calls, request) => {
+                self.parameter_checks.hold(id, calls, *request, &mut self.cx)
+            }
             ExtendedRequest::Ticket(update, user) => {
                 self.submit_entry(id, Extension::Ticket(update, user))
             }

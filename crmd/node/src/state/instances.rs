@@ -17,6 +17,7 @@ use rota_transition::{OpKey, ResourceOp};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::protocol::entry::{DispatchRequest, Member};
+use crate::protocol::internal::validates_after_commit;
 use crate::protocol::level::{DEFINITION_LIFECYCLE, STRICT_MIGRATION_PROBES};
 use crate::table::{Event, InstanceTable, Key, Role};
 
@@ -82,6 +83,9 @@ impl<'a> Instances<'a> {
         is_target_lost: bool,
     ) -> Result<(), ApplyError> {
         self.reader()?.check_admission(request, is_target_lost)?;
+        if validates_after_commit(self.feature_level) {
+            self.table_mut()?.track_validation(&request.key, &request.intent);
+        }
         self.table_mut()?.enqueue(&request.key, request.intent.clone());
         if let Op::MigrateTo(target) = request.intent.op {
             self.require_proof_of_absence(&request.key.with_node(target));
@@ -113,6 +117,7 @@ impl<'a> Instances<'a> {
                 .adopters_affected_by(&key, intent, |claim, it| claim.invalidates_probe_of(it)),
             None => Vec::new(),
         };
+        let intent = intent.filter(|_| validates_after_commit(self.feature_level));
         let table = self.table_mut()?;
         if !table.accepts_reports_from(node, report.incarnation) {
             return Err(ApplyError::OutdatedReport);
@@ -227,6 +232,15 @@ impl<'a> Instances<'a> {
             self.table_mut()?.cancel_monitor(&key, operation, interval);
         }
         Ok(())
+    }
+
+    /// Discards what only the previous feature level uses.
+    pub fn on_level_raised(&mut self) {
+        if !validates_after_commit(self.feature_level)
+            && let Ok(table) = self.table_mut()
+        {
+            table.clear_validations();
+        }
     }
 
     pub fn abandon_intents(&mut self, node: NodeId) -> Result<(), ApplyError> {

@@ -92,6 +92,7 @@ pub(crate) fn apply(
         Entry::LostAfter(time) => Settings::new(state).set_detection_time(*time)?,
         Entry::Finalize { level } => {
             Settings::new(state).raise_feature_level(*level);
+            Instances::new(state).on_level_raised();
             state_changes.push(StateChange::Doubt);
         }
     }
@@ -112,6 +113,9 @@ pub(crate) fn apply_extension(
         }
         Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
         Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
+        Extension::Validation(request) if request.intent.op == rota_instance::Op::Notify => {
+            operations::dispatch(state, request)
+        }
         Extension::FencingResult(job, cause) => {
             fencing::record_job(state, job, Some(cause), at);
             Ok(())

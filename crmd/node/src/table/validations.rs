@@ -1,4 +1,5 @@
-//! The agents' verdicts on the parameters that are to replace those of running instances.
+//! The agents' verdicts on committed parameters. Only feature level 33 records them; later levels validate a change
+//! before its commit.
 
 use std::collections::BTreeMap;
 
@@ -21,16 +22,25 @@ impl InstanceTable {
             .collect()
     }
 
-    /// Records a requested validation. A probe or monitor is redirected from the proposed parameters to those in use:
-    /// it would either fail, or make the change appear to be applied.
-    pub(super) fn track_proposed_change(&mut self, key: &Key, intent: &mut Intent) {
+    pub(crate) fn clear_validations(&mut self) {
+        self.validations.clear();
+    }
+
+    /// Records the intent if it requests a validation.
+    pub(crate) fn track_validation(&mut self, key: &Key, intent: &Intent) {
         if let Some(call) = intent.payload.operation().filter(|it| is_validation(it)) {
             let known = self.validations.entry(key.clone()).or_default();
             if known.digest != call.digests.start {
                 *known = Validation::default();
                 known.digest.clone_from(&call.digests.start);
             }
-        } else if let Some(configured) = &intent.definition
+        }
+    }
+
+    /// Redirects a probe or monitor from parameters that await validation to those in use: it would either fail, or
+    /// make the change appear to be applied.
+    pub(super) fn redirect_from_proposed(&self, key: &Key, intent: &mut Intent) {
+        if let Some(configured) = &intent.definition
             && intent.op.is_probe_or_monitor()
         {
             let proposals = self.validations.iter().filter(|(other, it)| {

@@ -11,7 +11,7 @@ use crate::model::{HistoryCleanup, NoQuorumPolicy, NodeIdx, Requires, ResourceId
 use crate::options::LiveRule;
 use crate::schedule::actions::{ActionKind, ActionReason, Actions, ParamChange};
 use crate::schedule::history_records::{differs_only_by_redaction, is_last_failure};
-use crate::schedule::{create, recurring, validation};
+use crate::schedule::{create, recurring};
 
 /// Finds the active recurring operations, and the resource definitions that have changed.
 pub(crate) fn detect_changes(world: &Assignment<'_>, acts: &mut Actions) {
@@ -235,7 +235,7 @@ fn check_definition(
         return;
     }
     let Some(change) = param_change(world, rid, nid, op) else { return };
-    if !validation::admit_change(world, acts, rid, nid) {
+    if !crate::legacy::validation::admit_change(world, acts, rid, nid) {
         return;
     }
     // Without a digest, the parameters of a failed attempt are unknown.

@@ -20,7 +20,6 @@ mod pseudo_actions;
 pub(crate) mod recurring;
 pub(crate) mod remote;
 mod unknown_nodes;
-mod validation;
 
 use self::actions::Actions;
 use crate::assign::Assignment;
@@ -62,6 +61,6 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     acts.refine_start_reasons(&world);
     pseudo_actions::adjust_pseudo_actions(&world, &mut acts);
     handovers.order_activations(&world, &mut acts);
-    validation::create(&world, &mut acts);
+    crate::legacy::validation::create(&world, &mut acts);
     (world, acts)
 }

@@ -199,15 +199,21 @@ impl Scenario {
         self.submit(|_| Some(change.clone()));
     }
 
-    /// Submits a change until the cluster acknowledges it.
+    /// Submits a change until the cluster acknowledges it, or refuses it because of a mistyped parameter.
     fn submit(&mut self, change: impl Fn(&World) -> Option<Change>) {
         self.world.client.done.clear();
+        self.world.client.refused.clear();
+        let invalid = self.state().agent.invalid_editions.clone();
+        let has_typo = self.config.resources.iter().any(|it| invalid.contains(&it.edition));
         let deadline = self.world.now + RECOVERY_TIMEOUT;
         while self.world.violation.is_none() {
             if let Some(change) = change(&self.world) {
-                self.world.submit_change(change);
+                self.world.submit_validated_change(change);
             }
-            let is_done = |world: &World| world.client.done.contains(&ClientAction::Admin);
+            let is_done = |world: &World| {
+                let is_refused = world.client.refused.iter().any(|it| it.0 == ClientAction::Admin);
+                world.client.done.contains(&ClientAction::Admin) || has_typo && is_refused
+            };
             if self.world.run_until_true(5 * SECOND, is_done) {
                 return;
             } else if self.world.now > deadline {

@@ -10,7 +10,7 @@ use crate::model::{NodeIdx, ResourceIdx};
 use crate::schedule::actions::{ActionIdx, ActionKind, Actions, DraftAction, edge, new_action};
 
 /// Requests the validation of an instance's changed parameters if that is due. Returns whether to schedule the change.
-pub(super) fn admit_change(
+pub(crate) fn admit_change(
     world: &Assignment<'_>,
     acts: &mut Actions,
     rid: ResourceIdx,
@@ -32,7 +32,7 @@ pub(super) fn admit_change(
 
 /// Creates the validations. Each precedes the disruption of all related resources, and a rejection aborts the
 /// transition. Must run after all other orderings exist.
-pub(super) fn create(world: &Assignment<'_>, acts: &mut Actions) {
+pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
     let due = std::mem::take(&mut acts.drift.due_validations);
     if due.is_empty() {
         return;

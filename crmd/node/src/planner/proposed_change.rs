@@ -1,0 +1,100 @@
+//! Finds the running instances whose parameters a change would replace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::change::{Change, Configure, Edit, Item, Rules, apply_with};
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::{Primitive, Resource};
+use rota_cib::zone::Zone;
+use rota_cib::{Cib, Config};
+use rota_ids::{NodeName, Text, WallTime};
+use rota_status::SchedulerContext;
+use rota_transition::ResourceOp;
+
+use crate::protocol::internal::VALIDATION_BEFORE_COMMIT;
+use crate::state::ClusterState;
+
+/// Whether [`required_validations`] can find any for a change. This is cheap.
+pub fn may_change_parameters(change: &Change) -> bool {
+    let defines = |edit: &Edit| match edit {
+        Edit::Put { item, .. } => matches!(**item, Item::Resource(_) | Item::Template(_)),
+        Edit::ReplaceAll(_) => true,
+        Edit::Remove { .. } | Edit::SetProperties { .. } => false,
+    };
+    matches!(change, Change::Configure(it) if !it.force && it.edits.iter().any(defines))
+}
+
+/// The agent calls that must not reject a change before it is committed. A forced change needs none, and neither does
+/// one that the commit will refuse. This can be slow, so do not call it on the event loop.
+pub fn required_validations(
+    state: &ClusterState,
+    change: &Change,
+    now: WallTime,
+    zone: &Zone,
+) -> Vec<(NodeName, ResourceOp)> {
+    let Change::Configure(configure) = change else { return Vec::new() };
+    if state.feature_level() < VALIDATION_BEFORE_COMMIT || !may_change_parameters(change) {
+        return Vec::new();
+    }
+    let changed = redefined_primitives(&state.cib.config, configure);
+    if changed.is_empty() {
+        return Vec::new();
+    }
+    let mut cib = Cib::clone(&state.cib);
+    if apply_with(&mut cib, change, now, Rules::Live).is_err() {
+        return Vec::new();
+    }
+    let options = SchedulerContext::default().into_options(zone.clone());
+    rota_policy::internal::validation_calls(&cib, now, &options, &changed)
+}
+
+/// What determines the agent and the parameters of a primitive.
+#[derive(PartialEq)]
+struct Sources<'a> {
+    agent: [&'a Option<Text>; 3],
+    parameters: Vec<&'a NvSet>,
+}
+
+fn sources<'a>(top: &'a Resource, primitive: &'a Primitive) -> Sources<'a> {
+    let of_top = match top {
+        Resource::Clone(clone) => clone.parameters.as_slice(),
+        Resource::Bundle(bundle) => &bundle.parameters,
+        Resource::Primitive(_) | Resource::Group(_) => &[],
+    };
+    let of_group = top.group().into_iter().flat_map(|group| &group.parameters);
+    Sources {
+        agent: [&primitive.provider, &primitive.agent, &primitive.template],
+        parameters: primitive.parameters.iter().chain(of_group).chain(of_top).collect(),
+    }
+}
+
+/// The existing primitives whose definition a change edits.
+fn redefined_primitives(config: &Config, change: &Configure) -> BTreeSet<Text> {
+    let (mut resources, mut templates) = (Vec::new(), Vec::new());
+    for edit in &change.edits {
+        match edit {
+            Edit::Put { item, .. } => match &**item {
+                Item::Resource(resource) => resources.push(resource),
+                Item::Template(template) => templates.push(template),
+                _ => {}
+            },
+            Edit::ReplaceAll(all) => {
+                resources.extend(&all.resources);
+                templates.extend(&all.templates);
+            }
+            Edit::Remove { .. } | Edit::SetProperties { .. } => {}
+        }
+    }
+    templates.retain(|template| !config.templates.contains(template));
+    let new = resources
+        .into_iter()
+        .flat_map(|top| top.primitives().iter().map(move |it| (&it.id, (top, it))));
+    let new: BTreeMap<&Text, (&Resource, &Primitive)> = new.collect();
+    let old =
+        config.resources.iter().flat_map(|top| top.primitives().iter().map(move |it| (top, it)));
+    let redefined = old.filter(|&(top, old)| {
+        new.get(&old.id).is_some_and(|&(new_top, new)| sources(new_top, new) != sources(top, old))
+            || templates.iter().any(|template| old.template.as_ref() == Some(&template.id))
+    });
+    redefined.map(|(_, primitive)| primitive.id.clone()).collect()
+}

@@ -1,0 +1,46 @@
+//! The agent calls that validate proposed parameters.
+
+use std::collections::BTreeSet;
+
+use rota_cib::{Cib, Text};
+use rota_ids::{NodeName, WallTime};
+use rota_transition::{ResourceOp, Task};
+
+use crate::assign::{ScoreScope, assign_all};
+use crate::graph::emit;
+use crate::input::{SchedulerInput, unpack_state};
+use crate::options::Options;
+use crate::schedule::actions::{ActionKind, Actions, DraftAction, new_action};
+use crate::schedule::definition_changes::param_change_on;
+
+/// A `validate-all` for each active OCF instance of these primitives whose parameters in `cib` are not those that it
+/// runs with. Unmanaged instances are included, because their parameters take effect once they are managed again.
+pub fn validation_calls(
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+    primitives: &BTreeSet<Text>,
+) -> Vec<(NodeName, ResourceOp)> {
+    let facts = SchedulerInput::with_constraints(unpack_state(cib, now, options), options);
+    let (world, _) = assign_all(&facts, ScoreScope::Shortlist);
+    let mut acts = Actions::new(&world);
+    for (rid, rsc) in world.rscs.enumerate().filter(|(_, it)| it.is_primitive()) {
+        let can_validate =
+            world.conf(rid).is_some_and(|it| it.class == "ocf" && !it.is_connection());
+        if !can_validate || !primitives.contains(&rsc.conf_id) {
+            continue;
+        }
+        for &nid in rsc.running_on.iter().filter(|it| world.presence[**it].is_online_clean()) {
+            if param_change_on(&world, rid, nid).is_some() {
+                let action = new_action(Some(rid), ActionKind::Validate, Some(nid));
+                acts.add(DraftAction { optional: false, ..action });
+            }
+        }
+    }
+    let actions = emit::build_graph(&world, &acts).actions.into_iter();
+    let calls = actions.filter_map(|action| match action.task {
+        Task::Resource(op) => Some((action.node?, *op)),
+        _ => None,
+    });
+    calls.collect()
+}
