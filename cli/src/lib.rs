@@ -28,5 +28,7 @@ mod sandbox;
 mod tui;
 
 pub mod app;
+#[doc(hidden)]
+pub mod internal;
 
 mod compat;

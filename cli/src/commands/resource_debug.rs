@@ -1,4 +1,4 @@
-//! `rota resource debug-*`: runs an agent on this host, bypassing the cluster.
+//! `rota resource debug-*`: runs an agent on this host by hand.
 
 use std::process::ExitCode;
 
@@ -11,7 +11,7 @@ pub const COMMANDS: &[Command] = &[
     Command::with_exit_code(
         "resource debug-start",
         "ID [--full] [--force]",
-        "Start a resource on this host, bypassing the cluster",
+        "Start a resource on this host by hand; the cluster then probes it",
         |args| run_debug_action(args, "--force-start"),
     ),
     Command::with_exit_code(
@@ -23,7 +23,7 @@ pub const COMMANDS: &[Command] = &[
     Command::with_exit_code(
         "resource debug-promote",
         "ID [--full] [--force]",
-        "Promote a resource on this host, bypassing the cluster",
+        "Promote a resource on this host by hand; the cluster then probes it",
         |args| run_debug_action(args, "--force-promote"),
     ),
     Command::with_exit_code(

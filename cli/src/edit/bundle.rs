@@ -6,6 +6,7 @@ use rota_cib::resource::{Bundle, BundleNetwork, Resource};
 
 use super::command::CibCommand;
 use super::find::{self, ResourceMut};
+use super::goal::Goal;
 use super::name_value::{self, NameValuePairs};
 use super::session::EditSession;
 use super::{nvsets, resource};
@@ -55,6 +56,7 @@ const STORAGE_MAP_OPTIONS: [&str; 5] =
     ["id", "source-dir", "source-dir-root", "target-dir", "options"];
 
 fn create_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id, rest @ ..] = args else { return Err(UserError::Form) };
     let mut sections = split_sections(rest)?;
     let container =
@@ -77,6 +79,7 @@ fn create_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
 }
 
 fn update_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id, rest @ ..] = args else { return Err(UserError::Form) };
     let (mut bundle, mut ids) = (bundle_mut(session, id)?.clone(), session.id_allocator());
     apply_sections(session, &mut bundle, (&split_sections(rest)?, true), &mut ids)?;
@@ -85,6 +88,7 @@ fn update_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
 }
 
 fn reset_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id, rest @ ..] = args else { return Err(UserError::Form) };
     let old = bundle_mut(session, id)?;
     let (engine, primitive) = (old.engine.clone(), old.primitive.take());

@@ -21,6 +21,7 @@ pub mod failure_filter;
 mod fencing_guard;
 mod find;
 mod full_config;
+pub(crate) mod goal;
 mod guards;
 pub mod ignored_options;
 mod import;
@@ -51,8 +52,8 @@ pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use command::{CibCommand, CibScope};
 pub use complete::completion_candidates;
 pub use import::adapt_pacemaker_config;
-pub(crate) use preview::describe_change;
 pub use preview::preview_transition;
+pub(crate) use preview::{describe_change, outage_warning};
 
 pub use crate::compat::edit_aliases::*;
 pub use fencing_guard::disable_fencing_refusal;
@@ -60,6 +61,7 @@ pub use full_config::no_fencing_warning;
 pub use promotion_scores::PromotedRoleMove;
 pub use remote_nodes::remote_agent_metadata;
 pub use request::EditRequest;
+pub(crate) use resource::expiring_meta_set;
 pub use rota_cib::secret::{REDACTED, is_secret};
 pub use session::{Context, Outcome, Restart, WaitTimeout};
 
@@ -71,6 +73,9 @@ use crate::error::UserError;
 
 /// The id prefix of the bans that keep a resource stopped during a restart.
 pub const RESTART_BAN_PREFIX: &str = "cli-restart-";
+
+/// The id prefix of the meta attribute set that leaves a resource unmanaged while it is run by hand.
+pub(crate) const MANUAL_RUN_PREFIX: &str = "cli-debug-";
 
 /// How long temporary constraints last if their command is killed. A command that waits longer extends the lifetime.
 pub const TEMPORARY_CONSTRAINT_LIFETIME: Duration = Duration::from_secs(20 * 60);

@@ -4,6 +4,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValu
 use rota_cib::node::{Node, NodeKind};
 
 use super::command::{CibCommand, CibScope};
+use super::goal::Goal;
 use super::nvsets::{first_value, remove_value, set_values};
 use super::resource::check_utilization_values;
 use super::session::EditSession;
@@ -16,8 +17,9 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "node standby",
         "[NODE… | --all]",
         "Move all resources off nodes (default: this node)",
-        |session, nodes| set_node_flag(session, nodes, "standby", Some("on")),
-    ),
+        standby,
+    )
+    .with_cib_scope(CibScope::Histories),
     CibCommand::edit(
         "node unstandby",
         "[NODE… | --all]",
@@ -139,6 +141,12 @@ fn selected_nodes(
         }
         (nodes, false, _) => nodes.iter().map(|node| (*node).to_owned()).collect(),
     })
+}
+
+fn standby(session: &mut EditSession<'_>, nodes: &[&str]) -> Result<(), UserError> {
+    let selected = selected_nodes(session, nodes, "standby")?;
+    session.goal = Goal::Drained(selected.into_iter().map(Into::into).collect());
+    set_node_flag(session, nodes, "standby", Some("on"))
 }
 
 /// Clears standby, and warns about nodes that stay in standby because of a failure.

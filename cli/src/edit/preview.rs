@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::change::{Author, Rules, apply_with};
 use rota_cib::constraint::Role;
 use rota_cib::secret::REDACTED;
-use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
+use rota_health::UnavailableService;
+use rota_health::internal::{Evaluator, Forecast};
 use rota_ids::{NodeName, WallTime};
+use rota_policy::Plan;
 use rota_policy::explain::{ActionExplanation, Reason};
-use rota_policy::{Plan, simulate};
 use rota_status::SchedulerContext;
 
 use super::command::CibCommand;
@@ -73,7 +74,7 @@ impl PreviewOptions {
             true => others.iter().map(|id| format!("{id}\n")).collect(),
             false => {
                 render_summary(&plan, &context.cib.config, &after.config)
-                    + &withheld_fencing_warning(context.cib)
+                    + &render_consequences(&context.evaluator(), context.cib, after)
             }
         };
         Ok(Outcome { text: outcome.text + &text, messages: outcome.messages, ..Outcome::default() })
@@ -82,18 +83,45 @@ impl PreviewOptions {
 
 /// Describes the transition that `config` would cause.
 pub fn preview_transition(cib: &Cib, config: &Config, now: WallTime) -> String {
-    let options = SchedulerContext::default().into_options(rota_settings::system_zone());
-    let plan = rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options);
-    render_summary(&plan, &cib.config, config) + &withheld_fencing_warning(cib)
+    let context = SchedulerContext::default();
+    let evaluator = Evaluator::new(Some(&context), now, rota_settings::system_zone());
+    describe_effect(&evaluator, cib, config)
 }
 
 /// Describes how `config` differs from the current configuration, and the transition that it would cause.
 pub(crate) fn describe_change(context: &Context<'_>, config: &Config) -> String {
-    let current = &context.cib.config;
-    let plan = schedule(context, &Cib { config: config.clone(), ..context.cib.clone() });
-    crate::document::diff::render_by_item(current, config)
-        + &render_summary(&plan, current, config)
-        + &withheld_fencing_warning(context.cib)
+    crate::document::diff::render_by_item(&context.cib.config, config)
+        + &describe_effect(&context.evaluator(), context.cib, config)
+}
+
+/// Describes the transition that `config` would cause, and the services that would stay down.
+pub(super) fn describe_effect(evaluator: &Evaluator<'_>, cib: &Cib, config: &Config) -> String {
+    let after = Cib { config: config.clone(), ..cib.clone() };
+    render_summary(&evaluator.transition(&after), &cib.config, config)
+        + &render_consequences(evaluator, cib, after)
+}
+
+fn render_consequences(evaluator: &Evaluator<'_>, before: &Cib, after: Cib) -> String {
+    // A CIB without history, such as a new file, has no service to lose.
+    let is_running = before.status.nodes.iter().any(|state| !state.history.is_empty());
+    let outages = if is_running { evaluator.change(before, after).outages } else { Vec::new() };
+    let lines =
+        outages.iter().map(|it| format!("{} would be unavailable: {}\n", it.resource, it.reason));
+    String::from_iter(lines) + &withheld_fencing_warning(before)
+}
+
+/// A warning for each service that a command would leave unavailable.
+pub(super) fn outage_warnings(
+    context: &Context<'_>,
+    outcome: &Outcome,
+) -> Result<Vec<String>, UserError> {
+    let after = cib_after_command(context, outcome, scheduling_time(context))?;
+    Ok(context.evaluator().change(context.cib, after).outages.iter().map(outage_warning).collect())
+}
+
+/// The warning for a service that a command leaves unavailable.
+pub(crate) fn outage_warning(outage: &UnavailableService) -> String {
+    format!("warning: {} will be unavailable: {}", outage.resource, outage.reason)
 }
 
 /// Warns that a preview omits lost remote nodes whose fencing is withheld. The DC decides on their fencing from its
@@ -130,11 +158,7 @@ pub(super) fn cib_after_command(
 }
 
 fn schedule(context: &Context<'_>, cib: &Cib) -> Plan {
-    rota_policy::plan(
-        &context.scheduler_input(cib),
-        scheduling_time(context),
-        &context.scheduler_options(),
-    )
+    context.evaluator().transition(cib)
 }
 
 /// The affected resources that the command did not name; `strict` as for [`affected_resources`].
@@ -274,10 +298,9 @@ pub(super) fn predict_move(
 ) -> MovePrediction {
     let now = scheduling_time(context);
     let before = running_nodes(context, id, role);
-    let mut cib = Cib { config: config.clone(), ..context.cib.clone() };
-    drop_pending_operations(&mut cib);
-    let plan = schedule(context, &cib);
-    simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
+    let evaluator = context.evaluator();
+    let Forecast { mut cib, plan, .. } =
+        evaluator.change(context.cib, Cib { config: config.clone(), ..context.cib.clone() });
     let moved = running_nodes_in(&cib, now, id, role);
     if moved.is_empty() && role == Role::Promoted && !before.is_empty() {
         return MovePrediction::NoPromotionCandidate;
@@ -294,19 +317,10 @@ pub(super) fn predict_move(
     } else {
         cib.config.clone_from(final_config);
     }
-    let plan = schedule(context, &cib);
-    simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
-    if running_nodes_in(&cib, now, id, role) == moved {
+    if running_nodes_in(&evaluator.change(context.cib, cib).cib, now, id, role) == moved {
         MovePrediction::MovesAndStays
     } else {
         MovePrediction::MovesBack
-    }
-}
-
-/// Drops pending operations, which the simulation would never complete.
-fn drop_pending_operations(cib: &mut Cib) {
-    for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
-        history.operations.retain(|record| record.op_status != PENDING);
     }
 }
 

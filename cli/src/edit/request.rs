@@ -1,7 +1,8 @@
 //! A parsed command on the CIB.
 
 use super::command::{CibCommand, CibScope};
-use super::preview::PreviewOptions;
+use super::goal::Goal;
+use super::preview::{PreviewOptions, outage_warnings};
 use super::session::{Context, EditSession, Outcome};
 use super::{cib_commands, node_names, property};
 use crate::args::{self, Arguments};
@@ -26,7 +27,13 @@ impl EditRequest {
 
     /// Computes the command's output and changes.
     pub fn run(&self, context: &Context<'_>) -> Result<Outcome, UserError> {
-        self.run_session(context, false).map(|(outcome, _)| outcome)
+        self.run_with_goal(context).map(|(outcome, _)| outcome)
+    }
+
+    /// Like [`Self::run`], and also returns what the command is meant to achieve.
+    #[doc(hidden)]
+    pub fn run_with_goal(&self, context: &Context<'_>) -> Result<(Outcome, Goal), UserError> {
+        self.run_session(context, false).map(|(outcome, goal, _)| (outcome, goal))
     }
 
     /// Runs a command of a desired-state file. Also returns the problems in its arguments that `--force` overrode.
@@ -34,14 +41,14 @@ impl EditRequest {
         &self,
         context: &Context<'_>,
     ) -> Result<(Outcome, Vec<String>), UserError> {
-        self.run_session(context, true)
+        self.run_session(context, true).map(|(outcome, _, overridden)| (outcome, overridden))
     }
 
     fn run_session(
         &self,
         context: &Context<'_>,
         is_replayed: bool,
-    ) -> Result<(Outcome, Vec<String>), UserError> {
+    ) -> Result<(Outcome, Goal, Vec<String>), UserError> {
         let args = self.arguments.view();
         let mut session = EditSession { is_replayed, ..EditSession::new(context, &args) };
         let positionals =
@@ -53,11 +60,14 @@ impl EditRequest {
         })?;
         let preview = PreviewOptions::from_args(self.verb, &args);
         let overridden = session.overridden.take();
+        let goal = std::mem::replace(&mut session.goal, Goal::Settled);
         let mut outcome = session.finish()?;
         if preview.needs_scheduler() {
             outcome = preview.preview_or_refuse(context, outcome, &positionals)?;
+        } else if matches!(goal, Goal::Drained(_)) && !is_replayed {
+            outcome.messages.extend(outage_warnings(context, &outcome)?);
         }
-        Ok((outcome, overridden))
+        Ok((outcome, goal, overridden))
     }
 
     /// The command's name, its positional arguments, and the names of its options.

@@ -8,11 +8,13 @@ use rota_cib::id_generator::IdGenerator;
 use rota_cib::validate::errors;
 use rota_cib::validate::ids::duplicates;
 use rota_cib::{Cib, Config, Text};
+use rota_health::internal::Evaluator;
 use rota_ids::{WallTime, strip_instance_suffix};
 use rota_policy::Options;
 use rota_status::SchedulerContext;
 
 use super::agents::AgentMetadata;
+use super::goal::Goal;
 use super::lint;
 use super::promotion_scores::PromotedRoleMove;
 use crate::args::CommandArgs;
@@ -35,6 +37,12 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
+    /// The evaluator for this CIB. A saved CIB is evaluated at its execution date.
+    pub(super) fn evaluator(&self) -> Evaluator<'_> {
+        let now = self.cib.header.execution_date.map_or(self.now, WallTime);
+        Evaluator::new(self.restraint, now, rota_settings::system_zone())
+    }
+
     /// The scheduler options.
     pub(super) fn scheduler_options(&self) -> Options {
         let zone = rota_settings::system_zone();
@@ -152,6 +160,8 @@ pub struct EditSession<'a> {
     pub(super) config: Config,
     /// The output and changes collected so far; see [`Outcome`].
     pub(super) outcome: Outcome,
+    /// What the command is meant to achieve.
+    pub(super) goal: Goal,
     /// Whether the command is one of a desired-state file, and so sees an incomplete configuration.
     pub(super) is_replayed: bool,
     /// The problems that `--force` has overridden.
@@ -167,6 +177,7 @@ impl<'a> EditSession<'a> {
             args,
             config,
             outcome,
+            goal: Goal::Settled,
             is_replayed: false,
             overridden: RefCell::default(),
         }

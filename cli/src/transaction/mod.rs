@@ -2,6 +2,8 @@
 
 mod attribute_fallback;
 mod file;
+pub(crate) mod judgement;
+pub(crate) mod manual_run;
 pub mod merge;
 mod restart;
 mod temporary_constraints;
@@ -22,6 +24,7 @@ pub(crate) use wait::stop_before_delete;
 use crate::agents::HostAgents;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
+use crate::edit::goal::Goal;
 use crate::edit::{CibScope, Context, EditRequest, Outcome, WaitTimeout};
 use crate::error::Error;
 use crate::error::UserError;
@@ -33,6 +36,9 @@ pub const MAX_ATTEMPTS: usize = 20;
 /// The exit code when the answer to `rota status query` is no.
 const EXIT_QUERY_FALSE: u8 = 2;
 
+/// What a command changes, and what it is meant to achieve.
+type Evaluated = (Outcome, Goal);
+
 /// Runs a CIB command on the named file, or else on the cluster.
 ///
 /// # Errors
@@ -41,7 +47,7 @@ pub fn run(request: &EditRequest) -> Result<ExitCode, Error> {
     let outcome = match &request.arguments.view().cib_file() {
         Some(file) => run_on_file(file, request)?,
         None if request.required_cib_scope() == CibScope::NoCluster => {
-            let outcome = evaluate(request, &Cib::default(), None)?;
+            let (outcome, _) = evaluate(request, &Cib::default(), None)?;
             crate::output::print_block(&outcome.text);
             outcome
         }
@@ -58,17 +64,17 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     let full_cib = if has_wait && !reads_history { Some(client.cib()?) } else { None };
     // Ignore an invalid `--wait` duration here; it is reported when the command is evaluated.
     client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
-    let (outcome, before) = commit(&mut client, request)?;
+    let (outcome, goal, before) = commit(&mut client, request)?;
     let before = full_cib.unwrap_or(before);
-    report_and_wait(&mut client, &outcome, request, &before)?;
+    report_and_wait(&mut client, &outcome, &goal, &before)?;
     Ok(outcome)
 }
 
-/// Evaluates and commits a command, retrying after concurrent changes. Also returns the CIB that it used.
+/// Evaluates and commits a command, retrying after concurrent changes. Also returns its goal and the CIB that it used.
 ///
 /// # Errors
 /// When the command is invalid, or the cluster refuses the change.
-pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Cib), Error> {
+pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Goal, Cib), Error> {
     // Catch up with the leader first, because the version check does not detect stale operation history.
     if request.is_change() && request.required_cib_scope() == CibScope::Histories {
         client.catch_up()?;
@@ -76,13 +82,13 @@ pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Ci
     // Keep messages across attempts: a deletion's stop phase removes constraints that the next attempt cannot report.
     let mut earlier_messages = Vec::new();
     for attempt in 1..=MAX_ATTEMPTS {
-        let (mut outcome, cib) = match evaluate_on_excerpt(client, request)? {
+        let ((mut outcome, goal), cib) = match evaluate_on_excerpt(client, request)? {
             Some(evaluated) => evaluated,
             None => evaluate_on_full_cib(client, request)?,
         };
         outcome.messages.retain(|message| !earlier_messages.contains(message));
         outcome.messages.splice(..0, earlier_messages.iter().cloned());
-        if stop_before_delete(client, &request.command_line(), &outcome, &cib)? {
+        if stop_before_delete(client, &goal, &outcome, &cib)? {
             earlier_messages = outcome.messages;
             continue;
         }
@@ -101,7 +107,7 @@ pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Ci
             changes.push(version_check_change(&cib));
         }
         match changes.into_iter().try_for_each(|change| client.commit_step(change)).err() {
-            None => return Ok((outcome, cib)),
+            None => return Ok((outcome, goal, cib)),
             // Another client committed first.
             Some(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
             Some(error) => return Err(error),
@@ -119,7 +125,7 @@ pub fn version_check_change(cib: &Cib) -> Change {
 fn evaluate_on_full_cib(
     client: &mut Client,
     request: &EditRequest,
-) -> Result<(Outcome, Cib), Error> {
+) -> Result<(Evaluated, Cib), Error> {
     let (cib, local_node) = match request.required_cib_scope() {
         CibScope::Nothing | CibScope::NoCluster => (Cib::default(), None),
         CibScope::Named | CibScope::Configuration => {
@@ -138,12 +144,12 @@ fn evaluate_on_full_cib(
 fn evaluate_on_excerpt(
     client: &mut Client,
     request: &EditRequest,
-) -> Result<Option<(Outcome, Cib)>, Error> {
+) -> Result<Option<(Evaluated, Cib)>, Error> {
     let Some(ids) = request.excerpt_resource_ids() else { return Ok(None) };
     let (cib, local_node) = client.cib_excerpt(ids)?;
     let outcome = evaluate(request, &cib, Some((&local_node, &SchedulerContext::default()))).ok();
     // Accept only in-place replacements; other edits could delete items that the excerpt omits.
-    let is_safe = |outcome: &Outcome| {
+    let is_safe = |(outcome, _): &Evaluated| {
         let edits = outcome.config.iter().flat_map(|config| diff(&cib.config, config));
         edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: InsertPosition::Same, .. }))
     };
@@ -172,7 +178,7 @@ fn with_local_node((cib, local_node): (Cib, String)) -> (Cib, Option<String>) {
 fn report_and_wait(
     client: &mut Client,
     outcome: &Outcome,
-    request: &EditRequest,
+    goal: &Goal,
     before: &Cib,
 ) -> Result<(), Error> {
     for message in &outcome.messages {
@@ -195,8 +201,7 @@ fn report_and_wait(
         cib: before,
         fenced: client.brief_status().ok().map(|report| report.fencing_history),
     };
-    let check =
-        |client: &mut Client| verify::verify_and_print(client, &request.command_line(), &before);
+    let check = |client: &mut Client| verify::verify_and_print(client, goal, &before);
     let constraints = &outcome.remove_when_settled;
     match &outcome.restart {
         Some(restart) => return restart.run_to_completion(client, constraints, wait_limit, &check),
@@ -220,14 +225,33 @@ pub fn wait_timeout(outcome: &Outcome) -> Option<Duration> {
     })
 }
 
-/// Waits for the cluster to settle if the command has `--wait`.
-pub fn wait_if_requested(client: &mut Client, args: &CommandArgs<'_>) -> Result<(), Error> {
-    args.wait_timeout()?.map_or(Ok(()), |timeout| client.wait_idle(timeout))
+/// Prepares the `--wait` of a command that replaces much of the configuration. Call the result after the commit.
+///
+/// # Errors
+/// When the time is invalid, or the daemon does not answer. The result fails if a service that the change should
+/// have started is unavailable.
+pub fn wait_if_requested(
+    client: &mut Client,
+    args: &CommandArgs<'_>,
+) -> Result<impl FnOnce(&mut Client) -> Result<(), Error> + use<>, Error> {
+    let wait = match args.wait_timeout()? {
+        Some(timeout) => Some((timeout, client.cib()?)),
+        None => None,
+    };
+    Ok(move |client: &mut Client| {
+        let Some((timeout, cib)) = wait else { return Ok(()) };
+        client.wait_idle(timeout)?;
+        verify::verify_and_print(
+            client,
+            &Goal::Settled,
+            &verify::StateBeforeCommand { cib: &cib, fenced: None },
+        )
+    })
 }
 
 fn run_on_file(path: &str, request: &EditRequest) -> Result<Outcome, Error> {
     let file = CibFile::open(path)?;
-    let outcome = evaluate(request, &file.cib, None)?;
+    let (outcome, _) = evaluate(request, &file.cib, None)?;
     if !outcome.remove_when_settled.is_empty() {
         // Refuse a move or restart on a file, where its temporary constraints would never be removed.
         return Err(UserError::OnlyLive(request.command_line().join(" ")).into());
@@ -245,9 +269,9 @@ fn evaluate(
     request: &EditRequest,
     cib: &Cib,
     live: Option<(&str, &SchedulerContext)>,
-) -> Result<Outcome, Error> {
+) -> Result<Evaluated, Error> {
     let (local_node, restraint) = live.unzip();
     let agents = HostAgents::default();
     let context = Context { cib, agents: &agents, local_node, now: now(), restraint };
-    request.run(&context).map_err(Error::from)
+    request.run_with_goal(&context).map_err(Error::from)
 }

@@ -140,7 +140,7 @@ fn meta_sets_mut(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
 }
 
 /// Changes the cluster's configuration, retrying after concurrent changes.
-fn edit_config(client: &mut Client, edit: &dyn Fn(&mut Config)) -> Result<(), Error> {
+pub(super) fn edit_config(client: &mut Client, edit: &dyn Fn(&mut Config)) -> Result<(), Error> {
     for attempt in 1..=MAX_ATTEMPTS {
         // Retry the read once, because the daemon may have died since this connection was last used.
         let mut read = || client.cib_and_local_node(OpHistory::Omit);

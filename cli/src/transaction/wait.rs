@@ -13,6 +13,7 @@ use rota_status::{NodeCondition, ResourceReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
+use crate::edit::goal::Goal;
 use crate::edit::{Outcome, TEMPORARY_CONSTRAINT_LIFETIME};
 use crate::error::Error;
 use crate::transaction::temporary_constraints::TemporaryConstraints;
@@ -139,7 +140,7 @@ fn report_unclean_nodes(client: &mut Client, reported: &mut BTreeSet<NodeName>) 
 /// When a resource does not stop, in which case it is not deleted.
 pub fn stop_before_delete(
     client: &mut Client,
-    command_line: &[String],
+    goal: &Goal,
     outcome: &Outcome,
     cib: &Cib,
 ) -> Result<bool, Error> {
@@ -184,7 +185,7 @@ pub fn stop_before_delete(
         result => result?,
     };
     let before = verify::StateBeforeCommand { cib, fenced: Some(report.fencing_history.clone()) };
-    let check = |client: &mut Client| verify::verify_and_print(client, command_line, &before);
+    let check = |client: &mut Client| verify::verify_and_print(client, goal, &before);
     let ended = wait_until_stopped(client, &outcome.deleted, super::wait_timeout(outcome), &check);
     let current = client.status()?;
     if are_all_stopped(client, &current, &outcome.deleted)? {

@@ -35,6 +35,9 @@ pub struct Assessment<'a> {
     pub stalled_nodes: BTreeSet<NodeName>,
     /// The tie-breaker, if the cluster is a pair that has one.
     pub tie_breaker: Option<TieBreakerReport>,
+    /// The cluster's feature level.
+    #[doc(hidden)]
+    pub feature_level: u32,
     pub(crate) status: Cow<'a, Status>,
     pub(crate) cib: &'a Cib,
     pub(crate) now: WallTime,
@@ -61,6 +64,7 @@ impl<'a> Assessment<'a> {
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
+            feature_level: rota_protocol::level::LATEST,
             tie_breaker: status.tie_breaker.clone(),
             services: services::collect(&tree, &absent_nodes(&status)),
             is_maintenance_mode: tree.maintenance,

@@ -4,12 +4,16 @@
 
 mod assessment;
 mod compat;
+mod evaluator;
+#[doc(hidden)]
+pub mod internal;
 mod node_loss;
 mod report;
 mod services;
 mod simulation;
 #[cfg(test)]
 mod tests;
+mod votes;
 
 pub use assessment::{Assessment, FencingAbility};
 pub use report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};

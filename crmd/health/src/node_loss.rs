@@ -1,11 +1,14 @@
 //! Predicts whether quorum and fencing would permit recovery from the loss of a node.
 
+use rota_membership::internal::Means;
+use rota_protocol::internal::SUSPICION;
 use rota_status::NodeReport;
-use rota_status::votes::majority;
 
 use crate::assessment::{Assessment, FencingAbility};
+use crate::evaluator::Scenario;
 use crate::report::NodeLoss;
-use crate::simulation::{Scenario, SimulationCache};
+use crate::simulation::SimulationCache;
+use crate::votes::{Survival, Votes};
 
 impl Assessment<'_> {
     /// The forecast for one node; `None` if it needs a simulation that may not run.
@@ -15,8 +18,14 @@ impl Assessment<'_> {
         cache: &mut SimulationCache,
         may_simulate: bool,
     ) -> Option<NodeLoss> {
-        let (quorum_problem, fencing_problem) =
-            (self.quorum_problem(node), self.fencing_problem(node));
+        let (nodes, stalled) = (&self.status.nodes[..], &self.stalled_nodes);
+        let votes = Votes { nodes, stalled, tie_breaker: self.tie_breaker.as_ref() };
+        let (mut quorum_problem, mut fencing_problem) = (None, self.fencing_problem(node));
+        match votes.after_loss(&node.name, self.means_against(node)) {
+            Survival::Quorate => {}
+            Survival::Inquorate(problem) => quorum_problem = Some(problem.to_string()),
+            Survival::AwaitsFencing => fencing_problem = Some(self.power_fencing_problem(node)),
+        }
         let scenario = match (&quorum_problem, &fencing_problem) {
             (Some(_), _) => Scenario::NoQuorum,
             (None, Some(_)) => Scenario::Unfenced,
@@ -32,25 +41,36 @@ impl Assessment<'_> {
         })
     }
 
-    fn quorum_problem(&self, lost: &NodeReport) -> Option<String> {
-        let voters = || self.status.nodes.iter().filter(|node| node.votes);
-        let is_working = |node: &&NodeReport| {
-            node.id != lost.id && node.state.is_member() && !self.stalled_nodes.contains(&node.name)
-        };
-        let (total, remaining) = (voters().count(), voters().filter(is_working).count());
-        let needed = majority(total);
-        if remaining >= needed {
-            return None;
+    /// How the other node of a pair could fence this one.
+    fn means_against(&self, lost: &NodeReport) -> Means {
+        let power =
+            |is_working| Means::Power { is_working, has_alternative: lost.watchdog_s.is_some() };
+        match self.fencing.get(&lost.name) {
+            _ if !self.status.fencing && self.feature_level >= SUSPICION => Means::Disabled,
+            _ if !self.status.fencing => Means::NoPowerDevice,
+            _ if self.is_maintenance_mode => Means::Suspended,
+            Some(FencingAbility::Power) => power(true),
+            Some(FencingAbility::Failing(_)) => power(false),
+            Some(FencingAbility::Fabric) | None => Means::NoPowerDevice,
         }
-        if (total, remaining) != (2, 1) {
-            return Some(format!("{remaining} of {total} votes remain, and it takes {needed}"));
-        }
-        // Without a tie-breaker, the survivor of two keeps its resources whether or not it can fence its peer.
-        let tie_breaker = self.tie_breaker.as_ref()?;
-        let blocked = voters().filter(is_working).find(|it| !tie_breaker.is_usable_by(&it.name));
-        blocked.map(|node| format!("{} cannot use the tie-breaker", node.name))
     }
 
+    /// Why the other node of a pair would wait.
+    fn power_fencing_problem(&self, lost: &NodeReport) -> String {
+        match self.fencing.get(&lost.name) {
+            _ if !self.status.fencing => {
+                "one of two nodes continues without fencing only after 'rota upgrade finalize'"
+                    .to_owned()
+            }
+            _ if self.is_maintenance_mode => "the cluster is in maintenance mode".to_owned(),
+            Some(FencingAbility::Failing(reason)) => reason.clone(),
+            _ => {
+                "one of two nodes can continue only with power fencing or a tie-breaker".to_owned()
+            }
+        }
+    }
+
+    /// Why a DC with quorum could not fence a node.
     fn fencing_problem(&self, lost: &NodeReport) -> Option<String> {
         if !self.status.fencing || lost.witness {
             return None;
@@ -58,13 +78,7 @@ impl Assessment<'_> {
         if self.is_maintenance_mode {
             return Some("the cluster is in maintenance mode".to_owned());
         }
-        let needs_power_off = lost.votes
-            && self.tie_breaker.is_none()
-            && self.status.nodes.iter().filter(|node| node.votes).count() == 2;
         match self.fencing.get(&lost.name) {
-            Some(FencingAbility::Fabric) | None if needs_power_off => Some(
-                "one of two nodes can continue only with power fencing or a tie-breaker".to_owned(),
-            ),
             _ if lost.watchdog_s.is_some() => None,
             Some(FencingAbility::Power | FencingAbility::Fabric) => None,
             Some(FencingAbility::Failing(reason)) => Some(reason.clone()),

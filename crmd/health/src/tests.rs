@@ -8,7 +8,7 @@ use rota_status::SchedulerContext;
 use rota_status::internal::Status;
 use serde_json::json;
 
-use crate::simulation::ONLINE;
+use crate::evaluator::ONLINE;
 use crate::{Assessment, FencingAbility, HealthLevel, HealthReport, SimulationCache};
 
 const NOW: WallTime = WallTime(1_000_000);

@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 
 use crate::model::{NodeIdx, ResourceIdx, WorkingSet};
 
-pub use crate::legacy::rejections::current_rejections;
+pub use crate::level_33::rejections::current_rejections;
 
 /// The validations of changed parameters, by instance name and node name.
 pub type Validations = BTreeMap<(Text, Text), Validation>;

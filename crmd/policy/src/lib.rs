@@ -19,7 +19,7 @@ mod input;
 #[doc(hidden)]
 pub mod internal;
 pub mod left_running;
-mod legacy;
+mod level_33;
 pub mod lifecycle;
 mod limits;
 mod model;

@@ -81,48 +81,66 @@ fn a_reassigned_address_starts_only_after_its_stop_under_the_old_resource() {
     }
 }
 
-fn warns_of_rejection(cluster: &Cluster) -> bool {
-    cluster.status("n1")["warnings"].to_string().contains("x keeps running with its old parameters")
-}
-
 /// Whether the instance that wrote "first" into its file still runs.
 fn is_first_instance(cluster: &Cluster, address: &str) -> bool {
     fs::read(cluster.path(&format!("services/n1.{address}"))).is_ok_and(|it| it == b"first\n")
 }
 
+#[track_caller]
+fn assert_rejected(cluster: &Cluster, node: &str, command: &str) {
+    let before = cluster.cib("n1").config;
+    let error = cluster.try_rota(node, command).unwrap_err();
+    assert!(error.contains("rejects the new parameters") && error.contains("--force"), "{error}");
+    cluster.run_rota("n1", "wait");
+    assert!(cluster.cib("n1").config == before, "{command} has changed the configuration");
+}
+
 #[test]
-fn a_value_that_fails_validation_leaves_the_instance_and_its_dependents_running() {
+fn a_value_that_fails_validation_refuses_the_whole_change() {
     let cluster = cluster_with_service();
     cluster.run_and_settle("resource create y ocf:t:strict address=b");
-    cluster.run_and_settle("resource group add g x y");
-    cluster.sh("echo first | tee services/n1.a services/n1.b");
-    for (actions, exit_code) in [("validate-all", 2), ("validate-all monitor", 6)] {
-        cluster.sh(&format!("echo {actions} >services/checked-actions"));
-        cluster.run_and_settle(&format!("resource update x reject={exit_code}"));
-        assert!(warns_of_rejection(&cluster));
-        cluster.run_and_settle("resource refresh x");
-        assert!(warns_of_rejection(&cluster), "{actions}");
-        cluster.run_and_settle("resource update x reject=");
-        assert!(!warns_of_rejection(&cluster));
-        assert!(is_first_instance(&cluster, "a") && is_first_instance(&cluster, "b"), "{actions}");
+    cluster.run_and_settle("resource group add g y x");
+    cluster.sh(
+        "echo first | tee services/n1.a services/n1.b; echo validate-all >services/checked-actions",
+    );
+    for (node, exit_code) in [("n1", 2), ("n2", 6)] {
+        assert_rejected(&cluster, node, &format!("resource update x reject={exit_code}"));
     }
+    let file = cluster.path("edited.xml").display().to_string();
+    cluster.run_rota("n1", &format!("cluster cib {file}"));
+    cluster.run_rota("n1", &format!("-f {file} resource update y address=c"));
+    cluster.run_rota("n1", &format!("-f {file} resource update x reject=6"));
+    assert_rejected(&cluster, "n2", &format!("cluster cib-push {file} --config"));
+    cluster.run_and_settle("resource unmanage x");
+    assert_rejected(&cluster, "n1", "resource update x reject=6");
+    cluster.run_and_settle("resource manage x");
+    assert!(is_first_instance(&cluster, "a") && is_first_instance(&cluster, "b"));
+    assert_eq!(cluster.status("n1")["failures"], serde_json::json!([]));
+
     cluster.run_and_settle("resource update x address=c");
     assert_eq!((holders(&cluster, "a"), holders(&cluster, "c")), (vec![], vec!["n1"]));
 }
 
 #[test]
-fn a_change_is_applied_if_the_agent_cannot_validate_or_once_it_accepts() {
+fn a_remote_node_validates_the_parameters_of_its_instances() {
+    let mut cluster = Cluster::empty();
+    cluster.address_prefix = Some(format!("127.77.{}", std::process::id() % 250));
+    let mut cluster = cluster.with_nodes(&["n1", "n2"]);
+    cluster.add_remote();
+    cluster.run_and_settle("resource create x ocf:t:strict address=a");
+    cluster.run_and_settle("resource move-with-constraint x r1");
+    wait_until("x runs on r1", || cluster.path("services/r1.a").exists());
+    cluster.sh("echo validate-all >services/checked-actions");
+    assert_rejected(&cluster, "n2", "resource update x reject=6");
+    assert!(cluster.path("services/r1.a").exists());
+}
+
+#[test]
+fn a_change_is_applied_if_the_agent_cannot_validate() {
     let cluster = cluster_with_service();
     cluster.sh("touch services/n1.a.validate-all-fails services/n1.b.validate-all-fails");
     cluster.run_and_settle("resource update x address=b");
     assert_eq!(holders(&cluster, "b"), ["n1"]);
-
-    cluster.sh("rm services/n1.b.validate-all-fails");
-    cluster.run_and_settle("resource update x address=a");
-    assert_eq!(holders(&cluster, "b"), ["n1"]);
-    cluster.sh("rm services/n1.a.validate-all-fails");
-    cluster.run_and_settle("resource create dependency ocf:t:service clone");
-    assert_eq!(holders(&cluster, "a"), ["n1"]);
 }
 
 #[test]
@@ -155,50 +173,43 @@ fn a_service_whose_stop_failed_is_handed_over_after_the_administrator_confirms_i
 }
 
 #[test]
-fn a_refresh_that_precedes_the_validation_stops_nothing() {
-    let cluster = cluster_with_service();
-    cluster.sh("echo first >services/n1.a; echo validate-all monitor >services/checked-actions");
-    for command in [
-        "resource unmanage x",
-        "resource update x reject=6",
-        "resource refresh x",
-        "resource manage x",
-        "resource update x reject=",
-    ] {
-        cluster.run_and_settle(command);
-        assert!(is_first_instance(&cluster, "a"), "{command}");
-    }
-    cluster.run_and_settle("resource ban x n1");
-    assert_eq!(holders(&cluster, "a"), ["n2"]);
-}
-
-#[test]
-fn a_rejected_change_does_not_keep_an_address_that_is_reassigned() {
+fn a_forced_value_is_acted_on_and_releases_its_address() {
     let cluster = cluster_with_service();
     cluster.sh("echo validate-all >services/checked-actions");
-    cluster.run_and_settle("resource create y ocf:t:strict address=b label=y --force");
-    cluster.run_and_settle("constraint location y prefers n2");
-    cluster.run_and_settle("resource update x address=c reject=6");
-    cluster.run_and_settle("resource update y address=a --force");
-    assert_eq!(holders(&cluster, "a"), ["n2"]);
+    let error =
+        cluster.try_rota("n1", "resource update x address=c reject=6 --force --wait").unwrap_err();
+    assert!(error.contains("start of x failed"), "{error}");
+    assert!(holders(&cluster, "a").is_empty() && !has_failed_stop(&cluster));
+    cluster.run_and_settle("resource create y ocf:t:strict address=a label=y --force");
+    assert_eq!(holders(&cluster, "a").len(), 1);
     assert_eq!(fs::read_to_string(cluster.path("services/started-twice")).unwrap(), "");
 }
 
 #[test]
-fn a_rejected_start_and_its_correction_restart_no_other_clone_instance() {
+fn an_instance_that_was_started_by_hand_is_never_joined_by_a_second() {
     let cluster = cluster_with_service();
-    cluster.run_and_settle("resource clone x");
-    cluster.sh("echo first >services/n1.a; echo validate-all >services/checked-actions");
-    for command in [
-        "resource update x reject=6",
-        "node standby n2",
-        "node unstandby n2",
-        "resource update x reject=",
-    ] {
-        cluster.run_and_settle(command);
-        assert!(is_first_instance(&cluster, "a"), "{command}");
-    }
-    assert_eq!(holders(&cluster, "a"), ["n1", "n2"]);
+    cluster.run_and_settle("resource disable x");
+    cluster.run_rota("n2", "resource debug-start x");
+    cluster.run_rota("n1", "wait");
+    assert_eq!(holders(&cluster, "a"), ["n2"]);
+    assert!(
+        cluster.try_rota("n1", "resource debug-start x").unwrap_err().contains("is active on n2")
+    );
+    cluster.run_rota("n2", "resource debug-stop x");
+    cluster.run_rota("n2", "resource debug-start x");
+    cluster.run_and_settle("resource enable x");
+    assert_eq!(holders(&cluster, "a"), ["n1"]);
+    assert_eq!(fs::read_to_string(cluster.path("services/started-twice")).unwrap(), "");
+}
+
+#[test]
+fn a_failed_start_by_hand_is_followed_by_a_probe() {
+    let cluster = cluster_with_service();
+    cluster.run_and_settle("resource disable x");
+    cluster.sh("touch services/n2.a.start-fails");
+    cluster.try_rota("n2", "resource debug-start x").unwrap_err();
+    cluster.run_rota("n1", "wait");
+    assert!(holders(&cluster, "a").is_empty());
 }
 
 #[test]

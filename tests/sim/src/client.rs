@@ -267,6 +267,9 @@ impl World {
             ClientAction::SwitchOff(node) => {
                 self.record_power_off_request(node);
                 self.log(format!("* administrator: off with {}", self.name(node)));
+                if self.checker_bug == Some(crate::checker_bugs::CheckerBug::LosesPowerOffRequest) {
+                    return self.record_power_off_ack(node, 0);
+                }
                 let (target, wish) = (self.name(node), rota_fencing::FenceGoal::Off);
                 self.send_request(
                     any_host,

@@ -1,4 +1,6 @@
 //! Items that only the workspace uses. They are not part of the public API.
 
 pub use crate::blips::{Blip, BlipRun, MOVABLE_ADDRESS, run_with_blips};
+pub use crate::checker_bugs::CheckerBug;
+pub use crate::operator::harm::Cause;
 pub use crate::pairs::run_with_advice;

@@ -12,6 +12,7 @@ pub mod agents;
 mod blips;
 pub mod bmc;
 pub mod chaos;
+mod checker_bugs;
 pub mod checks;
 pub mod client;
 pub mod clock;

@@ -10,7 +10,7 @@ use crate::run::{Outcome, RunOptions};
 mod actions;
 mod agent;
 mod config;
-mod harm;
+pub(crate) mod harm;
 mod scenario;
 
 pub use actions::Action;

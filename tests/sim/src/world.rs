@@ -164,6 +164,7 @@ pub struct World {
     pub client: Client,
     /// A deliberate bug.
     pub bug: Option<InjectedBug>,
+    pub(crate) checker_bug: Option<crate::checker_bugs::CheckerBug>,
     /// How long after the last host was admitted the cluster is configured.
     pub settles: Time,
     /// Caps the random duration of a scheduler run, for scenarios that bound the recovery time.
@@ -222,6 +223,7 @@ impl World {
             setup,
             now: 0,
             bug: None,
+            checker_bug: None,
             planning_max: Time::MAX,
             settles: 2 * SECOND,
             story: VecDeque::new(),

@@ -540,3 +540,39 @@ fn one_service_under_two_resources_is_caught() {
     let inject = |it: &mut Scenario| it.world.bug = Some(InjectedBug::EndsEarly);
     assert_harm(Validation::Accurate, Action::HandOver, inject, "runs twice");
 }
+
+fn calm_world() -> rota_sim::world::World {
+    let mut world = crate::common::settled_world(crate::common::vip_setup(5));
+    world.run_for(90 * SECOND);
+    world
+}
+
+#[test]
+fn a_false_stall_does_not_excuse_itself() {
+    for has_bug in [false, true] {
+        let mut world = calm_world();
+        if has_bug {
+            world.inject_checker_bug(rota_sim::internal::CheckerBug::ReportsFalseStall);
+        }
+        (0..5).for_each(|host| world.stall_disk(host));
+        world.schedule(0, rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::Change));
+        world.run_for(40 * SECOND);
+        let violation = world.violation.map(|it| it.what);
+        assert_eq!(violation.as_ref().map(|it| it.contains("all disks work")), has_bug.then_some(true), "{violation:?}");
+    }
+}
+
+#[test]
+fn a_lost_uncontended_request_is_caught_although_its_requester_fails_later() {
+    let mut world = calm_world();
+    world.inject_checker_bug(rota_sim::internal::CheckerBug::LosesPowerOffRequest);
+    world.schedule(0, rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::SwitchOff(4)));
+    world.run_for(30 * SECOND);
+    world.power_off(0);
+    world.run_for(90 * SECOND);
+    // The target's own failure gets it rebooted.
+    world.power_off(4);
+    world.run_for(90 * SECOND);
+    let violation = world.violation.expect("the bug was not detected");
+    assert!(violation.what.contains("wants it off"), "{}", violation.what);
+}

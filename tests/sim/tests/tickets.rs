@@ -324,7 +324,7 @@ fn add_dependent_elsewhere(world: &mut World) {
     add_constraints(
         world,
         &format!(
-            "<rsc_location id='l2' rsc='web' node='{node}' score='INFINITY'/>
+            "<rsc_location id='l3' rsc='web' node='{node}' score='INFINITY'/>
              <rsc_order id='o' first='db' then='web'/>"
         ),
     );

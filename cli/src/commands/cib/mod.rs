@@ -108,6 +108,7 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
     };
     let text = read_xml_file(path)?;
     let mut client = Client::connect()?;
+    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
     match option.and_then(|option| option.split_once('=')) {
         Some(("diff-against", original)) => {
             let (original, edited) =
@@ -144,7 +145,7 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
     if args.has_option("--dry-run") {
         return Ok(());
     }
-    crate::transaction::wait_if_requested(&mut client, args)
+    wait(&mut client)
 }
 
 /// An XML file's content as UTF-8. `-` is standard input.

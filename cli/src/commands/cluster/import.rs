@@ -86,7 +86,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         _ => Ok(()),
     };
     // Validate, then restore attributes before adding resources: agents read them in the first probe.
-    args.wait_timeout()?;
+    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
     check(&existing)?;
     remote_nodes::enroll_as_unknown(&mut client, &in_use, |client| {
         state.restore_and(client, |client| {
@@ -99,7 +99,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     out!("{size} were imported.");
     corosync.token_timeout().map_or(Ok(()), |timeout| timeout.carry_over(&mut client))?;
     print_next_step(&config);
-    crate::transaction::wait_if_requested(&mut client, args)
+    wait(&mut client)
 }
 
 fn print_next_step(config: &Config) {

@@ -1,18 +1,21 @@
 //! `rota cluster start | stop [NODE… | --all]`: starts or stops the daemon on this host and on other hosts.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::status::NodeState;
-use rota_ids::NodeId;
+use rota_health::internal::{Evaluator, QuorumProblem, Votes};
+use rota_ids::{NodeId, NodeName};
 use rota_settings::{ConfigDir, DaemonLiveness, Member};
-use rota_status::votes::TieBreakerReport;
 use rota_status::{NodeCondition, NodeReport};
 
 use super::{already_stopped, exit_wait, remote_nodes, shutdown_claim, ssh, unmanaged};
 use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::Client;
+use crate::edit::outage_warning;
 use crate::error::Error;
 use crate::host::config_directory;
 
@@ -174,17 +177,17 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     };
     let stalled = client.stalled_nodes()?;
     let stalled = report.nodes.iter().filter(|node| stalled.contains(&NodeId(node.id)));
-    let stalled: Vec<&str> = stalled.map(|node| node.name.as_str()).collect();
-    let (writable, voters) = count_remaining_votes(&report.nodes, |name| stalled.contains(&name));
-    let can_commit = report.quorum && (stalled.is_empty() || writable * 2 > voters);
+    let stalled: BTreeSet<NodeName> = stalled.map(|node| node.name.clone()).collect();
+    let votes =
+        Votes { nodes: &report.nodes, stalled: &stalled, tie_breaker: report.tie_breaker.as_ref() };
+    let can_commit =
+        report.quorum && (stalled.is_empty() || votes.after_shutdown(|_| false).is_none());
     if report.quorum && !args.has_option("--force") {
-        check_writable_majority(&report.nodes, is_leaving, &stalled)?;
-        check_tie_breaker(&report.nodes, is_leaving, report.tie_breaker.as_ref())?;
         let up = report.nodes.iter().filter(|node| is_member(node.state));
         let names: Vec<&str> =
             up.map(|node| node.name.as_str()).filter(|n| is_leaving(n)).collect();
         let check_quorum = |nodes: &[NodeReport], leaving: &[String]| {
-            check_quorum_after_stop(nodes, is_leaving, leaving)
+            check_quorum_after_stop(Votes { nodes, ..votes }, is_leaving, leaving)
         };
         if can_commit {
             shutdown_claim::claim_for_shutdown(&mut client, &report, &names, check_quorum)?;
@@ -193,6 +196,9 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
     }
     warn_about_remaining_resources(&report, is_leaving, can_commit);
+    if can_commit && votes.after_shutdown(is_leaving).is_none() {
+        warn_about_outages(&client.cib()?, &report, is_leaving);
+    }
     // Nodes that are already offline need no shutdown request.
     let is_up = |name: &String| {
         let node = report.nodes.iter().find(|node| node.name.as_str() == name);
@@ -204,14 +210,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
         return stop_over_ssh(args, &others, targets.includes_local, timeout);
     }
     for node in report.nodes.iter().filter(|node| others.iter().any(|o| o == node.name.as_str())) {
-        client.commit_change(&Change::SetAttribute(AttributeChange {
-            node: node.id.to_string().into(),
-            name: "shutdown".into(),
-            value: NewValue::Set(crate::host::clock::now().0.to_string().into()),
-            lifetime: Lifetime::UntilReboot,
-            kind: AttributeKind::Plain,
-            set: None,
-        }))?;
+        request_shutdown(&mut client, node)?;
     }
     if targets.includes_local {
         others.iter().for_each(|name| out!("{name} is also shutting down."));
@@ -225,13 +224,36 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     Ok(())
 }
 
+/// Names the services that no other node will take over.
+fn warn_about_outages(cib: &Cib, report: &rota_status::internal::Status, is_leaving: impl Fn(&str) -> bool) {
+    let leaving = Vec::from_iter(report.nodes.iter().map(|it| it.name.as_str()).filter(|it| is_leaving(it)));
+    let evaluator = Evaluator::new(Some(&report.restraint), crate::host::clock::now(), rota_settings::system_zone());
+    evaluator.shutdown(cib, &leaving).outages.iter().for_each(|it| eprintln!("{}", outage_warning(it)));
+}
+
+/// Asks the DC to shut a node down.
+fn request_shutdown(client: &mut Client, node: &NodeReport) -> Result<(), Error> {
+    let request = Change::SetAttribute(AttributeChange {
+        node: node.id.to_string().into(),
+        name: "shutdown".into(),
+        value: NewValue::Set(crate::host::clock::now().0.to_string().into()),
+        lifetime: Lifetime::UntilReboot,
+        kind: AttributeKind::Plain,
+        set: None,
+    });
+    client.commit_change(&request).map(drop)
+}
+
 /// Names the resources that keep running. Remote hosts shut down with the last member.
 fn warn_about_remaining_resources(
     report: &rota_status::internal::Status,
     is_leaving: impl Fn(&str) -> bool,
     can_commit: bool,
 ) {
-    let is_last = count_remaining_votes(&report.nodes, &is_leaving).0 == 0;
+    let is_last = !report
+        .nodes
+        .iter()
+        .any(|it| it.votes && is_member(it.state) && !is_leaving(it.name.as_str()));
     let is_remote = |name: &str| report.remotes.iter().any(|it| it.node.name.as_str() == name);
     unmanaged::warn_about_unmanaged(report, |name| is_leaving(name) || is_last && is_remote(name));
     if is_last {
@@ -341,84 +363,33 @@ fn shutting_down_suffix(leaving: &[String]) -> String {
     }
 }
 
-/// The number of voters that would remain online, and the total.
-fn count_remaining_votes(
-    nodes: &[NodeReport],
-    is_leaving: impl Fn(&str) -> bool,
-) -> (usize, usize) {
-    let voters: Vec<_> = nodes.iter().filter(|node| node.votes).collect();
-    let remaining =
-        voters.iter().filter(|node| is_member(node.state) && !is_leaving(node.name.as_str()));
-    (remaining.count(), voters.len())
-}
-
-/// Whether `remaining` voters keep quorum. In a two-node cluster, one voter does if its peer leaves gracefully.
-const fn retains_quorum(remaining: usize, voters: usize) -> bool {
-    remaining * 2 > voters || remaining == 1 && voters == 2
-}
-
-/// Refuses a stop that would leave the remaining nodes without quorum, since they would stop all resources.
-fn check_quorum_after_stop(
-    nodes: &[NodeReport],
+/// Refuses a stop that would leave the remaining nodes unable to commit. `leaving` are already shutting down.
+pub(crate) fn check_quorum_after_stop(
+    votes: Votes<'_>,
     is_leaving: impl Fn(&str) -> bool,
     leaving: &[String],
 ) -> Result<(), Error> {
     let is_leaving = |name: &str| is_leaving(name) || leaving.iter().any(|one| one == name);
-    let (remaining, voters) = count_remaining_votes(nodes, is_leaving);
     let stops_all =
-        nodes.iter().all(|node| !is_member(node.state) || is_leaving(node.name.as_str()));
-    if stops_all || retains_quorum(remaining, voters) {
-        return Ok(());
-    }
-    Err(Error::Refused(format!(
-        "after this stop only {remaining} of {voters} votes would be left, which is not a majority: \
-         the remaining nodes would lose quorum and stop all resources. Nothing was done. To stop \
-         the whole cluster use --all; to continue anyway, use --force{}",
-        shutting_down_suffix(leaving)
-    )))
-}
-
-/// Refuses a stop that would leave a majority online, but too few nodes that can write their Raft log.
-fn check_writable_majority(
-    nodes: &[NodeReport],
-    is_leaving: impl Fn(&str) -> bool,
-    stalled: &[&str],
-) -> Result<(), Error> {
-    let (remaining, voters) = count_remaining_votes(nodes, &is_leaving);
-    let (writable, _) =
-        count_remaining_votes(nodes, |name| is_leaving(name) || stalled.contains(&name));
-    if !retains_quorum(remaining, voters) || retains_quorum(writable, voters) {
-        return Ok(());
-    }
-    Err(Error::Refused(format!(
-        "after this stop the cluster could not move or recover resources, because the Raft log cannot be \
-         written on {}. Nothing was done. Repair the disks first; to continue anyway, use --force",
-        stalled.join(", ")
-    )))
-}
-
-/// Refuses to stop one of two voters if the other cannot use the tie-breaker, and so could not continue alone.
-fn check_tie_breaker(
-    nodes: &[NodeReport],
-    is_leaving: impl Fn(&str) -> bool,
-    tie_breaker: Option<&TieBreakerReport>,
-) -> Result<(), Error> {
-    let Some(tie_breaker) =
-        tie_breaker.filter(|_| count_remaining_votes(nodes, &is_leaving) == (1, 2))
-    else {
-        return Ok(());
-    };
-    match nodes
-        .iter()
-        .find(|it| !is_leaving(it.name.as_str()) && !tie_breaker.is_usable_by(&it.name))
-    {
-        None => Ok(()),
-        Some(node) => Err(Error::Refused(format!(
-            "after this stop {} would lose quorum and stop all resources, because it cannot use the tie-breaker. \
-             Nothing was done. Repair or remove that first; to continue anyway, use --force",
-            node.name
-        ))),
-    }
+        votes.nodes.iter().all(|node| !is_member(node.state) || is_leaving(node.name.as_str()));
+    Err(Error::Refused(match votes.after_shutdown(is_leaving).filter(|_| !stops_all) {
+        None => return Ok(()),
+        Some(QuorumProblem::NoMajority { remaining, total }) => format!(
+            "after this stop only {remaining} of {total} votes would be left, which is not a majority: \
+             the remaining nodes would lose quorum and stop all resources. Nothing was done. To stop \
+             the whole cluster use --all; to continue anyway, use --force{}",
+            shutting_down_suffix(leaving)
+        ),
+        Some(QuorumProblem::Stalled { .. }) => format!(
+            "after this stop the cluster could not move or recover resources, because the Raft log cannot be \
+             written on {}. Nothing was done. Repair the disks first; to continue anyway, use --force",
+            Vec::from_iter(votes.stalled.iter().map(NodeName::as_str)).join(", ")
+        ),
+        Some(QuorumProblem::TieBreaker(node)) => format!(
+            "after this stop {node} would lose quorum and stop all resources, because it cannot use the tie-breaker. \
+             Nothing was done. Repair or remove that first; to continue anyway, use --force"
+        ),
+    }))
 }
 
 /// Refuses a node removal that would lose quorum. `--force` does not override this: the cluster would stop all
@@ -429,10 +400,12 @@ pub(super) fn check_quorum_after_removal(
     leaving: &[String],
 ) -> Result<(), Error> {
     let is_leaving = |name: &str| removed.contains(&name) || leaving.iter().any(|one| one == name);
-    let (remaining, voters) = count_remaining_votes(nodes, is_leaving);
-    if retains_quorum(remaining, voters) {
+    let votes = Votes { nodes, stalled: &BTreeSet::new(), tie_breaker: None };
+    let Some(QuorumProblem::NoMajority { remaining, total: voters }) =
+        votes.after_shutdown(is_leaving)
+    else {
         return Ok(());
-    }
+    };
     let names = removed.join(", ");
     Err(Error::Refused(format!(
         "the removal is refused: without {names}, {remaining} of {voters} votes would be left, which is not a \
@@ -473,6 +446,15 @@ mod tests {
     use rota_cib::nvset::{NvPair, NvSet};
 
     use super::*;
+
+    fn check_quorum_after_stop(
+        nodes: &[NodeReport],
+        is_leaving: impl Fn(&str) -> bool,
+        leaving: &[String],
+    ) -> Result<(), Error> {
+        let votes = Votes { nodes, stalled: &BTreeSet::new(), tie_breaker: None };
+        super::check_quorum_after_stop(votes, is_leaving, leaving)
+    }
 
     fn node_reports(states: &[NodeCondition]) -> Vec<NodeReport> {
         let nodes = (1..).zip(states).map(|(id, state)| NodeReport {

@@ -89,7 +89,7 @@ impl<'a> DesiredState<'a> {
             if attempt == 1 {
                 print_plan(&outcome);
             }
-            let stopped = stop_before_delete(&mut client, &[], &outcome, &cib).inspect_err(|_| {
+            let stopped = stop_before_delete(&mut client, &crate::edit::goal::Goal::Settled, &outcome, &cib).inspect_err(|_| {
                 eprintln!("The file was not applied. Only 'rota resource delete --force' deletes a resource that does not stop.");
             });
             if stopped? {

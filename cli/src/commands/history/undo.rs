@@ -184,6 +184,7 @@ pub fn undo(args: &CommandArgs<'_>) -> Result<(), Error> {
     if !(args.has_option("--yes") || prompt_confirmation()?) {
         return Err(Error::Refused("cancelled; nothing was changed".to_owned()));
     }
+    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
     let request = Configure {
         base: Some(current.header.version),
         edits: rota_cib::change::diff(&current.config, &config),
@@ -196,7 +197,7 @@ pub fn undo(args: &CommandArgs<'_>) -> Result<(), Error> {
     client.commit_change(&Change::Configure(request))?;
     out!("Change {number} was undone.");
 
-    crate::transaction::wait_if_requested(&mut client, args)
+    wait(&mut client)
 }
 
 /// Refuses an undo that needs a redacted password: the fence device would keep its new password, which would not work

@@ -1,4 +1,4 @@
-//! `--force-*` and `--validate`: run an agent on this host, bypassing the cluster.
+//! `--force-*` and `--validate`: run an agent on this host by hand.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -19,7 +19,10 @@ use super::agents::ocf_root;
 use super::foreground::{self, AgentOutput};
 use super::resolved_agent::ResolvedAgent;
 use super::{TOOL_NAME, find_top_level};
+use crate::client::Client;
+use crate::edit::TEMPORARY_CONSTRAINT_LIFETIME;
 use crate::status_view::{StatusView, matching_instances};
+use crate::transaction::manual_run::ManualRun;
 use rota_xml::{Element, element};
 
 /// The agent action for each option.
@@ -50,7 +53,14 @@ pub fn run(command: &str, args: &Args, argv: &[String]) -> ToolResult {
             format!("{TOOL_NAME}: --{command} is not an agent action"),
         ));
     };
-    let mut target = match (args.value("resource"), args.value("agent")) {
+    let xml_argv = (args.value("output-as") == Some("xml")).then_some(argv);
+    let overrides = parameter_overrides(args)?;
+    let execute = |mut target: ResolvedAgent| {
+        target.params.extend(overrides.clone());
+        let agent_output = execute_agent(&target, *action, args, xml_argv.is_none())?;
+        print_result(command, &target, &agent_output, xml_argv)
+    };
+    match (args.value("resource"), args.value("agent")) {
         (Some(id), _) => {
             let mut source = CibSource::open()?;
             let cib = source.cib()?;
@@ -60,12 +70,22 @@ pub fn run(command: &str, args: &Args, argv: &[String]) -> ToolResult {
                 let argv = format!("Sorry, the {command} option doesn't support group resources");
                 return Err(unimplemented_failure(&argv));
             };
-            if matches!(action, Action::Start | Action::Promote) && !args.has("force") {
-                check_not_active_elsewhere(&mut source, &CibSource::open()?.status_view()?, id)?;
+            let node = source.node_or_local(None)?;
+            let target = ResolvedAgent::resolve(&cib, primitive, node.clone(), *action);
+            let manual = ManualRun { cib: &cib, primitive, node: &node };
+            match (source.client(), action) {
+                (Some(client), Action::Start | Action::Promote) if target.class == "ocf" => {
+                    activate(client, &manual, args.has("force"), || execute(target))
+                }
+                (Some(client), Action::Stop) if manual.is_held() => {
+                    let result = execute(target);
+                    manual.probe(client, result.is_ok())?;
+                    result.and_then(|()| Ok(manual.release(client)?))
+                }
+                _ => execute(target),
             }
-            ResolvedAgent::resolve(&cib, primitive, source.node_or_local(None)?, *action)
         }
-        (None, Some(agent)) => ResolvedAgent {
+        (None, Some(agent)) => execute(ResolvedAgent {
             id: None,
             node: None,
             class: args.value("class").unwrap_or("ocf").to_owned(),
@@ -73,24 +93,67 @@ pub fn run(command: &str, args: &Args, argv: &[String]) -> ToolResult {
             agent: agent.to_owned(),
             params: params_from_env(),
             timeout: None,
-        },
+        }),
         (None, None) => {
-            return Err(Failure::new(
-                EXIT_USAGE,
-                format!("{TOOL_NAME}: Must supply a resource id with -r"),
-            ));
+            Err(Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: Must supply a resource id with -r")))
         }
-    };
+    }
+}
+
+fn parameter_overrides(args: &Args) -> Result<Vec<(rota_cib::Text, rota_cib::Text)>, Failure> {
     let given = args.options().filter(|(key, _)| *key == "option").filter_map(|(_, value)| value);
-    for pair in given.chain(args.positionals.iter().map(String::as_str)) {
+    let pairs = given.chain(args.positionals.iter().map(String::as_str)).map(|pair| {
         let invalid =
             || Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: '{pair}' is not NAME=VALUE"));
-        let (name, value) = pair.split_once('=').ok_or_else(invalid)?;
-        target.params.insert(name.into(), value.into());
+        pair.split_once('=').map(|(name, value)| (name.into(), value.into())).ok_or_else(invalid)
+    });
+    pairs.collect()
+}
+
+/// Starts or promotes a resource of a running cluster. A disabled resource stays unmanaged afterwards, because the
+/// cluster would stop it at once.
+fn activate(
+    client: &mut Client,
+    manual: &ManualRun<'_>,
+    is_forced: bool,
+    execute: impl FnOnce() -> ToolResult,
+) -> ToolResult {
+    let (id, check) = (&manual.primitive.id, |view: &StatusView| match is_forced {
+        true => Ok(()),
+        false => check_not_active_elsewhere(view, manual),
+    });
+    let view = |client: &mut Client| {
+        client.cib_and_status().map(|(cib, status)| StatusView::new(cib, Some(status)))
+    };
+    let before = view(client)?;
+    check(&before)?;
+    if !before.has_quorum {
+        let problem = format!(
+            "{TOOL_NAME}: this node has no quorum, so the cluster cannot learn of an instance of {id}"
+        );
+        if !is_forced {
+            return Err(Failure::new(
+                EXIT_UNSAFE,
+                format!("{problem}. Use --force to run the agent anyway"),
+            ));
+        }
+        eprintln!("{problem}. Stop it before quorum returns");
+        return execute();
     }
-    let xml_argv = (args.value("output-as") == Some("xml")).then_some(argv);
-    let agent_output = execute_agent(&target, *action, args, xml_argv.is_none())?;
-    print_result(command, &target, &agent_output, xml_argv)
+    manual.hold(client)?;
+    // The cluster may have started the resource since the first check.
+    let result = check(&view(client)?).and_then(|()| execute());
+    manual.probe(client, result.is_ok())?;
+    if result.is_ok() && matching_instances(&before, id).iter().any(|it| it.is_disabled()) {
+        eprintln!(
+            "{id} is unmanaged until you run 'rota resource debug-stop {id}' or 'rota resource enable {id}', and for at \
+             most {} minutes.",
+            TEMPORARY_CONSTRAINT_LIFETIME.as_secs() / 60
+        );
+    } else {
+        manual.release(client)?;
+    }
+    result
 }
 
 /// The parameters that the caller exported as `OCF_RESKEY_*`.
@@ -107,20 +170,15 @@ fn unimplemented_failure(reason: &str) -> Failure {
 }
 
 /// Refuses a resource that is active on another node.
-fn check_not_active_elsewhere(source: &mut CibSource, view: &StatusView, id: &str) -> ToolResult {
-    let local_node = source.node_or_local(None)?;
+fn check_not_active_elsewhere(view: &StatusView, manual: &ManualRun<'_>) -> ToolResult {
+    let id = &manual.primitive.id;
     let mut nodes = matching_instances(view, id).into_iter().flat_map(|one| &one.nodes);
-    match nodes.find(|node| **node != local_node) {
-        Some(node) if source.client().is_some() => {
-            let message = format!(
-                "{TOOL_NAME}: {id} is active on {node}; a second instance could destroy its data. Disable the resource \
-                 first, and stop your instance before you enable it again. Use --force if you know that it is not \
-                 running there"
-            );
-            Err(Failure::new(EXIT_UNSAFE, message))
-        }
-        Some(_) | None => Ok(()),
-    }
+    let Some(node) = nodes.find(|node| **node != manual.node) else { return Ok(()) };
+    let message = format!(
+        "{TOOL_NAME}: {id} is active on {node}; a second instance could destroy its data. Disable the resource \
+         first. Use --force if you know that it is not running there"
+    );
+    Err(Failure::new(EXIT_UNSAFE, message))
 }
 
 fn execute_agent(

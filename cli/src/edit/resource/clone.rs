@@ -2,6 +2,7 @@
 
 use rota_cib::resource::{AgentClass, CloneChild, Resource};
 
+use super::super::goal::Goal;
 use super::super::session::EditSession;
 use super::super::{find, references};
 use super::create::wrap_in_clone;
@@ -14,6 +15,7 @@ pub(super) fn clone_resource(
     args: &[&str],
     promotable: bool,
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((id, options)) = args.split_first() else {
         return Err(UserError::Form);
     };
@@ -67,6 +69,7 @@ fn has_parent_error(session: &EditSession<'_>, id: &str) -> UserError {
 
 /// Runs `rota resource unclone ID`, where ID names either the clone or the cloned resource.
 pub(super) fn unclone(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id] = args else { return Err(UserError::Form) };
     find::check_exists(&session.config, id)?;
     let at = session.config.resources.iter().position(|r| r.ids().contains(id));

@@ -8,6 +8,7 @@ use rota_cib::value::parse_bool;
 use rota_fencing_devices::BuiltIn;
 
 use super::super::agents::{self, AgentInfo, AgentSpec};
+use super::super::goal::Goal;
 use super::super::session::EditSession;
 use super::super::{name_value, nvsets};
 use super::operations;
@@ -92,6 +93,7 @@ pub(super) fn create_resource(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id, agent, rest @ ..] = args else { return Err(UserError::Form) };
     let sections = parse_create_args(rest)?;
     let agent = agents::parse_agent_spec(agent, session.context.agents)?;

@@ -4,8 +4,10 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::value::parse_bool;
 
+use super::super::MANUAL_RUN_PREFIX;
 use super::super::effective_meta::{self, MetaOrigin};
 use super::super::find::{self, ResourceMut, expand_tags, parent_ids, primitive_ids};
+use super::super::goal::{Goal, Intended};
 use super::super::nvsets::{first_value, remove_value};
 use super::super::session::EditSession;
 use crate::error::UserError;
@@ -53,11 +55,19 @@ pub(in super::super) fn enable(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = Goal::resources(named_resources(session, args)?, Intended::Running);
     for id in named_resources(session, args)? {
         for id in with_clone_relatives(session, &id) {
             remove_value(find::require_mut(&mut session.config, &id)?.meta_mut(), TARGET_ROLE);
         }
         override_inherited_stop(session, &id)?;
+        // The cluster takes over an instance that `debug-start` has started.
+        for primitive in primitive_ids(&session.config, &id) {
+            let hold = Some(Text::from(format!("{MANUAL_RUN_PREFIX}{primitive}")));
+            find::require_mut(&mut session.config, &primitive)?
+                .meta_mut()
+                .retain(|set| set.id != hold);
+        }
         for parent in parent_ids(&session.config, &id) {
             let meta = find::require_mut(&mut session.config, &parent)?.meta_mut();
             if first_value(meta, TARGET_ROLE).is_some_and(|role| is_stopped(role)) {
@@ -107,6 +117,7 @@ pub(in super::super) fn disable(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = Goal::resources(named_resources(session, args)?, Intended::Stopped);
     for id in named_resources(session, args)? {
         effective_meta::force_meta(session, &id, TARGET_ROLE, "Stopped")?;
         // Override each child's own `target-role`, which would otherwise keep that child running.
@@ -131,6 +142,7 @@ pub(in super::super) fn disable(
 
 /// `rota resource unmanage RESOURCE… [--monitor]`
 pub(super) fn unmanage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = Goal::resources(named_resources(session, args)?, Intended::Configured);
     session.accept_options(&["--monitor"]);
     for id in named_resources(session, args)? {
         // A bundle's containers inherit from the bundle, not from its resource.
@@ -149,6 +161,7 @@ pub(super) fn unmanage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(
 
 /// `rota resource manage RESOURCE… [--monitor]`
 pub(super) fn manage(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = Goal::resources(named_resources(session, args)?, Intended::Configured);
     session.accept_options(&["--monitor"]);
     for id in named_resources(session, args)? {
         let mut all = vec![id.clone()];

@@ -15,6 +15,7 @@ use super::super::cleanup_guard::UnfencedNodes;
 use super::super::cleanup_order::sort_for_cleanup;
 use super::super::failure_filter::FailureFilter;
 use super::super::find;
+use super::super::goal::{Goal, Intended};
 use super::super::node::check_node;
 use super::super::session::EditSession;
 use crate::error::UserError;
@@ -91,6 +92,12 @@ pub(in super::super) fn cleanup(
     scope: CleanupScope,
 ) -> Result<(), UserError> {
     let selection = parse_failure_filter(session, args)?;
+    session.goal = match selection.resource {
+        Some(id) => Goal::configured(id),
+        None => {
+            Goal::resources(selection.failed_resources(session.context.cib), Intended::Configured)
+        }
+    };
     // `--strict` has no effect without a resource name.
     session.accept_options(&["--strict"]);
     let filter = match (scope, selection.operation) {

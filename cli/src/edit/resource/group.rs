@@ -3,6 +3,7 @@
 use rota_cib::resource::{Clone_, CloneChild, Group, Primitive, Resource};
 use rota_cib::{Config, Text};
 
+use super::super::goal::Goal;
 use super::super::session::EditSession;
 use super::super::{find, references};
 use super::create::check_new_id;
@@ -82,6 +83,7 @@ fn movable_primitive<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, 
 
 /// `rota resource group add GROUP RESOURCE…`
 pub(super) fn add_members(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((group, members)) = args.split_first().filter(|(_, members)| !members.is_empty())
     else {
         return Err(UserError::Form);
@@ -167,6 +169,7 @@ pub(super) fn remove_members(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((&id, members)) = args.split_first() else { return Err(UserError::Form) };
     let missing = unknown_group_error(&session.config, id);
     let at = session.config.resources.iter().position(|r| r.group().is_some_and(|g| g.id == id));

@@ -17,6 +17,7 @@ mod why;
 
 use super::agent_catalog;
 use super::command::{CibCommand, CibScope};
+use super::goal::{Goal, Intended};
 use super::name_value::has_pair;
 use super::resource_status;
 use super::session::EditSession;
@@ -32,6 +33,7 @@ pub(super) use defaults::{
 pub(super) use enable_and_manage::{disable, enable};
 pub(super) use failures::{CleanupScope, FAILCOUNT_USAGE, cleanup, failcount, is_reset};
 pub(super) use operations::default_operations;
+pub(crate) use restart::expiring_meta_set;
 pub(super) use stop_before_delete::config_with_stopped;
 pub(super) use update::{agent_spec, check_meta, update_resource};
 
@@ -253,6 +255,7 @@ pub(super) fn delete_resources(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = Goal::resources(args, Intended::Stopped);
     if args.is_empty() {
         return Err(UserError::Form);
     }
@@ -275,6 +278,7 @@ pub(super) fn set_meta_attributes(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((id, options)) = args.split_first().filter(|(_, options)| !options.is_empty()) else {
         return Err(UserError::Form);
     };
@@ -295,6 +299,7 @@ fn show_or_set_utilization(session: &mut EditSession<'_>, args: &[&str]) -> Resu
     };
     let pairs = super::name_value::parse_pairs(options)?;
     check_utilization_values(session, &pairs)?;
+    session.goal = Goal::configured(id);
     let mut ids = session.id_allocator();
     match find::require_mut(&mut session.config, id)? {
         find::ResourceMut::Primitive(primitive) => {

@@ -12,6 +12,7 @@ use rota_cib::value::parse_duration;
 
 use super::super::agents::{AgentInfo, AgentSpec};
 use super::super::find::{self, ResourceMut};
+use super::super::goal::Goal;
 use super::super::ignored_options;
 use super::super::name_value::{dedup_pairs, parse_pair};
 use super::super::session::EditSession;
@@ -327,6 +328,7 @@ pub(in super::super) fn add_operation(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((&resource, args)) = args.split_first().filter(|(_, args)| !args.is_empty()) else {
         return Err(UserError::Form);
     };
@@ -349,6 +351,7 @@ pub(in super::super) fn remove_operation(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let before = session.config.clone();
     match args {
         [operation_id] => {

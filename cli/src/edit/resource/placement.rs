@@ -6,6 +6,7 @@ use rota_cib::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, 
 use rota_cib::value::parse_duration;
 use rota_cib::{Score, Text, date};
 
+use super::super::goal::{Goal, Placement};
 use super::super::name_value::parse_pairs;
 use super::super::node::{check_node, node_names};
 use super::super::preview::{self, MovePrediction};
@@ -32,6 +33,14 @@ pub(super) struct PlacementRequest<'a> {
     /// When the constraint expires, in seconds since the Unix epoch.
     pub(super) expires_at: Option<i64>,
     role: Role,
+}
+
+impl PlacementRequest<'_> {
+    /// The goal, where `at` says what a named node means.
+    fn goal(&self, at: fn(Text) -> Placement) -> Goal {
+        let placement = self.node.map_or(Placement::Elsewhere, |node| at(node.into()));
+        Goal::Placed { resource: self.resource.into(), role: self.role, placement }
+    }
 }
 
 /// Parses and validates the arguments.
@@ -79,6 +88,7 @@ pub(super) fn move_resource(
 ) -> Result<(), UserError> {
     let mut request = parse_placement(session, args)?;
     check_movable(session, request.resource)?;
+    session.goal = request.goal(Placement::On);
     if constraint_lifetime == ConstraintLifetime::UntilSettled {
         request.expires_at = request.expires_at.or_else(|| Some(temporary_expiry(session)));
     }
@@ -212,6 +222,7 @@ fn check_movable(session: &EditSession<'_>, id: &str) -> Result<(), UserError> {
 /// `rota resource ban RESOURCE [NODE] [lifetime=TIME] [--promoted]`
 pub(super) fn ban(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
     let request = parse_placement(session, args)?;
+    session.goal = request.goal(Placement::NotOn);
     ban_from_node(session, &request)?;
     remind_to_clear(session, &request);
     Ok(())
@@ -344,6 +355,7 @@ pub(super) fn clear_constraints(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let request = parse_placement(session, args)?;
     let prefer = format!("cli-prefer-{}", request.resource);
     let bans =

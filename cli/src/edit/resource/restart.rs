@@ -11,6 +11,7 @@ use rota_cib::{Score, Text, date};
 use rota_ids::NodeName;
 use rota_policy::InstanceStatus;
 
+use super::super::goal::{Goal, Intended};
 use super::super::node::node_names;
 use super::super::session::{EditSession, Restart};
 use super::super::{RESTART_BAN_PREFIX, find};
@@ -41,6 +42,7 @@ pub(super) fn restart(session: &mut EditSession<'_>, args: &[&str]) -> Result<()
     check_running(session, &request, &running)?;
     check_managed(&running, request.node)?;
     session.outcome.restart = Some(with_instance_counts(session, target, &running));
+    session.goal = Goal::resources([request.resource], Intended::Running);
     let end = temporary_expiry(session);
     if request.node.is_none() && is_in_cloned_group(session, request.resource) {
         return stop_with_target_role(session, request.resource, end);
@@ -74,32 +76,37 @@ fn stop_with_target_role(
     until: i64,
 ) -> Result<(), UserError> {
     let id = format!("{RESTART_BAN_PREFIX}{resource}");
-    let end = date::format_iso8601(until).unwrap_or_default();
-    let rule = Rule {
-        id: Some(format!("{id}-rule").into()),
-        score: Some(Score::INFINITY),
-        boolean_op: Some(BooleanOp::And),
-        conditions: vec![expiry_condition(&id, &end)],
-        ..Rule::default()
-    };
-    let stopped = NvPair {
-        id: Some(format!("{id}-target-role").into()),
-        name: Some("target-role".into()),
-        value: Some(Role::Stopped.as_str().into()),
-        ..NvPair::default()
-    };
-    let set = NvSet {
-        id: Some(id.as_str().into()),
-        score: Some(Score::INFINITY),
-        rule: Some(rule),
-        pairs: vec![stopped],
-        ..NvSet::default()
-    };
+    let set = expiring_meta_set(&id, ("target-role", Role::Stopped.as_str()), until);
     let meta = find::require_mut(&mut session.config, resource)?.meta_mut();
     meta.retain(|known| known.id != set.id);
     meta.push(set);
     session.outcome.remove_when_settled.push(id);
     Ok(())
+}
+
+/// A meta attribute that overrides all others and expires at `until`.
+pub(crate) fn expiring_meta_set(id: &str, (name, value): (&str, &str), until: i64) -> NvSet {
+    let end = date::format_iso8601(until).unwrap_or_default();
+    let rule = Rule {
+        id: Some(format!("{id}-rule").into()),
+        score: Some(Score::INFINITY),
+        boolean_op: Some(BooleanOp::And),
+        conditions: vec![expiry_condition(id, &end)],
+        ..Rule::default()
+    };
+    let pair = NvPair {
+        id: Some(format!("{id}-{name}").into()),
+        name: Some(name.into()),
+        value: Some(value.into()),
+        ..NvPair::default()
+    };
+    NvSet {
+        id: Some(id.into()),
+        score: Some(Score::INFINITY),
+        rule: Some(rule),
+        pairs: vec![pair],
+        ..NvSet::default()
+    }
 }
 
 /// The resource's active instances.

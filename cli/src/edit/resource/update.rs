@@ -6,6 +6,7 @@ use rota_cib::resource::Primitive;
 
 use super::super::agents::AgentSpec;
 use super::super::find::{self, ResourceMut};
+use super::super::goal::Goal;
 use super::super::name_value::parse_pairs;
 use super::super::nvsets::{first_value, set_values};
 use super::super::session::EditSession;
@@ -34,6 +35,7 @@ pub(in super::super) fn update_resource(
     session: &mut EditSession<'_>,
     args: &[&str],
 ) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let Some((id, rest)) = args.split_first().filter(|(_, rest)| !rest.is_empty()) else {
         return Err(UserError::Form);
     };

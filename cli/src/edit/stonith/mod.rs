@@ -12,6 +12,7 @@ pub(super) use single_host_check::check_single_target;
 use super::agent_catalog;
 use super::agents::AgentSpec;
 use super::command::{CibCommand, CibScope};
+use super::goal::Goal;
 use super::nvsets::set_values;
 use super::resource::{self, CleanupScope, CreateArgs, build_primitive, parse_create_args};
 use super::session::EditSession;
@@ -202,6 +203,7 @@ fn show_config(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserEr
 
 /// `rota stonith create ID AGENT [NAME=VALUE…] [op …] [meta …]`
 fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    session.goal = args.first().map_or(Goal::Settled, Goal::configured);
     let [id, agent, rest @ ..] = args else {
         return Err(UserError::Form);
     };

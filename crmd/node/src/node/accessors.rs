@@ -182,7 +182,8 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The time zone for rules.
-    pub(crate) fn zone(&self) -> &Zone {
+    #[doc(hidden)]
+    pub fn zone(&self) -> &Zone {
         &self.cx.zone
     }
 

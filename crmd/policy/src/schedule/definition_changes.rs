@@ -235,7 +235,7 @@ fn check_definition(
         return;
     }
     let Some(change) = param_change(world, rid, nid, op) else { return };
-    if !crate::legacy::validation::admit_change(world, acts, rid, nid) {
+    if !crate::level_33::validation::admit_change(world, acts, rid, nid) {
         return;
     }
     // Without a digest, the parameters of a failed attempt are unknown.

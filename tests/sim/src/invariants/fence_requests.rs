@@ -26,7 +26,7 @@ impl World {
         };
         // The verdict may be uncommitted because large messages are lost, or queued until the disks work again.
         let is_uncommitted = node.replica().commit_index() < node.replica().last_index();
-        if is_uncommitted || node.commit_stall().is_some() {
+        if is_uncommitted || self.disks_may_block_commits() {
             return;
         }
         let jobs = node.pending_actions().fencing;

@@ -85,6 +85,11 @@ impl World {
         self.expect.grace.last_cause_at.insert(host_index, self.now);
     }
 
+    /// Whether a host has been faulty, unreachable or the target of a request since then.
+    pub(super) fn had_fence_cause_since(&self, host_index: usize, since: Time) -> bool {
+        self.expect.fencing.last_cause_at.get(&host_index).is_some_and(|at| *at >= since)
+    }
+
     /// Records a fault that costs a host its membership only if it lasts.
     fn record_interruption(&mut self, host_index: usize) {
         self.expect.fencing.last_cause_at.insert(host_index, self.now);

@@ -25,6 +25,7 @@ mod notify;
 mod ordering;
 mod power_off;
 mod replication;
+mod stalls;
 mod status;
 mod steady_state;
 
@@ -44,6 +45,7 @@ pub struct InvariantCheckers {
     power_off: power_off::PowerOffChecker,
     fail_counts: fail_counts::FailCountChecker,
     convergence: convergence::ConvergenceChecker,
+    stalls: stalls::StallChecker,
     status: status::StatusChecker,
     fence_requests: fence_requests::FenceRequestChecker,
     last_active: ordering::LastActiveTimes,
@@ -146,6 +148,8 @@ impl World {
         if !self.expect.enabled {
             return;
         }
+        self.check_stalls_are_real();
+        self.record_fencing_obstacles();
         for host_index in 0..self.hosts.len() {
             self.record_quorum(host_index);
         }
@@ -164,7 +168,7 @@ impl World {
         let host = &self.hosts[host_index];
         // A node that is shut down while no entry can be committed stops its resources as if it had no quorum.
         let quorate = host.daemon.as_ref().map(|daemon| &daemon.node).is_some_and(|node| {
-            node.is_quorate() && !(node.is_leaving() && node.commit_stall().is_some())
+            node.is_quorate() && !(node.is_leaving() && self.disks_may_block_commits())
         });
         if !quorate {
             self.expect.last_inquorate_at.insert(host_index, self.now);
@@ -178,7 +182,8 @@ impl World {
     }
 
     /// The running operations on all hosts.
-    pub(crate) fn running_operations(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
+    #[doc(hidden)]
+    pub fn running_operations(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
         self.hosts.iter().enumerate().flat_map(|(host_index, host)| {
             let runs = host.run.services.runs.values();
             let running = runs.filter(|run| matches!(run.state, RunState::Running { .. }));

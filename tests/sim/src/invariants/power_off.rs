@@ -3,12 +3,19 @@
 
 use std::collections::BTreeMap;
 
+use crate::bmc::BmcBehaviour;
 use crate::clock::{SECOND, Time};
 use crate::host::Host;
 use crate::world::World;
 
 /// How long the executor of a fence device may take to learn of an acknowledged request.
 const REQUEST_PROPAGATION_TIMEOUT: Time = 2 * SECOND;
+
+/// How long a request takes until its power-off, if nothing holds it up.
+const EXECUTION_TIME: Time = 20 * SECOND;
+
+/// How long another node's fencing may hold a request up, including that node's reboot.
+const OVERLAP_TIME: Time = 60 * SECOND;
 
 /// A period in which a host received no log entries.
 #[derive(Debug)]
@@ -28,6 +35,8 @@ pub(super) struct PowerOffChecker {
     acked_at: BTreeMap<usize, Time>,
     /// The host that acknowledged the latest request against each target.
     requesters: BTreeMap<usize, usize>,
+    /// When a host, a BMC, a disk or the network was last faulty.
+    last_obstacle_at: Option<Time>,
     /// Each host's latest period without the log.
     offline_periods: BTreeMap<usize, OfflinePeriod>,
 }
@@ -43,14 +52,37 @@ impl World {
         }
     }
 
-    /// Ends the guarantee of a failed host's requests that are still waiting, because its fencing cancels them.
+    /// Ends the guarantee of a failed host's requests that may still be waiting, because its fencing cancels them.
     pub(crate) fn record_requester_failure(&mut self, requester: usize) {
-        let PowerOffChecker { acked_at, requesters, .. } = &mut self.expect.power_off;
-        acked_at.retain(|target, _| {
-            requesters.get(target) != Some(&requester)
+        let mut acked_at = std::mem::take(&mut self.expect.power_off.acked_at);
+        acked_at.retain(|target, at| {
+            self.expect.power_off.requesters.get(target) != Some(&requester)
                 || *target == requester
                 || self.hosts[*target].boot.is_none()
+                || !self.may_be_waiting(*target, requester, *at)
         });
+        self.expect.power_off.acked_at = acked_at;
+    }
+
+    /// Whether anything in the world could have held up a request since its acknowledgement: it is recent, its BMC is
+    /// faulty, or another fault or request overlaps it.
+    fn may_be_waiting(&self, target: usize, requester: usize, acked_at: Time) -> bool {
+        let since = acked_at.saturating_sub(OVERLAP_TIME);
+        let mut others = (0..self.hosts.len()).filter(|host| ![target, requester].contains(host));
+        self.now < acked_at + EXECUTION_TIME
+            || self.expect.power_off.last_obstacle_at.is_some_and(|at| at >= acked_at)
+            || others.any(|host| self.had_fence_cause_since(host, since))
+    }
+
+    /// Takes note of whatever delays fencing without being a cause for it.
+    pub(super) fn record_fencing_obstacles(&mut self) {
+        if self.expect.power_off.acked_at.is_empty() {
+            return;
+        }
+        let is_faulty = |host: &Host| host.card != BmcBehaviour::Good || !host.is_working(self.now);
+        if self.hosts.iter().any(is_faulty) || self.disks_may_block_commits() || !self.fenceable_hosts().is_empty() {
+            self.expect.power_off.last_obstacle_at = Some(self.now);
+        }
     }
 
     /// Records a power-off request.

@@ -45,7 +45,46 @@ impl HarmChecker {
     }
 }
 
+/// Something that a test has done to an operator's world, and that justifies harm.
+#[derive(Clone, Debug)]
+pub enum Cause {
+    /// A command or a fault concerns this service, which may stop this often on each host.
+    Service(Text, u32),
+    /// This host is drained or shut down.
+    Evacuation(usize),
+    /// This host has failed.
+    HostFailure(usize),
+    /// The agent rejects this value of its parameter `edition`.
+    Typo(Text),
+}
+
 impl World {
+    /// Justifies stops or a fencing until [`Self::forget_causes`].
+    #[doc(hidden)]
+    pub fn record_cause(&mut self, cause: Cause) {
+        let Some(state) = &mut self.operator else { return };
+        match cause {
+            Cause::Service(service, stops) => {
+                *state.harm.allowed_stops.entry(service).or_default() += stops
+            }
+            Cause::Evacuation(host) => drop(state.harm.evacuated.insert(host)),
+            Cause::HostFailure(host) => state.harm.record_host_failure(host),
+            Cause::Typo(edition) => drop(state.agent.invalid_editions.insert(edition)),
+        }
+    }
+
+    /// Ends the justifications, once the cluster has settled.
+    #[doc(hidden)]
+    pub fn forget_causes(&mut self) {
+        self.operator.iter_mut().for_each(|state| state.harm = HarmChecker::default());
+    }
+
+    /// When an agent last ended an operation other than a recurring monitor.
+    #[doc(hidden)]
+    pub fn last_operation_at(&self) -> Time {
+        self.operator.as_ref().map_or(0, |state| state.harm.last_operation_at)
+    }
+
     /// Counts a service's promoted instances. Those of a formerly unique clone keep their numbers.
     pub(super) fn promoted_count(&self, service: &str) -> usize {
         let promoted = self.hosts.iter().flat_map(|host| &host.run.services.promoted);
