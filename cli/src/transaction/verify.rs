@@ -70,4 +70,3 @@ pub fn verify_result(
 pub fn fenced_message(host: &str) -> String {
     format!("{host}, where it ran, was fenced meanwhile   -> rota history {host}")
 }
-

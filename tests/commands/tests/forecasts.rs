@@ -349,7 +349,7 @@ impl Run {
                 .related
                 .iter()
                 .any(|it| self.site.resources[*it].shape == Shape::Promotable);
-            if predicted != serving && !(depends_on_score && !serving.is_empty()) {
+            if predicted != serving && (!depends_on_score || serving.is_empty()) {
                 self.fail(format!(
                     "after {event}, {} serves on {serving:?}, but the forecast was {predicted:?}",
                     resource.id

@@ -2,6 +2,9 @@
 //!
 //! `ROTA_SEEDS=FIRST..END` selects other seeds, and `ROTA_SIM_TAIL` how many lines of a failing one are shown.
 
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
 mod client;
 mod forecasts;
 mod seeds;

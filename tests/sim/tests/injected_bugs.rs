@@ -555,10 +555,15 @@ fn a_false_stall_does_not_excuse_itself() {
             world.inject_checker_bug(rota_sim::internal::CheckerBug::ReportsFalseStall);
         }
         (0..5).for_each(|host| world.stall_disk(host));
-        world.schedule(0, rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::Change));
+        world
+            .schedule(0, rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::Change));
         world.run_for(40 * SECOND);
         let violation = world.violation.map(|it| it.what);
-        assert_eq!(violation.as_ref().map(|it| it.contains("all disks work")), has_bug.then_some(true), "{violation:?}");
+        assert_eq!(
+            violation.as_ref().map(|it| it.contains("all disks work")),
+            has_bug.then_some(true),
+            "{violation:?}"
+        );
     }
 }
 
@@ -566,7 +571,10 @@ fn a_false_stall_does_not_excuse_itself() {
 fn a_lost_uncontended_request_is_caught_although_its_requester_fails_later() {
     let mut world = calm_world();
     world.inject_checker_bug(rota_sim::internal::CheckerBug::LosesPowerOffRequest);
-    world.schedule(0, rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::SwitchOff(4)));
+    world.schedule(
+        0,
+        rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::SwitchOff(4)),
+    );
     world.run_for(30 * SECOND);
     world.power_off(0);
     world.run_for(90 * SECOND);

@@ -225,10 +225,23 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
 }
 
 /// Names the services that no other node will take over.
-fn warn_about_outages(cib: &Cib, report: &rota_status::internal::Status, is_leaving: impl Fn(&str) -> bool) {
-    let leaving = Vec::from_iter(report.nodes.iter().map(|it| it.name.as_str()).filter(|it| is_leaving(it)));
-    let evaluator = Evaluator::new(Some(&report.restraint), crate::host::clock::now(), rota_settings::system_zone());
-    evaluator.shutdown(cib, &leaving).outages.iter().for_each(|it| eprintln!("{}", outage_warning(it)));
+fn warn_about_outages(
+    cib: &Cib,
+    report: &rota_status::internal::Status,
+    is_leaving: impl Fn(&str) -> bool,
+) {
+    let leaving =
+        Vec::from_iter(report.nodes.iter().map(|it| it.name.as_str()).filter(|it| is_leaving(it)));
+    let evaluator = Evaluator::new(
+        Some(&report.restraint),
+        crate::host::clock::now(),
+        rota_settings::system_zone(),
+    );
+    evaluator
+        .shutdown(cib, &leaving)
+        .outages
+        .iter()
+        .for_each(|it| eprintln!("{}", outage_warning(it)));
 }
 
 /// Asks the DC to shut a node down.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::change::{Change, Configure, Edit, Item, Rules, apply_with};
+use rota_cib::change::{Change, Edit, Item, Rules, apply_with};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Primitive, Resource};
 use rota_cib::zone::Zone;
@@ -16,12 +16,46 @@ use crate::state::ClusterState;
 
 /// Whether [`required_validations`] can find any for a change. This is cheap.
 pub fn may_change_parameters(change: &Change) -> bool {
-    let defines = |edit: &Edit| match edit {
-        Edit::Put { item, .. } => matches!(**item, Item::Resource(_) | Item::Template(_)),
-        Edit::ReplaceAll(_) => true,
-        Edit::Remove { .. } | Edit::SetProperties { .. } => false,
-    };
-    matches!(change, Change::Configure(it) if !it.force && it.edits.iter().any(defines))
+    let proposed = Proposed::in_change(change);
+    !proposed.resources.is_empty() || !proposed.templates.is_empty()
+}
+
+/// The definitions in a change that is not forced.
+#[derive(Default)]
+struct Proposed<'a> {
+    resources: Vec<&'a Resource>,
+    templates: Vec<&'a Primitive>,
+}
+
+impl<'a> Proposed<'a> {
+    fn in_change(change: &'a Change) -> Self {
+        let mut proposed = Self::default();
+        match change {
+            Change::ReplaceConfig(new) if !new.force => proposed.add_all(&new.config),
+            Change::Configure(configure) if !configure.force => {
+                configure.edits.iter().for_each(|edit| proposed.add(edit));
+            }
+            _ => {}
+        }
+        proposed
+    }
+
+    fn add(&mut self, edit: &'a Edit) {
+        match edit {
+            Edit::Put { item, .. } => match &**item {
+                Item::Resource(resource) => self.resources.push(resource),
+                Item::Template(template) => self.templates.push(template),
+                _ => {}
+            },
+            Edit::ReplaceAll(config) => self.add_all(config),
+            Edit::Remove { .. } | Edit::SetProperties { .. } => {}
+        }
+    }
+
+    fn add_all(&mut self, config: &'a Config) {
+        self.resources.extend(&config.resources);
+        self.templates.extend(&config.templates);
+    }
 }
 
 /// The agent calls that must not reject a change before it is committed. A forced change needs none, and neither does
@@ -32,11 +66,10 @@ pub fn required_validations(
     now: WallTime,
     zone: &Zone,
 ) -> Vec<(NodeName, ResourceOp)> {
-    let Change::Configure(configure) = change else { return Vec::new() };
-    if state.feature_level() < VALIDATION_BEFORE_COMMIT || !may_change_parameters(change) {
+    if state.feature_level() < VALIDATION_BEFORE_COMMIT {
         return Vec::new();
     }
-    let changed = redefined_primitives(&state.cib.config, configure);
+    let changed = redefined_primitives(&state.cib.config, Proposed::in_change(change));
     if changed.is_empty() {
         return Vec::new();
     }
@@ -69,22 +102,8 @@ fn sources<'a>(top: &'a Resource, primitive: &'a Primitive) -> Sources<'a> {
 }
 
 /// The existing primitives whose definition a change edits.
-fn redefined_primitives(config: &Config, change: &Configure) -> BTreeSet<Text> {
-    let (mut resources, mut templates) = (Vec::new(), Vec::new());
-    for edit in &change.edits {
-        match edit {
-            Edit::Put { item, .. } => match &**item {
-                Item::Resource(resource) => resources.push(resource),
-                Item::Template(template) => templates.push(template),
-                _ => {}
-            },
-            Edit::ReplaceAll(all) => {
-                resources.extend(&all.resources);
-                templates.extend(&all.templates);
-            }
-            Edit::Remove { .. } | Edit::SetProperties { .. } => {}
-        }
-    }
+fn redefined_primitives(config: &Config, proposed: Proposed<'_>) -> BTreeSet<Text> {
+    let Proposed { resources, mut templates } = proposed;
     templates.retain(|template| !config.templates.contains(template));
     let new = resources
         .into_iter()

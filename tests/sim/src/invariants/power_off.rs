@@ -80,7 +80,10 @@ impl World {
             return;
         }
         let is_faulty = |host: &Host| host.card != BmcBehaviour::Good || !host.is_working(self.now);
-        if self.hosts.iter().any(is_faulty) || self.disks_may_block_commits() || !self.fenceable_hosts().is_empty() {
+        if self.hosts.iter().any(is_faulty)
+            || self.disks_may_block_commits()
+            || !self.fenceable_hosts().is_empty()
+        {
             self.expect.power_off.last_obstacle_at = Some(self.now);
         }
     }

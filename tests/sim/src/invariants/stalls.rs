@@ -23,11 +23,19 @@ impl World {
             }
         }
         let is_stalled = |host: &usize| {
-            let daemon = self.hosts[*host].daemon.as_ref().filter(|_| self.hosts[*host].is_working(self.now));
+            let daemon = self.hosts[*host]
+                .daemon
+                .as_ref()
+                .filter(|_| self.hosts[*host].is_working(self.now));
             daemon.is_some_and(|it| it.node.commit_stall().is_some())
         };
-        if let Some(host) = (0..self.hosts.len()).find(is_stalled).filter(|_| !self.disks_may_block_commits()) {
-            self.record_violation(format!("{} reports stalled disks, but all disks work", self.name(host)));
+        if let Some(host) =
+            (0..self.hosts.len()).find(is_stalled).filter(|_| !self.disks_may_block_commits())
+        {
+            self.record_violation(format!(
+                "{} reports stalled disks, but all disks work",
+                self.name(host)
+            ));
         }
     }
 
