@@ -33,7 +33,7 @@ fleet             full           lab: 100 remote nodes lose their gateway; one h
 bundles           full           lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
 remote-databases  full           lab: Redis and Galera on remote nodes, through a controller outage and a power cut
 booth             full           lab: two sites with booth, under isolation, a power cut and a frozen boothd
-rolling           full           lab: a rolling reboot with Galera under a writer; one host does not return
+rolling           full           lab: a rolling reboot with Galera under a writer, with a lost host, a killed command and a bad update
 nine              full           lab: nine nodes
 siege             full           lab: floods of connections and requests
 ignored           full           tests marked #[ignore], such as the installation of Pacemaker for comparison

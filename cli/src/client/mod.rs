@@ -12,6 +12,7 @@ mod idle;
 mod instances;
 pub mod linked_commits;
 mod quorum_devices;
+mod rolling;
 mod tickets;
 mod tokens;
 

@@ -79,13 +79,23 @@ pub fn run(args: &[String]) -> Result<(), Error> {
     }
 }
 
+/// Whether this process runs on one of the sandbox's simulated hosts.
+pub(crate) fn is_sandbox_host() -> bool {
+    std::env::var_os(processes::HOST_MARKER_VAR).is_some()
+}
+
 /// Replaces this process with `rota ARGS` in a host's environment.
 fn exec_on_host(sandbox: &Sandbox, host: Host, args: &[String]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
     // Accept a leading `rota`, as with ssh.
     let args = if args.first().is_some_and(|word| word == "rota") { &args[1..] } else { args };
     let exe = layout::current_executable()?;
-    let error = Command::new(&exe)
+    let (program, args) = match args {
+        // Like ssh, pass a command line to the shell.
+        [line] if line.contains(' ') => ("sh".into(), vec!["-c", line]),
+        words => (exe.clone(), words.iter().map(String::as_str).collect()),
+    };
+    let error = Command::new(program)
         .args(args)
         .env(processes::HOST_MARKER_VAR, sandbox.host_dir(host))
         .env("ROTA_SOCKET", sandbox.socket_path(host))

@@ -1,7 +1,7 @@
 //! `rota cluster rolling --command` and `rota cluster report`. Reboots are tested in the lab.
 
 use std::fs;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use rota_test_programs::write_program;
 
@@ -13,7 +13,8 @@ fn start_cluster() -> Option<Cluster> {
     let root = cluster.directory.path().display();
     let agent = format!(
         "#!/bin/sh\nf={root}/$OCF_RESOURCE_INSTANCE-on-$OCF_RESKEY_CRM_meta_on_node\ncase $1 in\n\
-         monitor) [ -e $f ] || exit 7 ;;\nstart) [ ! -e {root}/broken ] && touch $f ;;\nstop) rm -f $f ;;\nesac\n"
+         monitor) [ ! -e $f.missing ] || exit 5; [ -e $f ] || exit 7 ;;\n\
+         start) [ ! -e {root}/broken -a ! -e $f.broken ] && touch $f ;;\nstop) rm -f $f ;;\nesac\n"
     );
     fs::create_dir_all(cluster.path("resource.d/test")).unwrap();
     write_program(&cluster.path("resource.d/test/file"), &agent);
@@ -29,7 +30,6 @@ fn start_cluster() -> Option<Cluster> {
     );
     write_program(&cluster.path("rsh"), &rsh);
     cluster.set_up_three_nodes();
-    cluster.run_ok_on("n1", "cluster timing 10s");
     cluster.run_ok_on("n1", "property set stonith-enabled=false");
     cluster
         .run_ok_on("n1", "resource create web ocf:test:file password=first-secret --force --wait");
@@ -77,10 +77,17 @@ fn a_rolling_command_runs_on_drained_nodes_stops_at_a_failure_and_resumes_elsewh
     assert_rolling(&cluster, start, 1, "unfinished");
     assert_rolling(&cluster, "resume", 64, "--command");
     assert_eq!(done(), "n2\n");
+    let stopped = "has stopped: the command failed on n3";
+    for view in ["cluster rolling status", "status", "health", "history"] {
+        cluster.wait_for_output("n2", view, |output| output.contains(stopped));
+    }
     fs::remove_file(cluster.path("n3-fails")).unwrap();
     cluster.run_ok_on("n2", "cluster rolling resume --command ./job --timeout 60");
     assert_eq!(done(), "n2\nn3\nn1\n");
     assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
+
+    cluster.wait_for_output("n1", "cluster rolling", |it| it.contains("The last one is complete"));
+    assert!(!cluster.run_ok_on("n2", "status").contains("rolling"));
 
     // The command breaks a service, which shows only when the node leaves standby.
     cluster.run_ok_on("n1", "resource create cache ocf:test:file clone --force --wait");
@@ -89,6 +96,71 @@ fn a_rolling_command_runs_on_drained_nodes_stops_at_a_failure_and_resumes_elsewh
     assert_rolling(&cluster, "abort", 0, "No rolling maintenance");
     cluster.run_ok_on("n1", "cluster stop n2");
     assert_rolling(&cluster, "start n3 --command true --force", 1, "would lose quorum");
+}
+
+#[test]
+fn slow_a_rolling_maintenance_has_one_runner_and_its_commands_never_overlap() {
+    let Some(cluster) = start_cluster() else { return };
+    write_program(
+        &cluster.path("job"),
+        "#!/bin/sh\necho begin >>calls\nwhile [ ! -e go -a -e job ]; do sleep 0.1; done\necho end >>calls\n",
+    );
+    let calls = || fs::read_to_string(cluster.path("calls")).unwrap_or_default();
+    let mut first = Command::new(cluster.path("rsh"))
+        .args("n1 rota cluster rolling start n2 --command ./job".split(' '))
+        .env("ROTA_RSH", cluster.path("rsh"))
+        .stdout(Stdio::null())
+        .spawn()
+        .unwrap();
+    cluster.wait_for_output("n3", "cluster rolling", |it| {
+        it.contains("is running") && calls() == "begin\n"
+    });
+    let resume = "cluster rolling resume --command ./job --timeout 60";
+    let (code, output) = cluster.run_on("n3", resume);
+    assert!(code == 1 && output.contains("already running"), "{output}");
+
+    // The command on n2 outlives its runner.
+    first.kill().unwrap();
+    first.wait().unwrap();
+    let results = std::thread::scope(|scope| {
+        let cluster = &cluster;
+        let runs = ["n1", "n3"].map(|node| scope.spawn(move || cluster.run_on(node, resume)));
+        cluster.wait_for_output("n2", "history", |history| {
+            history.matches("runs a rolling maintenance").count() == 2
+                && runs.iter().any(|run| run.is_finished())
+        });
+        std::thread::sleep(std::time::Duration::from_secs(3));
+        let before_the_end = calls();
+        fs::write(cluster.path("go"), "").unwrap();
+        assert_eq!(before_the_end, "begin\n");
+        runs.map(|run| run.join().unwrap())
+    });
+    let refused = |(code, output): &(i32, String)| *code != 0 && output.contains("already running");
+    assert_eq!(results.iter().filter(|it| it.0 == 0).count(), 1, "{results:?}");
+    assert!(results.iter().any(refused), "{results:?}");
+    assert_eq!(calls(), "begin\nend\nbegin\nend\n");
+    assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
+}
+
+#[test]
+fn slow_a_rolling_update_that_breaks_a_service_stops_and_leaves_it_running() {
+    let Some(cluster) = start_cluster() else { return };
+    cluster.run_ok_on("n1", "constraint location web prefers n1");
+    cluster.run_ok_on("n1", "wait");
+    let start = "start --all --timeout 60 --command";
+    write_program(&cluster.path("uninstall"), "#!/bin/sh\ntouch web-on-$ROTA_NODE.missing\n");
+    assert_rolling(&cluster, &format!("{start} ./uninstall"), 1, "n2 can no longer run web");
+    assert_rolling(&cluster, "resume --command true", 1, "n2 can no longer run web");
+    assert_rolling(&cluster, "status", 2, "n1: queued\nn2: draining\nn3: queued\n");
+    fs::remove_file(cluster.path("web-on-n2.missing")).unwrap();
+
+    // A start that fails shows only when the service leaves the last node that can run it.
+    write_program(&cluster.path("break"), "#!/bin/sh\ntouch web-on-$ROTA_NODE.broken\n");
+    let undone = "the drain of n1 caused an outage and was undone; the services run again";
+    assert_rolling(&cluster, "resume --timeout 60 --command ./break", 1, undone);
+    assert!(cluster.path("web-on-n1").exists() && !cluster.path("web-on-n1.broken").exists());
+    assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
+    assert_rolling(&cluster, "status", 2, "n1: queued\n");
 }
 
 #[test]

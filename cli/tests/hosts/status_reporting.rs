@@ -48,7 +48,7 @@ fn slow_an_ocf_1_0_agent_is_reloaded_unless_a_unique_parameter_changes() {
 
     hosts.run_on("n3", "resource update r state=/nonexistent/r --wait");
     assert!(!log().contains("r_stop_0"), "the agent rejects the value: {}", log());
-    hosts.run_on("n3", "resource restart r --wait=20");
+    hosts.run_on("n3", "resource update r state=/nonexistent/r --force --wait=20");
     assert!(log().contains("r_stop_0"), "{}", log());
     assert!(log().contains("start of r failed: exit code 1"), "{}", log());
 }

@@ -12,6 +12,7 @@ mod masakari;
 mod quorum;
 mod remotes;
 mod replicas;
+mod rolling;
 mod scheduler_context;
 mod stopped;
 pub mod votes;

@@ -150,6 +150,9 @@ pub struct ClusterState {
     /// The tokens of the HTTP API.
     #[serde(default, skip_serializing_if = "api_tokens::ApiTokens::is_empty")]
     api_tokens: api_tokens::ApiTokens,
+    /// The latest rolling maintenance.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rolling_job: Option<crate::protocol::internal::rolling::RollingJob>,
     /// After every member's daemon was replaced: the members that stayed in their boot, and have not said yet whether
     /// they were shut down. The granted tickets depend on their answers.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]

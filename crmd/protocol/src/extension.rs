@@ -48,6 +48,9 @@ pub enum Extension {
     /// Asks an instance's agent to validate parameters that are not committed yet. Any member may propose this.
     #[doc(hidden)]
     Validation(Box<crate::intent::DispatchRequest>),
+    /// A change to the job of a rolling maintenance, and the user who made it.
+    #[doc(hidden)]
+    Rolling(Box<crate::internal::rolling::RollingUpdate>, Text),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

@@ -1,6 +1,7 @@
 //! Items that only the workspace needs. They are not public API, and change between releases.
 
 mod observations;
+pub mod rolling;
 mod timers;
 
 pub use observations::{Interruption, PowerReading};

@@ -169,6 +169,7 @@ impl Extension {
             | Self::ConfirmStopped(_)
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
             Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
+            Self::Rolling(..) => crate::internal::rolling::ROLLING_JOBS,
             Self::Validation(_) => crate::internal::VALIDATION_BEFORE_COMMIT,
             Self::Interruptions(_) | Self::PowerReadings(_) | Self::PowerOffTime(..) => SUSPICION,
         }

@@ -113,6 +113,10 @@ pub struct Status {
     #[serde(default, deserialize_with = "default_if_unknown")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure_detection: Option<FailureDetection>,
+    /// The latest rolling maintenance.
+    #[serde(default, deserialize_with = "default_if_unknown")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolling_job: Option<rota_protocol::internal::rolling::RollingJob>,
 }
 
 /// A variant that only a newer daemon knows must not make the rest of the status unreadable.
@@ -174,6 +178,7 @@ impl Status {
             failed_fencing_indices: BTreeSet::new(),
             fencing_limited: BTreeSet::new(),
             failure_detection: None,
+            rolling_job: None,
         }
     }
 

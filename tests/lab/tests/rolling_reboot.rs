@@ -55,12 +55,15 @@ fn set_up(lab: &Lab) {
             .success()
     );
     install_cluster(lab, &build_package(lab.dir()));
-    // Three databases and a booting host share the test machine's cores.
-    first.sh("rota cluster timing 10s").unwrap();
     for host in lab.hosts() {
         host.sh(&format!("KEY='{}'\n{HOST_SETUP_SCRIPT}", key.display())).unwrap();
     }
     first.sh(CONFIGURE_SCRIPT).unwrap();
+    wait_for_galera(first);
+    first.sh("mariadb -e 'create database t; create table t.log (id int primary key); create user writer; grant all on t.* to writer'").unwrap();
+}
+
+fn wait_for_galera(first: &Host) {
     let is_complete = || {
         std::thread::sleep(Duration::from_secs(3));
         Ok(first.sh("rota resource status galera")?.matches(" Promoted node").count() == 3)
@@ -70,7 +73,6 @@ fn set_up(lab: &Lab) {
         "{:?}",
         first.sh("rota status")
     );
-    first.sh("mariadb -e 'create database t; create table t.log (id int primary key); create user writer; grant all on t.* to writer'").unwrap();
 }
 
 /// Inserts rows through the virtual IP until `stop` closes. Returns the acknowledged ones, and the number of attempts.
@@ -130,7 +132,9 @@ fn reboot_all(lab: &Lab) {
     let (code, output) = roll(lab, "start --all --reboot --timeout 120", &[node1, node2]);
     assert!(code == Some(124) && output.contains("s: node3 has not returned"));
     assert_eq!(lab.boot_counts(), [1, 2, 1]);
-    assert_eq!(roll(lab, "status", &[]), (Some(2), "node1: queued\nnode3: rebooting\n".to_owned()));
+    let (code, output) = roll(lab, "status", &[]);
+    assert!(code == Some(2) && output.starts_with("node1: queued\nnode3: rebooting\n"));
+    assert!(output.contains("has stopped: timed out"));
     assert!(node1.sh("rota status nodes").unwrap().contains("Online: node1 node2"));
     node1.sh(&format!("mariadb -uwriter -h{VIP} -e 'insert into t.log values (0)'")).unwrap();
 
@@ -148,17 +152,77 @@ fn reboot_all(lab: &Lab) {
     assert_eq!(lab.boot_counts(), [2, 2, 2]);
 }
 
+/// The runner is killed during its command, and two operators resume at once.
+fn kill_and_resume_twice(lab: &Lab) {
+    let [node1, node2, node3] = ["node1", "node2", "node3"].map(|name| lab.host(name).unwrap());
+    let options = "--reboot --timeout 300 --command 'cd /root; echo begin >>calls; sleep 20; echo end >>calls'";
+    let start = format!("rota cluster rolling start node2 {options} >/dev/null 2>&1 & echo $!");
+    let pid = node1.sh(&start).unwrap();
+    wait_until("the command", WAIT_TIMEOUT, || Ok(node2.sh("test -s /root/calls").is_ok()))
+        .unwrap();
+    node1.sh(&format!("kill -9 {pid}")).unwrap();
+    let resume = format!("rota cluster rolling resume {options} 2>&1");
+    let results = std::thread::scope(|scope| {
+        let runs = [node1, node3].map(|host| scope.spawn(|| host.sh(&resume)));
+        while !runs.iter().all(|run| run.is_finished()) {
+            boot_if_halted(node2);
+            std::thread::sleep(Duration::from_millis(200));
+        }
+        runs.map(|run| run.join().unwrap())
+    });
+    assert_eq!(results.iter().filter(|it| it.is_ok()).count(), 1, "{results:?}");
+    assert_eq!(node2.sh("cat /root/calls").unwrap().trim(), "begin\nend\nbegin\nend");
+    assert_eq!(lab.boot_counts(), [1, 2, 1]);
+}
+
+/// An update leaves MariaDB unable to start.
+fn apply_a_bad_update(lab: &Lab) {
+    let [node1, node2, node3] = ["node1", "node2", "node3"].map(|name| lab.host(name).unwrap());
+    let file = "/etc/mysql/mariadb.conf.d/99-update.cnf";
+    let update = format!("printf \"[mysqld]\\nno-such-option\\n\" >{file}");
+    let args = format!("start --all --reboot --timeout 300 --command '{update}'");
+    let (code, output) = roll(lab, &args, &[node2]);
+    assert!(code == Some(1) && output.contains("failed on node2"));
+    assert_eq!(lab.boot_counts(), [1, 3, 1]);
+    assert!(node3.sh("rota status").unwrap().contains("a rolling maintenance"));
+    node1.sh(&format!("mariadb -uwriter -h{VIP} -e 'insert into t.log values (0)'")).unwrap();
+
+    node2.sh(&format!("rm {file}; rota resource cleanup")).unwrap();
+    node1.sh("rota cluster rolling abort; rota node unstandby node2").unwrap();
+    wait_for_galera(node1);
+}
+
+#[test]
+fn a_rolling_reboot_has_one_runner_and_stops_at_a_bad_update() {
+    if !should_skip() {
+        under_a_writer(|lab| {
+            kill_and_resume_twice(lab);
+            apply_a_bad_update(lab);
+        });
+    }
+}
+
 #[test]
 fn a_rolling_reboot_loses_no_write_and_stops_at_a_host_that_does_not_return() {
-    if should_skip() {
-        return;
+    if !should_skip() {
+        under_a_writer(|lab| {
+            reboot_all(lab);
+            let report = "cd /tmp && rota cluster report all && tar -xOf all.tar.gz ./nodes/node2/journal.log";
+            assert!(
+                lab.hosts()[0].sh(report).unwrap().contains("The rolling maintenance is complete")
+            );
+        });
     }
+}
+
+/// Asserts that `steps` lose no acknowledged write and get no node fenced.
+fn under_a_writer(steps: impl FnOnce(&Lab)) {
     let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
     set_up(&lab);
     let (acknowledged, attempts) = std::thread::scope(|scope| {
         let (running, stop) = channel();
         let writer = scope.spawn(|| lab.as_client(move || write_rows(&stop)));
-        reboot_all(&lab);
+        steps(&lab);
         drop(running);
         writer.join().unwrap().unwrap()
     });
@@ -172,7 +236,4 @@ fn a_rolling_reboot_loses_no_write_and_stops_at_a_host_that_does_not_return() {
             serde_json::from_str(&host.sh("rota status --output-format json").unwrap()).unwrap();
         assert_eq!(status["fencing_history"], serde_json::json!([]));
     }
-    let report =
-        "cd /tmp && rota cluster report all && tar -xOf all.tar.gz ./nodes/node2/journal.log";
-    assert!(lab.hosts()[0].sh(report).unwrap().contains("The rolling maintenance is complete"));
 }

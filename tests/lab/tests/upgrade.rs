@@ -2,6 +2,7 @@
 //! `tests/releases/build` makes their programs.
 
 mod pairs;
+mod unfinished_work;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

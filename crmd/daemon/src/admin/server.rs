@@ -5,6 +5,7 @@ mod disks;
 mod health;
 mod instances;
 mod quorum_devices;
+mod rolling;
 mod tickets;
 
 use std::sync::Arc;
@@ -27,6 +28,7 @@ use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
 use rota_wire::admin::quorum_devices_server::QuorumDevicesServer;
+use rota_wire::admin::rolling_server::RollingServer;
 use rota_wire::admin::tickets_server::TicketsServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
@@ -103,6 +105,7 @@ pub fn serve(
     let api_tokens = ApiTokensServer::from_arc(Arc::clone(&service));
     let health = HealthServer::from_arc(Arc::clone(&service));
     let tickets = TicketsServer::from_arc(Arc::clone(&service));
+    let rolling = RollingServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
     let quorum_devices = QuorumDevicesServer::from_arc(Arc::clone(&service));
     let service = AdminServer::from_arc(service)
@@ -115,6 +118,7 @@ pub fn serve(
             .add_service(api_tokens)
             .add_service(tickets)
             .add_service(health)
+            .add_service(rolling)
             .add_service(instances)
             .add_service(quorum_devices)
             .add_service(disks);

@@ -5,6 +5,7 @@ use rota_cib::date::format_iso8601;
 use rota_ids::{NodeId, Text};
 use rota_node::entry::Entry;
 use rota_node::extension::{ApiTokenChange, Extension};
+use rota_node::internal::rolling::RollingUpdate;
 use rota_node::remotes::RemoteEvent;
 use rota_node::state::ClusterState;
 
@@ -14,7 +15,9 @@ use crate::watcher::{AppliedEntry, AttributeUpdate};
 /// The user that an entry's extension names.
 pub(super) fn requester(extension: Option<&Extension>) -> Option<&Text> {
     match extension? {
-        Extension::RequestedBy(user) | Extension::ApiToken(_, user) => Some(user),
+        Extension::RequestedBy(user)
+        | Extension::ApiToken(_, user)
+        | Extension::Rolling(_, user) => Some(user),
         _ => None,
     }
 }
@@ -28,10 +31,24 @@ pub(super) fn audit_event(
     let user = requester(extension).filter(|_| applied.is_done)?;
     let action = match extension {
         Some(Extension::ApiToken(change, _)) => describe_token_change(change),
+        Some(Extension::Rolling(update, _)) => describe_rolling_update(update),
         _ => describe_entry(&applied.proposal.entry, state)
             .or_else(|| applied.attributes.iter().find_map(|it| describe_attribute(it, user))),
     };
     Some(HistoryEvent::Altered { words: format!("{user} {}", action?).into() })
+}
+
+fn describe_rolling_update(update: &RollingUpdate) -> Option<String> {
+    Some(match update {
+        RollingUpdate::Claim(runner) => {
+            format!("runs a rolling maintenance in process {} on {}", runner.pid, runner.node)
+        }
+        RollingUpdate::End(runner, result) => {
+            format!("ran a rolling maintenance, which {}", result.describe(&runner.node))
+        }
+        RollingUpdate::Abort(_) => "aborted the rolling maintenance".to_owned(),
+        RollingUpdate::Renew(..) => return None,
+    })
 }
 
 fn describe_token_change(change: &ApiTokenChange) -> Option<String> {

@@ -111,6 +111,9 @@ pub enum ExtendedRequest {
     ConfirmStopped(ConfirmStopped),
     /// Adds the tie-breaker of a pair, or removes it. The text names the user.
     QuorumDevice(Option<Box<QuorumDevice>>, Text),
+    /// A change to the job of a rolling maintenance, and the user who makes it.
+    #[doc(hidden)]
+    Rolling(Box<crate::protocol::internal::rolling::RollingUpdate>, Text),
     /// A request of one of the tools that agents call, whose attribute writes may be accepted provisionally.
     #[doc(hidden)]
     FromTool(Box<Self>),

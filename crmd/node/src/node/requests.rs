@@ -36,6 +36,9 @@ impl<S: LogStore> Node<S> {
             ExtendedRequest::ApiToken(change, user) => {
                 self.submit_entry(id, Extension::ApiToken(change, user))
             }
+            ExtendedRequest::Rolling(update, user) => {
+                self.submit_entry(id, Extension::Rolling(update, user))
+            }
             ExtendedRequest::ConfirmStopped(it) => {
                 self.submit_entry(id, Extension::ConfirmStopped(it))
             }

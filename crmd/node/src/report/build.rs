@@ -56,6 +56,7 @@ fn brief_report(
         pending: snapshot.doings.descriptions(),
         keys: keys::keys_report(state),
         restraint: context,
+        rolling_job: state.rolling_job.clone(),
         failure_detection: Some(failure_detection(snapshot, now)),
         ..Status::empty(state.name.clone(), local_node.clone())
     }
@@ -159,6 +160,7 @@ fn collect_warnings(
     warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));
     warnings.extend(snapshot.doings.refused.clone().map(Warning::TransitionRejected));
     warnings.extend(is_maintenance_mode.then_some(Warning::MaintenanceMode));
+    warnings.extend(super::rolling::warning(state, now));
     warnings.extend(shutdown_warnings(snapshot));
     warnings.extend(hidden_standby_warnings(state, &report.nodes));
     warnings.extend(

@@ -22,6 +22,18 @@ pub(super) enum Warning {
          quorum, check the links; otherwise run 'rota status' there for the next step"
     )]
     NoRaftLog,
+    #[error("a rolling maintenance ({phases}) {state}")]
+    RollingRuns { phases: String, state: String },
+    #[error(
+        "a rolling maintenance ({phases}) {state}. Continue it with 'rota cluster rolling resume', or end it with \
+         'rota cluster rolling abort'"
+    )]
+    RollingStopped { phases: String, state: String },
+    #[error(
+        "a rolling maintenance ({phases}) is unfinished. If no command runs it any more, use 'rota cluster rolling \
+         resume' or 'rota cluster rolling abort'"
+    )]
+    RollingWithoutOwner { phases: String },
     #[error("this node has no quorum yet: {0}")]
     AwaitsNodes(Obstacle),
     #[error("this node has no quorum until enough nodes can write their Raft log")]

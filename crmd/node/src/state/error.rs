@@ -46,6 +46,8 @@ pub(crate) enum ApplyError {
     UnsupportedEntry,
     #[error("{}", NO_SUCH_TOKEN)]
     InvalidToken,
+    #[error(transparent)]
+    Rolling(#[from] crate::protocol::internal::rolling::RollingConflict),
     #[error("an API token named {0} exists; revoke it, or choose another name")]
     ApiTokenExists(Text),
     #[error("there is no API token named {0:?}; 'rota api token list' shows them")]
@@ -245,7 +247,7 @@ impl ApplyError {
     /// The kind by which clients choose their exit code.
     pub fn kind(&self) -> RefusalKind {
         match self {
-            Self::Cib(ChangeError::Stale { .. }) => RefusalKind::Stale,
+            Self::Cib(ChangeError::Stale { .. }) | Self::Rolling(_) => RefusalKind::Stale,
             Self::InvalidToken => RefusalKind::InvalidToken,
             Self::Rejected(text) => Refusal::from_text(text.clone()).kind,
             _ => RefusalKind::Other,

@@ -112,6 +112,10 @@ pub(crate) fn apply_extension(
             tickets::expire(state, id, *expiry, at, state_changes)
         }
         Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
+        Extension::Rolling(update, user) => {
+            state.rolling_job = Some(update.apply(state.rolling_job.as_ref(), user, at)?);
+            Ok(())
+        }
         Extension::ConfirmStopped(it) => operations::confirm_stopped(state, it, at, state_changes),
         Extension::Validation(request) if request.intent.op == rota_instance::Op::Notify => {
             operations::dispatch(state, request)

@@ -320,6 +320,7 @@ impl Status {
             tickets: _,
             unknown_resources: _,
             failure_detection: _,
+            rolling_job: _,
         } = self;
         (
             StatusReport {

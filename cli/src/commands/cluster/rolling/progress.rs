@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, diff};
 use rota_cib::constraint::Role;
+use rota_protocol::internal::rolling::{ROLLING_ATTRIBUTE, RollingConflict};
 use rota_status::internal::Status;
 
 use crate::agents::HostAgents;
 use crate::client::{Client, OpHistory};
-use crate::edit::desired::ROLLING_ATTRIBUTE;
 use crate::edit::{Context, EditRequest};
 use crate::error::Error;
 use crate::host::clock::now;
@@ -111,9 +111,7 @@ pub(super) fn replace(old: &Progress, new: &Progress) -> Result<(), Error> {
     for _ in 0..MAX_ATTEMPTS {
         let (cib, _) = client.cib_and_local_node(OpHistory::Omit)?;
         if from_cib(&cib)? != *old {
-            return Err(Error::Stale(
-                "another command has continued or aborted the rolling maintenance".to_owned(),
-            ));
+            return Err(Error::Stale(RollingConflict::Superseded.to_string()));
         }
         let mut edited = cib.clone();
         for node in cib
@@ -128,6 +126,8 @@ pub(super) fn replace(old: &Progress, new: &Progress) -> Result<(), Error> {
             let standby = match phase.filter(|_| !node.is_witness()) {
                 Some(Phase::Draining(_)) => Some("standby=on"),
                 Some(Phase::Recovering(_)) => Some("standby="),
+                // The drain is undone.
+                Some(Phase::Queued) if old.contains_key(node.uname.as_str()) => Some("standby="),
                 Some(Phase::Queued | Phase::Rebooting(..)) | None => None,
             };
             let words = ["node", "attribute", &node.uname, &value]

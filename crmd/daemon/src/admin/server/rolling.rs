@@ -1,0 +1,31 @@
+//! Changes the job of a rolling maintenance.
+
+use rota_node::ExtendedRequest;
+use rota_node::internal::rolling::{ROLLING_JOBS, RollingUpdate};
+use rota_wire::admin::rolling_server::Rolling;
+use rota_wire::admin::{ChangeReply, RollingUpdateRequest};
+use tonic::{Request, Response, Status};
+
+use super::AdminService;
+use crate::access::RequiredPermission;
+use crate::admin::commit::{CommitWait, ReplyFormat};
+use crate::rpc::shutting_down_error;
+
+#[tonic::async_trait]
+impl Rolling for AdminService {
+    async fn update(
+        &self,
+        request: Request<RollingUpdateRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        let level = self.inputs().query(|node| node.state().reached).await;
+        if level.ok_or_else(shutting_down_error)? < ROLLING_JOBS {
+            return Err(Status::unimplemented("a rolling job needs 'rota upgrade finalize'"));
+        }
+        let wait = CommitWait::from_request(&request);
+        let update = RollingUpdate::decode(&request.into_inner().update)
+            .map_err(|error| Status::invalid_argument(error.to_string()))?;
+        let request = ExtendedRequest::Rolling(Box::new(update), user.author());
+        Ok(ReplyFormat::Typed.encode(self.submit(request, wait).await?))
+    }
+}
