@@ -3,8 +3,8 @@
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-/// The state that a command asks for. Every goal includes that the services which the change starts, promotes or moves
-/// are available afterwards.
+/// The state that a command asks for. Every goal includes that the services which the change starts, promotes or
+/// leaves running are available afterwards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Goal {
     /// Nothing more.

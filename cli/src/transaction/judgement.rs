@@ -74,7 +74,8 @@ pub fn judge(goal: &Goal, observation: Observation<'_>) -> Result<Vec<String>, E
     Ok(lines)
 }
 
-/// Checks that the services are available which the change should have started, promoted or moved.
+/// Checks that the services are available which the change should have started, promoted or left running. Temporary
+/// constraints may have restarted the latter.
 fn check_forecast(
     before: &Cib,
     view: &StatusView,
@@ -87,9 +88,10 @@ fn check_forecast(
     }
     let forecast =
         evaluator.change(before, Cib { config: view.cib.config.clone(), ..before.clone() });
-    // What would have started anyway is not the command's business.
-    let caused = &forecast.activated - &evaluator.change(before, before.clone()).activated;
-    let missing = down.intersection(&caused).filter_map(|id| {
+    // A service that was down, and would have started anyway, is not the command's business.
+    let anyway = evaluator.change(before, before.clone()).activated;
+    let excused = &(&evaluator.unavailable(before) - &forecast.activated) | &anyway;
+    let missing = down.difference(&excused).filter_map(|id| {
         let nodes = Vec::from_iter(forecast.providers.get(id)?.iter().map(Text::as_str)).join(", ");
         Some(format!(
             "{id} is unavailable. It would be available on {nodes} if no action or node had failed, and no agent had \

@@ -33,6 +33,8 @@ const TRANSITIONS_MAX: usize = 16;
 pub(crate) enum Scenario {
     Fenced,
     Unfenced,
+    /// The other node of a pair runs no action until the lost one is fenced.
+    Frozen,
     NoQuorum,
 }
 
@@ -117,7 +119,7 @@ impl<'a> Evaluator<'a> {
         simulation.lost_guests =
             remotes.filter(|it| it.parent.as_ref().is_some_and(|id| hosted.contains(id))).collect();
         for node in simulation.lost_guests.iter().map(|guest| &guest.node.name).chain([lost]) {
-            if scenario == Scenario::Unfenced {
+            if matches!(scenario, Scenario::Unfenced | Scenario::Frozen) {
                 simulate::set_node(&mut simulation.cib, node.as_str(), LOST);
             } else {
                 simulate::set_node(&mut simulation.cib, node.as_str(), FENCED);
@@ -201,6 +203,7 @@ impl<'a> Simulation<'a> {
     fn is_impossible(&self, task: &Task) -> bool {
         match (self.loss, task) {
             (Some((lost, Scenario::Unfenced)), Task::Fence { target, .. }) => target == lost,
+            (Some((_, Scenario::Frozen)), _) => true,
             (Some((_, Scenario::NoQuorum)), Task::Resource(op)) => {
                 matches!(op.kind(), OpKind::Start | OpKind::Promote)
             }
@@ -232,7 +235,7 @@ impl<'a> Simulation<'a> {
         let stuck = || plan.stuck.iter().find(|it| strip_instance_suffix(&it.resource) == id);
         match self.loss {
             Some((_, Scenario::NoQuorum)) => "there is no quorum".to_owned(),
-            Some((lost, Scenario::Unfenced)) => {
+            Some((lost, Scenario::Unfenced | Scenario::Frozen)) => {
                 format!("its recovery waits for the fencing of {lost}")
             }
             _ if service.needs_promotion && !service.locations.is_empty() => {

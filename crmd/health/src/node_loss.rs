@@ -21,13 +21,15 @@ impl Assessment<'_> {
         let (nodes, stalled) = (&self.status.nodes[..], &self.stalled_nodes);
         let votes = Votes { nodes, stalled, tie_breaker: self.tie_breaker.as_ref() };
         let (mut quorum_problem, mut fencing_problem) = (None, self.fencing_problem(node));
-        match votes.after_loss(&node.name, self.means_against(node)) {
+        let survival = votes.after_loss(&node.name, self.means_against(node));
+        match &survival {
             Survival::Quorate => {}
             Survival::Inquorate(problem) => quorum_problem = Some(problem.to_string()),
             Survival::AwaitsFencing => fencing_problem = Some(self.power_fencing_problem(node)),
         }
         let scenario = match (&quorum_problem, &fencing_problem) {
             (Some(_), _) => Scenario::NoQuorum,
+            _ if survival == Survival::AwaitsFencing => Scenario::Frozen,
             (None, Some(_)) => Scenario::Unfenced,
             (None, None) => Scenario::Fenced,
         };

@@ -69,6 +69,16 @@ fn forecasts_and_verdicts_agree_with_the_outcome() {
     assert_seeds(1..25, run_seed);
 }
 
+#[test]
+fn a_move_fails_if_a_dependent_service_does_not_start_again() {
+    assert_seeds(9_500_089..9_500_090, run_seed);
+}
+
+#[test]
+fn a_pair_that_cannot_fence_is_not_predicted_to_stop_anything() {
+    assert_seeds(9_500_208..9_500_209, run_seed);
+}
+
 impl Run {
     fn step(&mut self) {
         let site = &mut self.site;
@@ -233,7 +243,7 @@ impl Run {
             self.site.run("resource cleanup");
         } else if outcome.remove_when_settled.is_empty() {
             self.check_outages(line, &served, &forecast.outages);
-            self.check_placement(line, &forecast);
+            self.check_placement(line, &forecast, false);
             if let Some(it) = forecast
                 .outages
                 .iter()
@@ -338,7 +348,9 @@ impl Run {
 
     /// Checks the predicted nodes. This agent sets its promotion score when it starts, which no forecast can know, so
     /// the relatives of a promotable resource may serve although they were not predicted to.
-    fn check_placement(&mut self, event: &str, forecast: &Forecast) {
+    ///
+    /// If `is_replanned`, a new DC has scheduled a half-finished transition again, and may break ties differently.
+    fn check_placement(&mut self, event: &str, forecast: &Forecast, is_replanned: bool) {
         for resource in self.site.resources.clone() {
             let predicted = forecast.providers.get(resource.id.as_str()).into_iter().flatten();
             let (predicted, serving) = (
@@ -349,7 +361,9 @@ impl Run {
                 .related
                 .iter()
                 .any(|it| self.site.resources[*it].shape == Shape::Promotable);
-            if predicted != serving && (!depends_on_score || serving.is_empty()) {
+            let agrees =
+                if is_replanned { predicted.len() == serving.len() } else { predicted == serving };
+            if !agrees && (!depends_on_score || serving.is_empty()) {
                 self.fail(format!(
                     "after {event}, {} serves on {serving:?}, but the forecast was {predicted:?}",
                     resource.id
@@ -393,6 +407,7 @@ impl Run {
         let problem = votes.after_shutdown(|name| name == node);
         let forecast = Evaluator::new(Some(&view.status.restraint), view.now, UTC.clone())
             .shutdown(&view.cib, &[&node]);
+        let is_dc = self.site.world.leaders().iter().any(|(leader, _)| *leader == host);
         self.site.world.log(format!("* rota cluster stop {node}: {problem:?}"));
         self.justify_host(host);
         self.justify_quorum_loss(problem.is_some());
@@ -406,7 +421,7 @@ impl Run {
             self.fail(format!("the forecast for the quorum without {node} was {problem:?}"));
         } else if problem.is_none() {
             self.check_outages(&format!("the shutdown of {node}"), &served, &forecast.outages);
-            self.check_placement(&format!("the shutdown of {node}"), &forecast);
+            self.check_placement(&format!("the shutdown of {node}"), &forecast, is_dc);
             if may_nest {
                 self.step_while_reduced();
             }

@@ -140,6 +140,9 @@ impl<'a> Pair<'a> {
             self.fixture.run(host, &format!("resource move front {} --wait=60", host.name()));
             self.fixture.run(host, "resource clear front");
         }
+        // A move can be over before the client's next request.
+        let answers = || self.fixture.probe.last_responder().as_deref() == Some(host.name());
+        self.wait("the service answers on its new node", answers);
         assert_eq!(self.fixture.vip_host().name(), host.name());
     }
 
