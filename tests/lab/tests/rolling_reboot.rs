@@ -155,10 +155,10 @@ fn reboot_all(lab: &Lab) {
 /// The runner is killed during its command, and two operators resume at once.
 fn kill_and_resume_twice(lab: &Lab) {
     let [node1, node2, node3] = ["node1", "node2", "node3"].map(|name| lab.host(name).unwrap());
-    let options = "--reboot --timeout 300 --command 'cd /root; echo begin >>calls; sleep 20; echo end >>calls'";
+    let options = "--reboot --timeout 300 --command 'cd /etc; echo begin >>calls; sleep 20; echo end >>calls'";
     let start = format!("rota cluster rolling start node2 {options} >/dev/null 2>&1 & echo $!");
     let pid = node1.sh(&start).unwrap();
-    wait_until("the command", WAIT_TIMEOUT, || Ok(node2.sh("test -s /root/calls").is_ok()))
+    wait_until("the command", WAIT_TIMEOUT, || Ok(node2.sh("test -s /etc/calls").is_ok()))
         .unwrap();
     node1.sh(&format!("kill -9 {pid}")).unwrap();
     let resume = format!("rota cluster rolling resume {options} 2>&1");
@@ -171,7 +171,7 @@ fn kill_and_resume_twice(lab: &Lab) {
         runs.map(|run| run.join().unwrap())
     });
     assert_eq!(results.iter().filter(|it| it.is_ok()).count(), 1, "{results:?}");
-    assert_eq!(node2.sh("cat /root/calls").unwrap().trim(), "begin\nend\nbegin\nend");
+    assert_eq!(node2.sh("cat /etc/calls").unwrap().trim(), "begin\nend\nbegin\nend");
     assert_eq!(lab.boot_counts(), [1, 2, 1]);
 }
 
