@@ -1,5 +1,7 @@
 //! Configuration edits that insert or remove one item, and the diff between two configurations.
 
+mod indexed;
+
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +15,9 @@ use crate::options::{self, OptionSpec};
 use crate::resource::{Primitive, Resource};
 use crate::tag::Tag;
 use crate::{Config, Text};
+
+/// Up to this many edits of one section, searching the list for each is faster than indexing it.
+const INDEXED_RUN_MIN: usize = 16;
 
 /// One edit of the configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -43,6 +48,15 @@ pub enum Edit {
 }
 
 impl Edit {
+    /// The section whose list the edit inserts into or removes from.
+    fn section(&self) -> Option<ConfigSection> {
+        match self {
+            Self::Put { item, .. } => Some(item.key().0),
+            Self::Remove { list, .. } => Some(*list),
+            Self::SetProperties { .. } | Self::ReplaceAll(_) => None,
+        }
+    }
+
     /// Whether the edit could overwrite concurrent changes to node entries.
     pub(crate) fn concerns_nodes(&self) -> bool {
         match self {
@@ -96,6 +110,26 @@ pub enum Item {
     Alert(Alert),
 }
 
+/// Calls `$function` with two arguments: the list in `$config` that `$item` belongs to, and the item.
+macro_rules! with_list_of {
+    ($config:expr, $item:expr, $function:expr) => {
+        match $item {
+            Item::Properties(item) => $function(&mut $config.properties, item),
+            Item::ResourceDefaults(item) => $function(&mut $config.rsc_defaults, item),
+            Item::OperationDefaults(item) => $function(&mut $config.op_defaults, item),
+            Item::Node(item) => $function(&mut $config.nodes, item),
+            Item::Resource(item) => $function(&mut $config.resources, item),
+            Item::Template(item) => $function(&mut $config.templates, item),
+            Item::Constraint(item) => $function(&mut $config.constraints, item),
+            Item::Level(item) => $function(&mut $config.fencing_topology, item),
+            Item::Tag(item) => $function(&mut $config.tags, item),
+            Item::AclRole(item) => $function(&mut $config.acls.roles, item),
+            Item::AclSubject(item) => $function(&mut $config.acls.subjects, item),
+            Item::Alert(item) => $function(&mut $config.alerts, item),
+        }
+    };
+}
+
 impl Item {
     /// The item's configuration section and its id within that section.
     pub fn key(&self) -> (ConfigSection, Text) {
@@ -114,6 +148,33 @@ impl Item {
             Self::Alert(item) => (ConfigSection::Alerts, item.key()),
         };
         (list, key.into())
+    }
+
+    /// Appends the item to its section, whatever ids that has.
+    #[doc(hidden)]
+    pub fn add_to(self, config: &mut Config) {
+        with_list_of!(config, self, |list: &mut Vec<_>, item| list.push(item));
+    }
+
+    /// All items of a configuration.
+    #[doc(hidden)]
+    pub fn all(config: &Config) -> Vec<Self> {
+        let sets = |sets: &[NvSet], item: fn(NvSet) -> Self| {
+            Vec::from_iter(sets.iter().cloned().map(item))
+        };
+        (sets(&config.properties, Self::Properties).into_iter())
+            .chain(sets(&config.rsc_defaults, Self::ResourceDefaults))
+            .chain(sets(&config.op_defaults, Self::OperationDefaults))
+            .chain(config.nodes.iter().cloned().map(Self::Node))
+            .chain(config.resources.iter().cloned().map(Self::Resource))
+            .chain(config.templates.iter().cloned().map(Self::Template))
+            .chain(config.constraints.iter().cloned().map(Self::Constraint))
+            .chain(config.fencing_topology.iter().cloned().map(Self::Level))
+            .chain(config.tags.iter().cloned().map(Self::Tag))
+            .chain(config.acls.roles.iter().cloned().map(Self::AclRole))
+            .chain(config.acls.subjects.iter().cloned().map(Self::AclSubject))
+            .chain(config.alerts.iter().cloned().map(Self::Alert))
+            .collect()
     }
 }
 
@@ -181,28 +242,28 @@ impl Identified for NvSet {
     }
 }
 
-/// Calls `$function` with two arguments: the list in `$config` that `$item` belongs to, and the item.
-macro_rules! with_list_of {
-    ($config:expr, $item:expr, $function:expr) => {
-        match $item {
-            Item::Properties(item) => $function(&mut $config.properties, item),
-            Item::ResourceDefaults(item) => $function(&mut $config.rsc_defaults, item),
-            Item::OperationDefaults(item) => $function(&mut $config.op_defaults, item),
-            Item::Node(item) => $function(&mut $config.nodes, item),
-            Item::Resource(item) => $function(&mut $config.resources, item),
-            Item::Template(item) => $function(&mut $config.templates, item),
-            Item::Constraint(item) => $function(&mut $config.constraints, item),
-            Item::Level(item) => $function(&mut $config.fencing_topology, item),
-            Item::Tag(item) => $function(&mut $config.tags, item),
-            Item::AclRole(item) => $function(&mut $config.acls.roles, item),
-            Item::AclSubject(item) => $function(&mut $config.acls.subjects, item),
-            Item::Alert(item) => $function(&mut $config.alerts, item),
-        }
-    };
-}
-
 /// Applies the edits in order. Fails with the first item to remove that does not exist.
 pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (ConfigSection, Text)> {
+    for run in edits.chunk_by(|a, b| a.section().is_some_and(|list| b.section() == Some(list))) {
+        let is_done = match run[0].section().filter(|_| run.len() > INDEXED_RUN_MIN) {
+            Some(ConfigSection::Resources) => indexed::apply(&mut config.resources, run, |item| {
+                if let Item::Resource(it) = item { Some(it) } else { None }
+            }),
+            Some(ConfigSection::Constraints) => {
+                indexed::apply(&mut config.constraints, run, |item| {
+                    if let Item::Constraint(it) = item { Some(it) } else { None }
+                })
+            }
+            _ => false,
+        };
+        if !is_done {
+            apply_each(config, run)?;
+        }
+    }
+    Ok(())
+}
+
+fn apply_each(config: &mut Config, edits: &[Edit]) -> Result<(), (ConfigSection, Text)> {
     for edit in edits {
         match edit {
             Edit::Put { item, place } => {
@@ -388,6 +449,35 @@ fn longest_increasing_subsequence(numbers: &[usize]) -> Vec<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn many_edits_have_the_same_effect_as_one_at_a_time() {
+        let mut random = 1_u32;
+        let mut pick = |count: u32| {
+            random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            (random >> 16) % count
+        };
+        let (mut batched, mut single) = (Config::default(), Config::default());
+        for round in 0..200 {
+            let edits = Vec::from_iter((0..2 * INDEXED_RUN_MIN).map(|step| {
+                let id = Text::from(format!("c{}", pick(12)));
+                let place = match pick(16) {
+                    0 => return Edit::Remove { list: ConfigSection::Constraints, id },
+                    1..4 => InsertPosition::First,
+                    4..8 => InsertPosition::Same,
+                    _ => InsertPosition::After(format!("c{}", pick(14)).into()),
+                };
+                let rsc = Some(format!("{round}-{step}").into());
+                let location = crate::constraint::Location { id, rsc, ..Default::default() };
+                Edit::Put {
+                    item: Box::new(Item::Constraint(Constraint::Location(location))),
+                    place,
+                }
+            }));
+            assert_eq!(apply(&mut batched, &edits), apply_each(&mut single, &edits));
+            assert_eq!(batched, single);
+        }
+    }
 
     #[test]
     fn longest_increasing_subsequence_is_found() {
