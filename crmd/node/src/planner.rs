@@ -3,6 +3,7 @@
 //!
 //! The scheduler assumes that all actions in flight succeed. If one does not, its result causes another run.
 
+mod deleted;
 mod displaced;
 mod failure_times;
 mod forecast;
@@ -33,6 +34,7 @@ use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::protocol::internal::validates_after_commit;
 use crate::protocol::level::TICKET_LIFECYCLE;
+use crate::state::deletions::Deletions;
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
 pub(crate) use displaced::DisplacedAddresses;
@@ -83,6 +85,8 @@ pub struct SchedulerHistory {
     failure_times: FailureTimes,
     /// The instance table (the state of each resource on each node), held only until the job runs.
     instances: Option<Arc<InstanceTable>>,
+    /// The deleted resources that may still be active, held only until the job runs.
+    deletions: Arc<Deletions>,
     feature_level: u32,
     /// The probes for whose lack actions were refused since the previous run.
     missing_probes: BTreeSet<(Text, NodeName)>,
@@ -198,6 +202,7 @@ impl SchedulerJob {
             zone,
             lately: SchedulerHistory {
                 instances: state.instances.clone(),
+                deletions: Arc::clone(&state.deletions),
                 feature_level: state.feature_level(),
                 lost_guests: guests.collect(),
                 ..SchedulerHistory::default()
@@ -209,6 +214,7 @@ impl SchedulerJob {
     pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
         let SchedulerHistory {
             instances,
+            deletions,
             feature_level,
             missing_probes,
             lost_guests,
@@ -218,6 +224,7 @@ impl SchedulerJob {
         Self {
             lately: SchedulerHistory {
                 instances,
+                deletions,
                 feature_level,
                 missing_probes,
                 lost_guests,
@@ -277,8 +284,10 @@ impl SchedulerJob {
         let recovering = self.lately.recovering_instances.clone();
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
-        // What moves a displaced address is no configuration change, and must not be explained as one.
-        let config = if self.lately.displaced.is_empty() { &cib.config } else { &self.cib.config };
+        // What moves a displaced address or stops a deleted resource must not be explained as a configuration change.
+        let is_projected = !self.lately.displaced.is_empty()
+            || !std::mem::take(&mut self.lately.deletions).is_empty();
+        let config = if is_projected { &self.cib.config } else { &cib.config };
         self.lately = std::mem::take(&mut self.lately).with_config(config);
         let (mut plan, limits) = self.compute_plan(&cib, options, &definitions);
         self.lately.configured_limits = Some(Arc::new(limits));
@@ -316,7 +325,8 @@ impl SchedulerJob {
             ticket: self.ticket,
             fences: fences.collect(),
             limits: cib::executor_limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
-            relations: OrderingRelations::from_cib(&cib),
+            relations: OrderingRelations::from_cib(&cib)
+                .with_retained(&definitions.retained_orderings),
             recheck_every: rota_policy::recheck_interval(&cib, self.now, &self.zone),
             graph: match &refusal {
                 Some(TransitionRejection { why, left_alone: unmanaged })
@@ -393,6 +403,8 @@ impl SchedulerJob {
                 let (mut observed, unconfirmed_promotions, mut definitions) =
                     forecast::write_forecast(&mut cib, table, &expected, self.now);
                 self.lately.displaced.project(&mut cib, &mut observed, &mut definitions);
+                definitions.retained_orderings =
+                    deleted::add_to(&mut cib.config, &self.lately.deletions, table);
                 context.doubted.clone_from(&self.lately.missing_probes);
                 context.observed = Some(Arc::new(observed));
                 (unconfirmed_promotions, definitions)

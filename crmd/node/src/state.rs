@@ -24,6 +24,7 @@ pub(crate) mod attributes;
 pub(crate) mod cib_store;
 pub(crate) mod credentials;
 mod deduplication;
+pub(crate) mod deletions;
 mod digest;
 mod error;
 pub(crate) mod evacuations;
@@ -128,6 +129,9 @@ pub struct ClusterState {
     /// history is derived from it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) instances: Option<Arc<InstanceTable>>,
+    /// What deleted resources need for their stops. An entry that has ended goes with the next configuration change.
+    #[serde(default, skip_serializing_if = "deletions::Deletions::is_empty")]
+    pub(crate) deletions: Arc<deletions::Deletions>,
     /// The clone post-notifications that have not been delivered yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<PostNotifications>,

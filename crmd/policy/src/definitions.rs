@@ -9,6 +9,7 @@ use rota_instance::lifecycle::Validation;
 use rota_transition::Params;
 use rustc_hash::FxHashMap;
 
+use crate::deleted::RetainedOrdering;
 use crate::model::{NodeIdx, ResourceIdx, WorkingSet};
 
 pub use crate::level_33::rejections::current_rejections;
@@ -24,6 +25,9 @@ pub struct Definitions {
     pub active: Vec<ActiveDefinition>,
     /// The known validations, at feature level 33. If `None`, committed changes are applied without validation.
     pub validations: Option<Validations>,
+    /// The orderings of the deleted resources that have not stopped yet.
+    #[doc(hidden)]
+    pub retained_orderings: Vec<RetainedOrdering>,
 }
 
 /// A definition that an instance may be running with.
@@ -58,6 +62,8 @@ impl ActiveDefinition {
 impl WorkingSet<'_> {
     /// Adds the definitions in use. Must precede the history.
     pub(crate) fn set_definitions(&mut self, definitions: &Definitions) {
+        self.mark_deleted();
+        self.retained_orderings.clone_from(&definitions.retained_orderings);
         self.retired_definitions = self.find_retired(&definitions.active);
         self.pin_rejected(definitions);
     }

@@ -12,6 +12,7 @@ mod compat;
 mod current_state;
 mod date;
 pub mod definitions;
+mod deleted;
 pub mod explain;
 mod graph;
 mod history;

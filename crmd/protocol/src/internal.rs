@@ -16,6 +16,9 @@ pub const SUSPICION: u32 = 34;
 /// acted on.
 pub const VALIDATION_BEFORE_COMMIT: u32 = 34;
 
+/// From this feature level on, a deleted resource keeps its ordering and the options of its stop until it has stopped.
+pub const ORDERED_DELETION: u32 = 34;
+
 /// Whether the DC validates committed parameters, and keeps an instance as it is if its agent rejects them.
 pub const fn validates_after_commit(level: u32) -> bool {
     level >= crate::level::DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT

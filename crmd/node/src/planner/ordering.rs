@@ -11,6 +11,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Bundle, Primitive, Resource};
 use rota_cib::{Cib, Config, remote, zone};
 use rota_ids::{NodeName, OpKind, Text, WallTime, strip_instance_suffix};
+use rota_policy::internal::RetainedOrdering;
 use rota_transition::ResourceOp;
 
 /// A running or intended operation on a node.
@@ -115,6 +116,23 @@ impl OrderingRelations {
             }
         }
         relations
+    }
+
+    /// Adds the orderings of deleted resources.
+    pub(super) fn with_retained(mut self, orderings: &[RetainedOrdering]) -> Self {
+        for ordering in orderings {
+            for first in &ordering.first {
+                let rules = self.rules_by_first_resource.entry(first.clone()).or_default();
+                rules.push(self.rules.len());
+            }
+            self.rules.push(OrderRule {
+                first: ordering.first.clone(),
+                first_action: OpKind::from_name(&ordering.first_action),
+                then: ordering.then.clone(),
+                then_action: OpKind::from_name(&ordering.then_action),
+            });
+        }
+        self
     }
 
     /// Whether `candidate` must wait for an operation in flight outside its graph.

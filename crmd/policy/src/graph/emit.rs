@@ -245,7 +245,7 @@ fn digests_of(
     let mut digests = world.digests(world.planned_call(rid, act.node, name, act.interval_ms));
     match act.kind {
         // A deleted resource has no configured definition.
-        _ if world.rscs[rid].orphan && world.rscs[rid].parent.is_none() => {}
+        _ if world.is_deleted(rid) => {}
         ActionKind::Start => digests.start = digests.all.clone(),
         ActionKind::Promote
         | ActionKind::Demote

@@ -57,7 +57,7 @@ pub(super) fn unpack_instance(
     }
     // A stopped orphan needs no probe, because its history is deleted instead.
     let rsc = &world.rscs[rid];
-    needs_probe &= !(rsc.orphan && rsc.parent.is_none() && observed.role == ObservedRole::Stopped);
+    needs_probe &= !(world.is_deleted(rid) && observed.role == ObservedRole::Stopped);
     let is_formerly_unique = rsc.anonymous && name.contains(':');
     if needs_probe && world.nodes[nid].status.online {
         if observed.role != ObservedRole::Stopped {

@@ -30,6 +30,8 @@ pub(crate) struct WorkingSet<'a> {
     pub options: crate::options::Options,
     /// The definitions that may be in use although the configuration no longer has them.
     pub retired_definitions: Vec<(ActiveDefinition, DefinitionStatus)>,
+    /// The orderings of the deleted resources that have not stopped yet.
+    pub retained_orderings: Vec<crate::deleted::RetainedOrdering>,
     /// The validations of changed parameters; `None` if changes are not validated.
     pub validations: Option<Validations>,
     /// The primitives whose configured parameters have failed their validation.

@@ -19,6 +19,7 @@ mod probe_order;
 mod pseudo_actions;
 pub(crate) mod recurring;
 pub(crate) mod remote;
+mod retained_order;
 mod unknown_nodes;
 
 use self::actions::Actions;
@@ -44,6 +45,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     let world = world.with_unassigned(&unpaired);
     remote::order_remote_actions(&world, &mut acts);
     probe_order::order_probes(&world, &mut acts);
+    retained_order::apply(&world, &mut acts);
     let handovers = handover::Handovers::new(&world, &acts);
     handovers.add_requirements(&world, &mut acts);
 

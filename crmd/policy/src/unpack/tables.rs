@@ -25,6 +25,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
         quorum: cib.header.have_quorum.unwrap_or(false),
         options: crate::options::Options::default(),
         retired_definitions: Vec::new(),
+        retained_orderings: Vec::new(),
         validations: None,
         rejected_changes: Default::default(),
         has_fencer: props.watchdog,
@@ -41,7 +42,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
         clone_by_child_id: FxHashMap::default(),
         templates: FxHashMap::default(),
         tags: FxHashMap::default(),
-        tickets: FxHashMap::default(),
+        tickets: tickets(cib),
         constraints: Constraints::default(),
         warnings: Vec::new(),
         cleanups: Vec::new(),
@@ -61,13 +62,6 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
     for template in &cib.config.templates {
         world.templates.entry(template.id.clone()).or_default();
     }
-    for ticket in &cib.status.tickets {
-        let info = TicketInfo {
-            granted: ticket.granted.unwrap_or(false),
-            standby: ticket.standby.unwrap_or(false),
-        };
-        world.tickets.insert(ticket.id.clone(), info);
-    }
     let templates: FxHashMap<&str, &Primitive> =
         cib.config.templates.iter().map(|t| (t.id.as_str(), t)).collect();
     let mut builder = ResourceBuilder { world: &mut world, templates };
@@ -80,6 +74,14 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
     crate::unpack::connection::apply_connection_states(&mut world, zone);
     crate::unpack::connection::link_connections(&mut world);
     world
+}
+
+fn tickets(cib: &Cib) -> FxHashMap<rota_cib::Text, TicketInfo> {
+    let tickets = cib.status.tickets.iter().map(|ticket| {
+        let [granted, standby] = [ticket.granted, ticket.standby].map(|it| it.unwrap_or(false));
+        (ticket.id.clone(), TicketInfo { granted, standby })
+    });
+    tickets.collect()
 }
 
 fn add_top_level<'a>(builder: &mut ResourceBuilder<'_, 'a>, resource: &'a Resource) {

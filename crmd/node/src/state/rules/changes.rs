@@ -11,9 +11,11 @@ use super::{fencing, tickets};
 use crate::cib;
 use crate::protocol::cluster_settings::ClusterSetting;
 use crate::protocol::entry::{DampenedWrite, Entry};
+use crate::protocol::internal::ORDERED_DELETION;
 use crate::protocol::level::{REMOTE_LIFECYCLE, TICKET_LIFECYCLE};
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
+use crate::state::deletions::may_delete;
 use crate::state::host_lists::HostLists;
 use crate::state::instances::{InstanceReader, Instances};
 use crate::state::links::Links;
@@ -106,7 +108,15 @@ fn apply_client_change(
         let nodes = state.cib.config.nodes.clone();
         let devices = HostLists::new(state).device_definitions();
         let limited = state.fencing_costs.configured_resources(&state.cib);
+        let old_config = (state.reached >= ORDERED_DELETION
+            && may_delete(change, &state.cib.config))
+        .then(|| state.cib.config.clone());
         let changed = change_cib(state, change, at)?;
+        if let Some(table) = &state.instances {
+            let (deletions, config) = (Arc::make_mut(&mut state.deletions), &state.cib.config);
+            deletions.forget_ended(config, table);
+            old_config.iter().for_each(|old| deletions.record(old, config, table));
+        }
         fencing::reset_cost_on_deletion(state, &limited);
         HostLists::new(state).discard_outdated(devices);
         state_changes.extend(CibStore::new(state).reconcile_nodes(&nodes));
