@@ -1,6 +1,7 @@
 //! Metadata of the agents on this host, loaded on demand.
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -103,6 +104,21 @@ impl AgentMetadata for HostAgents {
             .collect();
         found.sort();
         found
+    }
+
+    fn unique_parameters(&self, agent: &AgentSpec) -> Vec<Vec<String>> {
+        let provider = agent.provider.as_ref().filter(|_| agent.class == "ocf");
+        let metadata =
+            provider.and_then(|it| ocf_metadata(&self.ocf_dir().join(it).join(&agent.agent)));
+        let mut groups: BTreeMap<(bool, String), Vec<String>> = BTreeMap::new();
+        for parameter in metadata.into_iter().flat_map(|it| it.parameters) {
+            // OCF 1.0 has no groups, so each unique parameter stands alone.
+            let alone = parameter.unique.then(|| (false, parameter.name.clone()));
+            if let Some(group) = parameter.unique_group.map(|name| (true, name)).or(alone) {
+                groups.entry(group).or_default().push(parameter.name);
+            }
+        }
+        groups.into_values().collect()
     }
 
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
@@ -284,9 +300,13 @@ fn fence_validation_error(agent: &str, parameters: &[(&str, &str)]) -> Option<St
     }
 }
 
-fn load_ocf_metadata(program: &Path) -> Option<AgentInfo> {
+fn ocf_metadata(program: &Path) -> Option<Metadata> {
     let output = ocf_command(program, "meta-data").stderr(Stdio::null()).output().ok()?;
-    let metadata = Metadata::parse(&String::from_utf8_lossy(&output.stdout)).ok()?;
+    Metadata::parse(&String::from_utf8_lossy(&output.stdout)).ok()
+}
+
+fn load_ocf_metadata(program: &Path) -> Option<AgentInfo> {
+    let metadata = ocf_metadata(program)?;
     let parameters = metadata
         .parameters
         .into_iter()

@@ -1,5 +1,7 @@
 //! `rota config diff` and `rota config apply`.
 
+mod ownership;
+
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -83,18 +85,36 @@ impl Site {
         difference
     }
 
-    /// Asserts that applying the file has this result, and leaves the CIB as it is.
+    /// The configuration without the record of owners.
+    fn config(&self) -> rota_cib::Config {
+        let mut config = rota_cib::xml::read(self.cib().as_bytes()).unwrap().config;
+        config.properties.retain(|set| !rota_cib::internal::is_owners_set(set));
+        config
+    }
+
+    /// Asserts that applying the file has this result, and at most adopts elements.
     #[track_caller]
     pub fn assert_no_change(&self, file: &str, options: &str, code: i32, message: &str) {
         self.write("want", file);
-        let before = self.cib();
+        let before = self.config();
         let output = self.run(&format!("config apply want {options}"), code);
         assert!(output.contains(message), "{output}");
-        assert_eq!(self.cib(), before);
+        assert_eq!(self.config(), before);
     }
 
     pub fn export(&self) -> String {
-        self.run("config --output-format cmd", 0)
+        let output = self.run("config --output-format cmd", 0);
+        output
+            .lines()
+            .filter(|it| !it.starts_with("not exported"))
+            .flat_map(|it| [it, "\n"])
+            .collect()
+    }
+
+    fn sorted_export(&self) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.export().lines().map(str::to_owned));
+        lines.sort();
+        lines
     }
 }
 
@@ -145,9 +165,11 @@ fn a_file_neither_prunes_nor_restores_the_constraint_of_drbds_fence_handler() {
 }
 
 #[test]
-fn a_ban_of_other_replicas_with_another_id_is_pruned_only_by_force() {
+fn a_files_own_ban_of_other_replicas_is_pruned_only_by_force() {
     let (healthy, degraded) =
         (Site::new(&drbd_cib(None)), Site::new(&drbd_cib(Some("own-prefix"))));
+    degraded.assert_no_change(&healthy.export(), "--prune --force", 0, "No change");
+    degraded.assert_no_change(&degraded.export(), "", 0, "No change");
     degraded.assert_no_change(&healthy.export(), "--prune", 1, "outdated replica");
     degraded.converge(&healthy.export(), "--prune --force");
     assert!(!degraded.cib().contains("own-prefix"));
@@ -161,44 +183,160 @@ fn pruning_a_drbd_resource_removes_its_handlers_constraint() {
 }
 
 #[test]
-fn each_manual_edit_is_drift_and_only_prune_deletes() {
-    for (edit, is_addition) in [
-        ("resource update disk size=2", false),
-        ("resource update disk op monitor interval=20s", false),
-        ("resource op delete web monitor", false),
-        ("resource delete disk", false),
-        ("resource ungroup shop", false),
-        ("resource group add shop db --before disk", false),
-        ("constraint location web prefers n1=7", false),
-        ("property unset batch-limit", false),
-        ("node attribute n1 rack=b", false),
-        ("node utilization n2 cpu=1", true),
-        ("resource disable web", true),
-        ("resource defaults update priority=1", true),
-        ("resource ban web n1", true),
-        ("resource op add web start timeout=5s", true),
-        ("resource create extra ocf:test:x --group shop --force", true),
-        ("resource group add shop web", true),
-        ("resource clone shop", true),
-        ("tag create all web shop", true),
-        ("acl role create reader read xpath /cib", true),
-        ("alert create path=/bin/true", true),
+fn a_manual_change_of_what_the_file_declares_is_drift() {
+    for (edit, options) in [
+        ("resource update disk size=2", ""),
+        ("resource update disk op monitor interval=20s", ""),
+        ("resource op delete web monitor", ""),
+        ("resource delete disk", ""),
+        ("resource ungroup shop", ""),
+        ("resource group add shop db --before disk", ""),
+        ("constraint location web prefers n1=7", ""),
+        ("property unset batch-limit", ""),
+        ("node attribute n1 rack=b", ""),
+        ("resource group add shop web", "--prune"),
     ] {
         let site = Site::shop();
-        let state = || {
-            let mut lines = Vec::from_iter(site.export().lines().map(str::to_owned));
-            lines.sort();
-            lines
-        };
-        let (original, expected) = (site.cib(), state());
+        let (original, expected) = (site.cib(), site.sorted_export());
         for file in [SHOP, &original] {
             site.run(edit, 0);
-            if is_addition {
-                site.assert_no_change(file, "", 0, "kept without --prune");
-            }
-            site.converge(file, if is_addition { "--prune" } else { "" });
-            assert_eq!(state(), expected, "{edit}");
+            site.converge(file, options);
+            assert_eq!(site.sorted_export(), expected, "{edit}");
         }
+    }
+}
+
+#[test]
+fn what_leaves_the_file_is_deleted_only_by_prune() {
+    for line in [
+        "node utilization n2 cpu=1",
+        "resource disable web",
+        "resource defaults update priority=1",
+        "resource op add web start timeout=5s",
+        "resource create extra ocf:test:x --group shop --force",
+        "resource clone shop",
+        "constraint order web then shop",
+        "tag create all web shop",
+        "acl role create reader read xpath /cib",
+        "alert create path=/bin/true",
+    ] {
+        let site = Site::shop();
+        let (original, expected) = (site.cib(), site.sorted_export());
+        for file in [SHOP, &original] {
+            site.converge(&format!("{SHOP}rota {line}"), "");
+            site.assert_no_change(file, "", 0, "kept without --prune");
+            site.converge(file, "--prune");
+            assert_eq!(site.sorted_export(), expected, "{line}");
+        }
+    }
+}
+
+#[test]
+fn the_difference_has_commands_lines_and_no_unrelated_notes() {
+    let site = Site::shop();
+    let file = format!("{SHOP}{DEVICES}");
+    site.converge(&file, "");
+    let changed = file.replace("size=1", "size='2 GB'");
+    site.write("want", &changed);
+    let json = site.run("config diff want --output-format json", 2);
+    let json: serde_json::Value = serde_json::from_str(&json).unwrap();
+    let (old, new) = ("rota resource update disk size=1", "rota resource update disk 'size=2 GB'");
+    let expected = serde_json::json!([
+        { "action": "changed", "id": "disk", "line": 4, "old": [old], "new": [new] }
+    ]);
+    assert_eq!((&json["changed"], &json["differences"]), (&true.into(), &expected));
+    let text = site.converge(&changed, "");
+    assert!(text.starts_with(&format!("changed: disk (line 4)\n- {old}\n+ {new}\n")), "{text}");
+    assert!(!text.contains("can fence"), "{text}");
+
+    let xml = site.cib().replace("2 GB", "3");
+    let line = xml.lines().position(|line| line.contains("name=\"size\"")).unwrap() + 1;
+    assert!(site.converge(&xml, "").contains(&format!("changed: disk (line {line})")));
+    let described = xml.replace("id=\"web\"", "id=\"web\" description=\"front\"");
+    assert!(site.converge(&described, "").contains("+ <primitive id=\"web\""));
+}
+
+#[test]
+fn mistakes_are_reported_with_their_line() {
+    let site = Site::shop();
+    let bad = format!("{SHOP}rota resource meta db is-managed=flase");
+    site.assert_no_change(&bad, "", 1, "line 8: resource create db ocf:test:x: 'flase'");
+    for (name, meant) in
+        [("is_managed=false", "is-managed"), ("target_role=Stopped", "target-role")]
+    {
+        let output = site.converge(&format!("{SHOP}rota resource meta db {name}"), "");
+        assert!(
+            output.contains("line 8: warning") && output.contains(&format!("'{meant}'?")),
+            "{output}"
+        );
+    }
+}
+
+#[test]
+fn a_file_can_assign_variables() {
+    let file = format!("SIZE=1\nexport RACK='a'\n{SHOP}");
+    let file = file.replace("size=1", "size=$SIZE").replace("rack=a", "rack=${RACK}");
+    Site::shop().assert_no_change(&file, "--prune", 0, "No change");
+}
+
+#[test]
+fn a_file_builds_what_its_commands_build() {
+    let lines = [
+        "resource create a ocf:test:x",
+        "resource create a-clone ocf:test:x",
+        "resource create b ocf:test:x --group g",
+        "resource create c ocf:test:x",
+        "tag create t a c",
+        "constraint order a then g",
+        "constraint order t then g",
+        "constraint location a prefers n1=5",
+        "constraint location a prefers n1=6",
+        "constraint colocation add c with a",
+        "resource clone a",
+        "resource group add h b",
+        "resource meta c priority=2",
+        "constraint colocation delete c a-clone-1",
+    ];
+    let (by_hand, by_file) = (Site::new(EMPTY_CIB), Site::new(EMPTY_CIB));
+    lines.iter().for_each(|line| drop(by_hand.run(line, 0)));
+    by_file.converge(&lines.map(|line| format!("rota {line}\n")).concat(), "");
+    assert_eq!(by_file.sorted_export(), by_hand.sorted_export());
+}
+
+#[test]
+fn a_second_resource_for_the_same_service_is_refused() {
+    let site = Site::shop();
+    let renamed = SHOP.replace("create disk", "create volume");
+    site.assert_no_change(
+        &renamed,
+        "",
+        1,
+        "'disk' and 'volume' have the same agent and parameters",
+    );
+    site.converge(&renamed, "--prune");
+    site.run("resource create other ocf:test:x size=2", 0);
+    assert!(site.run("resource update other size=1", 1).contains("could run twice"));
+
+    let metadata = "<resource-agent name='y'><parameters><parameter name='ip' unique='1'/><parameter name='mask'/>\
+        <parameter name='host' unique-group='a'/><parameter name='port' unique-group='a'/></parameters></resource-agent>";
+    let agent = site.0.path().join("resource.d/test/y");
+    rota_test_programs::write_program(&agent, &format!("#!/bin/sh\necho \"{metadata}\"\n"));
+    for (number, (parameters, code)) in [
+        ("ip=1 mask=24", 0),
+        ("ip=1 mask=32", 1),
+        ("ip=2 mask=24", 0),
+        ("host=h port=1", 0),
+        ("host=h port=2", 0),
+        ("host=h port=1 mask=8", 1),
+        ("mask=8", 0),
+        ("mask=8", 0),
+        ("ip=1 --force", 0),
+        ("ip=3", 0),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        site.run(&format!("resource create y{number} ocf:test:y {parameters}"), code);
     }
 }
 
@@ -208,7 +346,7 @@ fn a_changed_interval_replaces_the_monitor_and_a_new_parent_keeps_manual_setting
     site.run("resource disable web", 0);
     site.converge(&(SHOP.replace("interval=10s", "interval=7s") + "rota resource clone web"), "");
     let export = site.export();
-    assert!(!export.contains("interval=10s") && export.contains("target-role=Stopped"), "{export}");
+    assert!(!export.contains("interval=10s") && site.cib().contains("Stopped"), "{export}");
     site.assert_no_change(&SHOP.replace("group shop", "group store"), "", 1, "use --prune");
     site.converge(&SHOP.replace("group shop", "group store"), "--prune");
 }
@@ -324,7 +462,7 @@ fn a_live_application_shows_actions_stops_before_it_deletes_and_is_undone_at_onc
     let history = cluster.run_ok("history --changes");
     let number = history.lines().last().unwrap().split_whitespace().next().unwrap();
     cluster.run_ok(&format!("history undo {number} --yes"));
-    cluster.run_ok("config diff before.xml --prune");
+    cluster.run_ok("config diff before.xml --owner want --prune");
 
     for secret in ["HIDDEN1", "HIDDEN2"] {
         declare(&format!(
@@ -440,7 +578,7 @@ fn rolling_maintenance_is_not_captured() {
     site.run("node attribute n1 rota-rolling=draining:3:0 standby=on", 0);
     site.run("node attribute n2 rota-rolling=queued standby=on", 0);
     let files = [site.export(), site.cib()];
-    assert!(!files[0].contains("rota-rolling") && files[0].contains("n2 standby=on"));
+    assert!(!files[0].contains("rota-rolling") && !files[0].contains("standby"));
     for edit in ["rack=a", "rota-rolling= standby="] {
         site.run(&format!("node attribute n1 {edit}"), 0);
         files.iter().for_each(|file| site.assert_no_change(file, "--prune", 0, "No change"));

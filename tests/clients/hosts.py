@@ -51,4 +51,6 @@ def tried(lab, line):
 
 def state(lab):
     """The configuration as commands and what runs where, when there is nothing left to do."""
-    return tried(lab, "rota wait 60; rota config --output-format cmd; rota status; rota resource failcount")[1]
+    # Only the exports of single sections contain interventions, such as a ban.
+    exports = "; ".join(f"rota {part}config --output-format cmd" for part in ("", "resource ", "constraint ", "property "))
+    return tried(lab, f"rota wait 60; {exports}; rota status; rota resource failcount")[1]

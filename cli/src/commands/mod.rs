@@ -6,7 +6,7 @@ pub mod backup;
 pub mod cib;
 pub mod cluster;
 mod confirm_stopped;
-mod desired_state;
+pub(crate) mod desired_state;
 pub(crate) mod health;
 pub mod history;
 pub mod pcs_output;

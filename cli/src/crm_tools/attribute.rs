@@ -4,11 +4,13 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, InsertPosition, Item, Lifetime,
     NewValue, apply, diff, xml_id,
 };
+use rota_cib::internal::AGENTS_SET_PREFIX;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Text};
 
 use super::cib_source::CibSource;
 use super::failure::{EXIT_MULTIPLE, EXIT_NO_QUORUM, EXIT_NOT_FOUND, Failure, ToolResult};
+use crate::edit::desired::is_runtime_attribute;
 use crate::status_view::node_id;
 
 /// Where attributes are stored.
@@ -238,14 +240,22 @@ pub fn set_attribute(
     source.commit_change(&change)
 }
 
-/// The set id for a new node attribute, if the default id cannot be used: utilization sets are named differently, and
-/// the default id may belong to another node.
+/// The set id for a new node attribute, if the default id cannot be used: utilization sets are named differently, the
+/// default id may belong to another node, and a set of their own shows that permanent attributes are an agent's.
 fn new_set_id(cib: &Cib, scope: &AttributeScope, change: &AttributeChange) -> Option<Text> {
     if !find_pairs(cib, scope, &AttributeFilter::named(change.name.clone())).is_empty() {
         return None;
     }
     let (section, id) = (scope.section(), &change.node);
+    let is_agents = std::env::var_os("OCF_RESOURCE_INSTANCE").is_some()
+        && !scope.is_transient()
+        && !is_runtime_attribute(&change.name)
+        && !["standby", "maintenance"].contains(&change.name.as_str());
     match change.kind {
+        AttributeKind::Plain if is_agents => Some(xml_id(&[AGENTS_SET_PREFIX, id])),
+        AttributeKind::Utilization if is_agents => {
+            Some(xml_id(&[AGENTS_SET_PREFIX, "utilization", id]))
+        }
         AttributeKind::Plain => change.alternative_set_id(cib, &xml_id(&[section, id])),
         AttributeKind::Utilization => {
             let default_id = Text::from(format!("{section}-{id}-utilization"));

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use rota_cib::change::{Edit, Item, diff};
+use rota_cib::internal::OWNERS_SET;
 use rota_cib::{Config, xml};
 use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
@@ -41,6 +42,10 @@ pub fn render_edits(edits: &[Edit], inverse: &[Edit]) -> String {
     let mut text = String::new();
     for edit in edits {
         match edit {
+            // The record consists of digests.
+            Edit::Put { item, .. } if item.key().1 == OWNERS_SET => {
+                text += "  the owners of elements changed\n";
+            }
             Edit::Put { item, .. } => {
                 let old = inverse.iter().filter_map(put_item).find(|old| old.key() == item.key());
                 let changed =

@@ -18,6 +18,12 @@ pub trait AgentMetadata {
     /// An agent's metadata; `None` if it is not installed here.
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
 
+    /// The groups of parameters whose values, taken together, must differ between resources of this agent.
+    #[doc(hidden)]
+    fn unique_parameters(&self, _agent: &AgentSpec) -> Vec<Vec<String>> {
+        Vec::new()
+    }
+
     /// Whether the path is an executable file, as an alert agent must be. The default assumes that it is.
     fn is_program(&self, _path: &str) -> bool {
         true

@@ -3,17 +3,21 @@
 
 mod alerts_and_acls;
 mod cluster_config;
+mod statements;
 
 pub(super) use cluster_config::{
     export_config, export_defaults, export_fencing_levels, export_nodes, export_properties,
     export_tags,
 };
+pub(super) use statements::{Statement, statements};
 
 use rota_access::display::is_sensitive;
 use rota_cib::constraint::{Colocation, Constraint, Location, Order, ResourceSet, Role, Ticket};
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::NvSet;
-use rota_cib::resource::{AgentClass, Bundle, CloneChild, Group, Operation, Primitive, Resource};
+use rota_cib::resource::{
+    AgentClass, Bundle, Clone_, CloneChild, Group, Operation, Primitive, Resource,
+};
 use rota_cib::rule::Rule;
 use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Text};
@@ -40,24 +44,25 @@ pub(super) fn export_resources<'c>(
     }
     lines.extend(resources.clone().filter_map(Resource::group).flat_map(export_group));
     for resource in resources {
-        match resource {
-            Resource::Clone(clone) => {
-                let child = match &clone.child {
-                    CloneChild::Primitive(primitive) => &primitive.id,
-                    CloneChild::Group(group) => &group.id,
-                };
-                let verb = if clone.written_as_master { "promotable" } else { "clone" };
-                let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
-                lines.push(command_line(
-                    [args, with_keyword("meta", name_value_args(&clone.meta))].concat(),
-                ));
-                lines.extend(conditional_set_comments(&clone.id, &[&clone.meta]));
-                lines.extend(description_comment(&clone.id, &clone.description));
-                lines.extend(parameters_comment(&clone.id, &clone.parameters));
-            }
-            Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => {}
+        if let Resource::Clone(clone) = resource {
+            lines.extend(export_clone(clone));
         }
     }
+    lines
+}
+
+fn export_clone(clone: &Clone_) -> Vec<String> {
+    let child = match &clone.child {
+        CloneChild::Primitive(primitive) => &primitive.id,
+        CloneChild::Group(group) => &group.id,
+    };
+    let verb = if clone.written_as_master { "promotable" } else { "clone" };
+    let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
+    let mut lines =
+        vec![command_line([args, with_keyword("meta", name_value_args(&clone.meta))].concat())];
+    lines.extend(conditional_set_comments(&clone.id, &[&clone.meta]));
+    lines.extend(description_comment(&clone.id, &clone.description));
+    lines.extend(parameters_comment(&clone.id, &clone.parameters));
     lines
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::command::CibCommand;
 use super::resource::{operation_defaults, resource_defaults};
 use super::session::EditSession;
-use super::{acl, alert, constraint, export, json, property, show, stonith, tag};
+use super::{acl, alert, constraint, desired, export, json, property, show, stonith, tag};
 use crate::document::diff::redact_secrets;
 use crate::document::schema;
 use crate::error::UserError;
@@ -76,9 +76,13 @@ fn show_acl_section(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), Use
 
 fn show_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     let secrets = session.has_option("--show-secrets");
+    let mut exported = session.config.clone();
+    if session.args.value("--output-format") == Some("cmd") {
+        (exported, session.outcome.messages) = desired::without_runtime_state(&exported)?;
+    }
     if session.write_json_or_commands(
         |config| config_json(config, secrets),
-        |config| export::export_config(config, secrets),
+        |_| export::export_config(&exported, secrets),
     )? {
         return Ok(());
     }
@@ -119,7 +123,7 @@ fn config_json(config: &Config, show_secrets: bool) -> Value {
     };
     let mut all = json!({
         "nodes": json::nodes_json(config)["nodes"],
-        "properties": json::nvsets_json(&config.properties),
+        "properties": json::nvsets_json(&property::shown_sets(config)),
         "resource_defaults": json::nvsets_json(&config.rsc_defaults),
         "operation_defaults": json::nvsets_json(&config.op_defaults),
         "templates": Value::from_iter(config.templates.iter().map(json::primitive_json)),

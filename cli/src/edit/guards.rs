@@ -11,9 +11,10 @@ use rota_cib::{Config, Text};
 use super::REDACTED;
 use super::agents::AgentSpec;
 use super::deployment_checks::unusable_settings;
+use super::duplicates::new_duplicates;
 use super::nvsets::first_value;
 use super::resource::agent_spec;
-use super::session::EditSession;
+use super::session::{Context, EditSession};
 use crate::error::UserError;
 
 /// Keeps a client that has read redacted output from overwriting a stored value with the placeholder.
@@ -56,6 +57,11 @@ pub(super) fn check(session: &mut EditSession<'_>) -> Result<(), UserError> {
     if !found.is_empty() {
         let known = problems(&session.context.cib.config);
         found.retain(|problem| !known.contains(problem));
+    }
+    // A command of a file sees only a part of the configuration.
+    if !session.is_replayed {
+        let Context { cib, agents, .. } = session.context;
+        found.extend(new_duplicates(&cib.config, &session.config, agents));
     }
     found.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))?;
     check_placeholders(session)?;

@@ -15,6 +15,7 @@ mod complete;
 mod constraint;
 pub(crate) mod deployment_checks;
 pub(crate) mod desired;
+mod duplicates;
 mod effective_meta;
 mod export;
 pub mod failure_filter;

@@ -1,6 +1,7 @@
 //! Edits attribute sets (nvsets) in the same way as pcs.
 
 use rota_cib::id_generator::IdGenerator;
+use rota_cib::internal::is_agents_set;
 use rota_cib::nvset::NvSet;
 pub(super) use rota_cib::nvset::{remove_value, set_values as set_in_first};
 use rota_cib::{Score, Text};
@@ -47,7 +48,8 @@ fn highest_priority_set(sets: &[NvSet], name: &str) -> Option<usize> {
     let mut plain: Vec<usize> = (0..sets.len()).rev().filter(is_plain).collect();
     plain.sort_by_key(|at| -sets[*at].score.unwrap_or(Score::ZERO).value());
     let has = |at: &&usize| sets[**at].pairs.iter().any(|pair| pair.name.as_deref() == Some(name));
-    plain.iter().find(has).or(plain.first()).copied()
+    let is_shared = |at: &&usize| !sets[**at].id.as_deref().is_some_and(is_agents_set);
+    plain.iter().find(has).or(plain.iter().find(is_shared)).copied()
 }
 
 /// The value of a name in the first set that has it.

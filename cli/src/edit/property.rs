@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rota_cib::Config;
 use rota_cib::change::Edit;
-use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX};
+use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX, is_owners_set};
 use rota_cib::node::NodeKind;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{CLUSTER, OptionSpec, find as find_option, suggest};
@@ -57,6 +57,11 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         describe_properties,
     ),
 ];
+
+/// The property sets without the record of desired-state files.
+pub(super) fn shown_sets(config: &Config) -> Vec<NvSet> {
+    config.properties.iter().filter(|set| !is_owners_set(set)).cloned().collect()
+}
 
 fn show_defaults(session: &mut EditSession<'_>, names: &[&str]) -> Result<(), UserError> {
     session.accept_options(&["--full"]);
@@ -256,7 +261,7 @@ pub(super) fn show_properties(
             format!("{}={}", known.name, known.default)
         });
     }
-    let sets = session.config.properties.clone();
+    let sets = shown_sets(&session.config);
     for name in names {
         if first_value(&sets, name).is_none() && find_option(CLUSTER, name).is_none() {
             let known = CLUSTER.iter().map(|known| known.name);

@@ -19,7 +19,9 @@ pub use file::CibFile;
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
 use rota_status::SchedulerContext;
-pub(crate) use wait::stop_before_delete;
+pub(crate) use wait::{
+    check_stoppable, report_fenced_hosts, stop_before_delete, wait_until_stopped,
+};
 
 use crate::agents::HostAgents;
 use crate::args::CommandArgs;

@@ -145,35 +145,7 @@ pub fn stop_before_delete(
     cib: &Cib,
 ) -> Result<bool, Error> {
     let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
-    // Catch up with the leader first, because this node may not know of a recent start yet.
-    client.catch_up()?;
-    let report = client.status()?;
-    if let Some((id, left)) =
-        outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running_reason(id)?)))
-    {
-        return Err(Error::Refused(format!(
-            "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has changed. First \
-             start the node that the resource runs on. With --force the resource is deleted now, and stopped when \
-             the node rejoins"
-        )));
-    }
-    if are_all_stopped(client, &report, &outcome.deleted)? {
-        return Ok(false);
-    }
-    let mut deleting =
-        report.resources.iter().filter(|one| is_instance_of(&one.id, &outcome.deleted));
-    if let Some(one) =
-        deleting.find(|one| may_be_running(&report, one) && (one.blocked || !one.managed))
-    {
-        let (id, state) =
-            (strip_instance_suffix(&one.id), if one.blocked { "blocked" } else { "not managed" });
-        return Err(Error::Refused(format!(
-            "cannot delete the resource: {id} is {state}, so the cluster cannot stop it first; nothing has changed. \
-             See 'rota status {id}'. With --force it is deleted anyway, and then stopped as an orphan (except in \
-             maintenance mode). If that stop fails, the node is fenced"
-        )));
-    }
-
+    let Some(report) = check_stoppable(client, &outcome.deleted)? else { return Ok(false) };
     let (base, edits) = (Some(cib.header.version), diff(&cib.config, stopped));
     match client.commit_step(Change::Configure(Configure {
         base,
@@ -189,16 +161,7 @@ pub fn stop_before_delete(
     let ended = wait_until_stopped(client, &outcome.deleted, super::wait_timeout(outcome), &check);
     let current = client.status()?;
     if are_all_stopped(client, &current, &outcome.deleted)? {
-        let was_there = |host: &NodeName| {
-            let mut deleting =
-                report.resources.iter().filter(|one| is_instance_of(&one.id, &outcome.deleted));
-            deleting.any(|one| one.nodes.contains(host))
-        };
-        let fenced =
-            current.fencing_history.iter().filter(|one| one.proven && was_there(&one.target));
-        for new in fenced.filter(|one| !report.fencing_history.contains(one)) {
-            eprintln!("{}", verify::fenced_message(new.target.as_str()));
-        }
+        report_fenced_hosts(&outcome.deleted, &report, &current);
         return Ok(true);
     }
     let reason =
@@ -208,6 +171,57 @@ pub fn stop_before_delete(
          configured. Fix the cause and repeat the deletion, or run 'rota history undo' to keep the resource. With \
          --force, a failed stop can get the node fenced; preview that with --dry-run"
     )))
+}
+
+/// Checks that the cluster can stop the resources that a command will delete. Returns the status, unless they are all
+/// stopped.
+///
+/// # Errors
+/// When one is unmanaged or blocked, or runs on a node that has left.
+pub(crate) fn check_stoppable(
+    client: &mut Client,
+    deleted: &[Text],
+) -> Result<Option<Status>, Error> {
+    // Catch up with the leader first, because this node may not know of a recent start yet.
+    client.catch_up()?;
+    let report = client.status()?;
+    if let Some((id, left)) =
+        deleted.iter().find_map(|id| Some((id, report.restraint.left_running_reason(id)?)))
+    {
+        return Err(Error::Refused(format!(
+            "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has changed. First \
+             start the node that the resource runs on. With --force the resource is deleted now, and stopped when \
+             the node rejoins"
+        )));
+    }
+    if are_all_stopped(client, &report, deleted)? {
+        return Ok(None);
+    }
+    let mut deleting = report.resources.iter().filter(|one| is_instance_of(&one.id, deleted));
+    if let Some(one) =
+        deleting.find(|one| may_be_running(&report, one) && (one.blocked || !one.managed))
+    {
+        let (id, state) =
+            (strip_instance_suffix(&one.id), if one.blocked { "blocked" } else { "not managed" });
+        return Err(Error::Refused(format!(
+            "cannot delete the resource: {id} is {state}, so the cluster cannot stop it first; nothing has changed. \
+             See 'rota status {id}'. With --force it is deleted anyway, and then stopped as an orphan (except in \
+             maintenance mode). If that stop fails, the node is fenced"
+        )));
+    }
+    Ok(Some(report))
+}
+
+/// Reports the nodes that ran a deleted resource at the time of `report`, and have been fenced since.
+pub(crate) fn report_fenced_hosts(deleted: &[Text], report: &Status, current: &Status) {
+    let was_there = |host: &NodeName| {
+        let mut deleting = report.resources.iter().filter(|one| is_instance_of(&one.id, deleted));
+        deleting.any(|one| one.nodes.contains(host))
+    };
+    let fenced = current.fencing_history.iter().filter(|one| one.proven && was_there(&one.target));
+    for new in fenced.filter(|one| !report.fencing_history.contains(one)) {
+        eprintln!("{}", verify::fenced_message(new.target.as_str()));
+    }
 }
 
 /// Whether the resources that were or will be deleted are known to be stopped.

@@ -58,6 +58,10 @@ fn exported_commands_recreate_the_configuration() {
             apply(&mut again, &change, WallTime(0)).unwrap_or_else(|e| panic!("{line}: {e}"));
         }
     }
+    // The export leaves out the ban, which is an intervention, and the name, which the cluster maintains.
+    let mut sample = sample;
+    sample.config.constraints.retain(|it| it.id() != "cli-ban-c-all-on-n1");
+    sample.config.properties[0].pairs.retain(|it| it.name.as_deref() != Some("cluster-name"));
     // The order of lines is irrelevant.
     let sorted = |text: String| {
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

@@ -1,6 +1,7 @@
 //! The part of a configuration needed to change the meta attributes of a few resources. With thousands of resources,
 //! transferring the rest takes longer than the change.
 
+use crate::internal::is_owners_set;
 use crate::nvset::NvSet;
 use crate::resource::Resource;
 use crate::validate::ids::{all_in_use, for_each_xml_id};
@@ -22,7 +23,7 @@ impl Config {
         if excerpt.may_collide_with(self) {
             return None;
         }
-        excerpt.properties.clone_from(&self.properties);
+        excerpt.properties.extend(self.properties.iter().filter(|it| !is_owners_set(it)).cloned());
         excerpt.templates.clone_from(&self.templates);
         excerpt.rsc_defaults.clone_from(&self.rsc_defaults);
         excerpt.op_defaults.clone_from(&self.op_defaults);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::Score;
 use crate::constraint::{Location, Role};
+use crate::nvset::NvSet;
 use crate::options::CLUSTER;
 use crate::rule::{Comparison, Condition};
 use crate::typed_options::{TypedOption, duration_value};
@@ -24,4 +25,25 @@ pub fn bans_promotion_elsewhere(location: &Location) -> bool {
     rule.role == Some(Role::Promoted)
         && rule.score == Some(Score::NEG_INFINITY)
         && test.operation == Comparison::Ne
+}
+
+/// The id of the property set that records which elements each desired-state file owns.
+pub const OWNERS_SET: &str = "rota-owners";
+
+/// Whether a property set is [`OWNERS_SET`], which holds no properties.
+pub fn is_owners_set(set: &NvSet) -> bool {
+    set.id.as_deref() == Some(OWNERS_SET)
+}
+
+/// The id prefix of the sets with the permanent node attributes that agents have created.
+pub const AGENTS_SET_PREFIX: &str = "rota-agents";
+
+/// Whether the set with this id holds the node attributes of agents.
+pub fn is_agents_set(id: &str) -> bool {
+    id.starts_with(AGENTS_SET_PREFIX)
+}
+
+/// Whether an option has no effect under this name, which is the spelling of an old schema.
+pub fn is_obsolete_spelling(option: &crate::options::OptionSpec, name: &str) -> bool {
+    option.is_obsolete_spelling(name)
 }

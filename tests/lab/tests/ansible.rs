@@ -67,6 +67,8 @@ fn assert_drift_is_reported_and_pruned(lab: &Lab) {
     assert!(
         run_playbook(lab, "", &["-e", "rota_prune=true", "--limit", "node1"]).contains("changed=1")
     );
+    // The role does not own the tag, so it must still be there.
+    host.sh("rota tag delete extra").unwrap();
     assert_eq!(config(), original);
 }
 

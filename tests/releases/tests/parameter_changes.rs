@@ -65,7 +65,7 @@ fn a_reassigned_address_starts_only_after_its_stop_under_the_old_resource() {
         cluster.sh("touch services/n1.a.slow");
         cluster.run_rota("n1", release);
         wait_until("x is stopping", || cluster.path("services/n1.a.stopping").exists());
-        cluster.run_rota("n1", "resource update y address=a");
+        cluster.run_rota("n1", "resource update y address=a --force");
         wait_until("y has stopped", || holders(&cluster, "b").is_empty());
         // A resource of another agent does not wait. By the time it runs, y could have started too.
         cluster.run_rota("n1", "resource create z ocf:t:service");

@@ -1,22 +1,24 @@
 //! Reads a desired-state file, and fills in its secrets.
 
 use std::fmt::Display;
+use std::path::Path;
 
 use rota_cib::{Config, xml};
 use rota_xml::Element;
 
 use super::variables::Variables;
 use crate::document::schema;
-use crate::edit::desired::{ScriptCommand, ScriptError, secret_variable, split_commands};
+use crate::edit::desired::{
+    ScriptCommand, ScriptError, SourceMap, secret_variable, split_commands,
+};
 use crate::edit::{REDACTED, is_secret};
 use crate::error::Error;
-use crate::host::input;
 use crate::host::secrets::substitute_passwords;
 
 /// The content of a desired-state file.
 pub(super) enum Declaration {
     Commands(Vec<ScriptCommand>),
-    Xml(Box<Config>),
+    Xml(Box<Config>, SourceMap),
 }
 
 /// The error for a file that cannot be applied.
@@ -24,11 +26,19 @@ pub(super) fn invalid(path: &str, problem: impl Display) -> Error {
     Error::Document(format!("{path}: {problem}"))
 }
 
-/// Reads a file in either format.
-pub(super) fn read(path: &str, secrets: &Variables<'_>) -> Result<Declaration, Error> {
-    let text = input::read_xml(path).map_err(|error| Error::unreadable_file(path, &error))?;
+/// The name under which a file owns its elements: its own, without directory and extension.
+pub(super) fn default_owner(path: &str) -> String {
+    // A pipe has no lasting name.
+    let is_named = path != "-" && !path.starts_with("/dev/fd/") && !path.starts_with("/proc/");
+    let stem = Path::new(path).file_stem().filter(|_| is_named);
+    stem.map_or_else(|| "stdin".to_owned(), |stem| stem.to_string_lossy().into_owned())
+}
+
+/// Parses a file in either format.
+pub(super) fn parse(path: &str, text: &str, secrets: &Variables<'_>) -> Result<Declaration, Error> {
     if text.trim_start().starts_with('<') {
-        return parse_xml(path, &text, secrets).map(|config| Declaration::Xml(Box::new(config)));
+        let config = parse_xml(path, text, secrets)?;
+        return Ok(Declaration::Xml(Box::new(config), SourceMap::from_xml(text)));
     }
     let commands = parse_commands(&text.replace("\r\n", "\n").replace('\r', "\n"), secrets)
         .map_err(|error| invalid(path, error))?;

@@ -1,38 +1,43 @@
 //! `rota config diff` and `rota config apply`: the configuration as a desired-state file.
 
+mod deletion;
 mod file;
+mod output;
 mod variables;
 
 use std::process::ExitCode;
 
 use rota_cib::Cib;
 use rota_cib::change::Author;
-use rota_ids::strip_instance_suffix;
 use rota_status::SchedulerContext;
 
 use super::cib::check_replacement;
 use super::topology::agent_cache::CachedAgents;
-use crate::args::{Command, CommandArgs, CommandTarget};
+use crate::args::{Arguments, Command, CommandArgs, CommandTarget};
 use crate::client::Client;
-use crate::edit::desired::{plan_change, replay, replay_export};
+use crate::edit::desired::{Desired, Plan, plan_change, replay, replay_export};
 use crate::edit::{Context, Outcome};
 use crate::error::Error;
 use crate::host::clock::now;
-use crate::transaction::{CibFile, MAX_ATTEMPTS, stop_before_delete};
+use crate::host::input;
+use crate::transaction::verify::{StateBeforeCommand, verify_result};
+use crate::transaction::{CibFile, MAX_ATTEMPTS};
+use deletion::Deletion;
 use file::Declaration;
+use output::Format;
 use variables::Variables;
 
 pub(super) const COMMANDS: &[Command] = &[
     Command::with_exit_code(
         "config diff",
-        "FILE [--prune] [--secrets DIR] [--force]",
+        "FILE [--prune] [--owner NAME] [--secrets DIR] [--force] [--output-format FORMAT]",
         "Show what 'config apply' would change; the exit code is 2 if there is a difference",
         |args| DesiredState::load(args)?.diff(),
     )
     .with_target(CommandTarget::Any),
     Command::with_exit_code(
         "config apply",
-        "FILE [--prune] [--secrets DIR] [--force] [--wait[=TIME]] [--dry-run]",
+        "FILE [--prune] [--owner NAME] [--secrets DIR] [--force] [--wait[=TIME]] [--dry-run] [--output-format FORMAT]",
         "Make the configuration match a file, as one change\n\nFILE holds CIB XML, or commands as printed by 'rota config --output-format cmd'.",
         |args| match args.has_option("--dry-run") {
             true => DesiredState::load(args)?.diff(),
@@ -45,9 +50,27 @@ pub(super) const COMMANDS: &[Command] = &[
 /// The exit code when the configuration differs from the file.
 const EXIT_DRIFT: u8 = 2;
 
+/// What `rota config apply` would commit for the file `path` with the content `text`. `flags` may hold `--prune` and
+/// `--force`. Only the file's variables and password files are read from the host.
+///
+/// # Errors
+/// When the file is invalid, or its change is refused.
+pub fn apply_file(
+    context: &Context<'_>,
+    path: &str,
+    text: &str,
+    flags: &[&'static str],
+) -> Result<Outcome, Error> {
+    let options = flags.iter().map(|flag| (*flag, None)).collect();
+    let arguments = Arguments { options, ..Arguments::default() };
+    Ok(DesiredState::parse(&arguments.view(), path, text)?.plan_in(context)?.outcome)
+}
+
 struct DesiredState<'a> {
     args: &'a CommandArgs<'a>,
     path: &'a str,
+    owner: String,
+    format: Format,
     declaration: Declaration,
     variables: Variables<'a>,
     agents: CachedAgents,
@@ -58,62 +81,96 @@ impl<'a> DesiredState<'a> {
         let &[path] = args.positionals() else {
             return Err(Error::Usage("name a FILE, or '-' for standard input".to_owned()));
         };
+        let text = input::read_xml(path).map_err(|error| Error::unreadable_file(path, &error))?;
+        Self::parse(args, path, &text)
+    }
+
+    fn parse(args: &'a CommandArgs<'a>, path: &'a str, text: &str) -> Result<Self, Error> {
+        let owner = args.value("--owner").map_or_else(|| file::default_owner(path), str::to_owned);
+        if owner.is_empty() || owner.contains(char::is_control) {
+            return Err(Error::Usage(
+                "the file needs a printable name; give --owner NAME".to_owned(),
+            ));
+        }
+        let format = Format::parse(args.value("--output-format"))?;
         let variables = Variables::new(args.value("--secrets"))?;
         let declaration =
-            file::read(path, &variables).map_err(|error| variables.redact_error(error))?;
-        Ok(Self { args, path, declaration, variables, agents: CachedAgents::default() })
+            file::parse(path, text, &variables).map_err(|error| variables.redact_error(error))?;
+        Ok(Self {
+            args,
+            path,
+            owner,
+            format,
+            declaration,
+            variables,
+            agents: CachedAgents::default(),
+        })
     }
 
     fn diff(&self) -> Result<ExitCode, Error> {
-        let outcome = match self.args.cib_file() {
+        let plan = match self.args.cib_file() {
             Some(path) => self.plan(&CibFile::open(&path)?.cib, None)?,
             None => self.plan_live(&mut Client::connect()?)?.0,
         };
-        print_plan(&outcome);
-        Ok(if outcome.config.is_some() { ExitCode::from(EXIT_DRIFT) } else { ExitCode::SUCCESS })
+        self.print(&plan);
+        Ok(if plan.differences.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(EXIT_DRIFT) })
+    }
+
+    fn print(&self, plan: &Plan) {
+        self.format.print(plan, &self.owner, &|text| self.variables.redact(text));
     }
 
     fn apply(&self) -> Result<(), Error> {
         if let Some(path) = self.args.cib_file() {
             let file = CibFile::open(&path)?;
-            let outcome = self.plan(&file.cib, None)?;
-            print_plan(&outcome);
-            let changes = outcome.changes_to_commit(&file.cib, Author::default());
+            let plan = self.plan(&file.cib, None)?;
+            self.print(&plan);
+            let changes = plan.outcome.changes_to_commit(&file.cib, Author::default());
             return file.commit(&changes);
         }
         let mut client = Client::connect()?;
         client.set_write_timeout(self.args.wait_timeout()?);
         client.catch_up()?;
         for attempt in 1..=MAX_ATTEMPTS {
-            let (outcome, cib) = self.plan_live(&mut client)?;
+            let (plan, cib) = self.plan_live(&mut client)?;
             if attempt == 1 {
-                print_plan(&outcome);
+                self.print(&plan);
             }
-            let stopped = stop_before_delete(&mut client, &crate::edit::goal::Goal::Settled, &outcome, &cib).inspect_err(|_| {
+            let deletion = Deletion::prepare(&mut client, &plan.outcome, &cib).inspect_err(|_| {
                 eprintln!("The file was not applied. Only 'rota resource delete --force' deletes a resource that does not stop.");
             });
-            if stopped? {
-                continue;
-            }
-            let changes = outcome.changes_to_commit(&cib, Author::default());
+            let Some(deletion) = deletion? else { continue };
+            let changes = plan.outcome.changes_to_commit(&cib, Author::default());
             match changes.into_iter().try_for_each(|change| client.commit_step(change)) {
                 Err(Error::Stale(_)) => {}
-                result => return result.and_then(|()| self.finish(&mut client, &outcome, &cib)),
+                Err(error) => return Err(error),
+                Ok(()) => return self.finish(&mut client, &plan, &deletion, &cib),
             }
         }
         Err(Error::Stale("the file was not applied, because other clients keep changing the configuration; try again".to_owned()))
     }
 
-    fn finish(&self, client: &mut Client, outcome: &Outcome, before: &Cib) -> Result<(), Error> {
-        if outcome.config.is_some() {
+    fn finish(
+        &self,
+        client: &mut Client,
+        plan: &Plan,
+        deletion: &Deletion<'_>,
+        before: &Cib,
+    ) -> Result<(), Error> {
+        if !plan.differences.is_empty() && self.format == Format::Text {
             out!("The file was applied.");
         }
-        let Some(timeout) = self.args.wait_timeout()? else { return Ok(()) };
+        let timeout = self.args.wait_timeout()?;
+        let before = StateBeforeCommand { cib: before, fenced: None };
+        deletion.await_stops(client, timeout, &before)?;
+        let Some(timeout) = timeout else { return Ok(()) };
         client.wait_idle(timeout)?;
-        verify_changed_resources(client, before)
+        let lines = verify_result(client, &plan.goal, &before)?;
+        lines.iter().filter(|_| self.format == Format::Text).for_each(|line| out!("{line}"));
+        Ok(())
     }
 
-    fn plan_live(&self, client: &mut Client) -> Result<(Outcome, Cib), Error> {
+    fn plan_live(&self, client: &mut Client) -> Result<(Plan, Cib), Error> {
         let (cib, report) = client.cib_and_status()?;
         if !report.quorum {
             return Err(Error::Alone(
@@ -123,75 +180,30 @@ impl<'a> DesiredState<'a> {
         Ok((self.plan(&cib, Some(&report.restraint))?, cib))
     }
 
-    fn plan(&self, cib: &Cib, restraint: Option<&SchedulerContext>) -> Result<Outcome, Error> {
-        let mut outcome = self
-            .plan_unredacted(cib, restraint)
-            .map_err(|error| self.variables.redact_error(error))?;
-        for text in outcome.messages.iter_mut().chain([&mut outcome.text]) {
-            *text = self.variables.redact(text);
-        }
-        Ok(outcome)
-    }
-
-    fn plan_unredacted(
-        &self,
-        cib: &Cib,
-        restraint: Option<&SchedulerContext>,
-    ) -> Result<Outcome, Error> {
+    fn plan(&self, cib: &Cib, restraint: Option<&SchedulerContext>) -> Result<Plan, Error> {
         let context =
             Context { cib, agents: &self.agents, local_node: None, now: now(), restraint };
+        self.plan_in(&context).map_err(|error| self.variables.redact_error(error))
+    }
+
+    fn plan_in(&self, context: &Context<'_>) -> Result<Plan, Error> {
         let force = self.args.has_option("--force");
-        let ((desired, notes), (baseline, omitted)) = match &self.declaration {
-            Declaration::Xml(config) => {
-                (((**config).clone(), Vec::new()), (cib.config.clone(), Vec::new()))
+        let ((config, source), (baseline, omitted)) = match &self.declaration {
+            Declaration::Xml(config, source) => {
+                (((**config).clone(), source.clone()), (context.cib.config.clone(), Vec::new()))
             }
             Declaration::Commands(commands) => (
-                replay(&context, commands, force)
+                replay(context, commands, force)
                     .map_err(|error| file::invalid(self.path, error))?,
-                replay_export(&context),
+                replay_export(context),
             ),
         };
-        let mut outcome = plan_change(&context, self.args, &baseline, desired)?;
-        outcome.messages.extend(omitted);
-        if let Some(config) = &outcome.config {
-            check_replacement(cib, config, force)?;
-            outcome.messages.extend(notes);
+        let desired = Desired { owner: self.owner.clone(), config, baseline, source };
+        let mut plan = plan_change(context, self.args, desired)?;
+        plan.outcome.messages.extend(omitted);
+        if let Some(config) = &plan.outcome.config {
+            check_replacement(context.cib, config, force)?;
         }
-        Ok(outcome)
-    }
-}
-
-/// Fails if a new or changed resource should run but does not.
-fn verify_changed_resources(client: &mut Client, before: &Cib) -> Result<(), Error> {
-    let (cib, report) = client.cib_and_status()?;
-    let absent = report.absent_nodes();
-    let is_changed =
-        |id: &str| cib.config.top_level_resource(id) != before.config.top_level_resource(id);
-    let mut failing =
-        report.resources.iter().filter(|instance| instance.health(&absent).needs_attention());
-    // A clone is available as long as one instance runs.
-    let is_available = |id: &str| {
-        report
-            .resources
-            .iter()
-            .any(|it| strip_instance_suffix(&it.id) == id && it.is_active(&absent) && !it.failed)
-    };
-    match failing.find(|it| {
-        is_changed(strip_instance_suffix(&it.id)) && !is_available(strip_instance_suffix(&it.id))
-    }) {
-        Some(instance) => Err(Error::Unsettled(format!(
-            "{} does not run: {}",
-            instance.id,
-            instance.why.as_deref().unwrap_or("it has failed")
-        ))),
-        None => Ok(()),
-    }
-}
-
-fn print_plan(outcome: &Outcome) {
-    outcome.messages.iter().for_each(|message| eprintln!("{message}"));
-    match outcome.config {
-        Some(_) => crate::output::print_block(&outcome.text),
-        None => out!("No change: the configuration matches the file."),
+        Ok(plan)
     }
 }

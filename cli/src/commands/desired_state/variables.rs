@@ -10,8 +10,9 @@ use rota_ids::xml::Escaping;
 use crate::edit::REDACTED;
 use crate::error::Error;
 use crate::host::secrets::Secret;
+use crate::output::quote;
 
-/// A shorter secret is redacted only in quotes, because it would match by chance.
+/// A shorter secret is redacted only in quotes or as a whole value, because it would match by chance.
 const SECRET_BYTES_MIN: usize = 4;
 
 /// The source of variables.
@@ -46,6 +47,8 @@ impl<'a> Variables<'a> {
                 if file.is_some() || is_sensitive(name, &value) {
                     let mut secrets = self.secrets.borrow_mut();
                     secrets.extend([Escaping::DoubleQuoted.escape(&value), value.clone()]);
+                    // The difference quotes values for a shell.
+                    secrets.push(quote(&value).trim_matches('\'').to_owned());
                     secrets.sort_by_key(|secret| Reverse(secret.len()));
                 }
                 Ok(value)
@@ -64,13 +67,18 @@ impl<'a> Variables<'a> {
     pub(super) fn redact(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for secret in self.secrets.borrow().iter() {
-            let quotes: &[&str] =
-                if secret.len() < SECRET_BYTES_MIN { &["\"", "'"] } else { &[""] };
-            for quote in quotes {
+            let delimiters: &[(&str, &str)] = match secret.len() < SECRET_BYTES_MIN {
+                true => &[("\"", "\""), ("'", "'"), ("=", "'"), ("=", " "), ("=", "\n")],
+                false => &[("", "")],
+            };
+            for (open, close) in delimiters {
                 text = text.replace(
-                    &format!("{quote}{secret}{quote}"),
-                    &format!("{quote}{REDACTED}{quote}"),
+                    &format!("{open}{secret}{close}"),
+                    &format!("{open}{REDACTED}{close}"),
                 );
+            }
+            if let Some(start) = text.strip_suffix(secret.as_str()).filter(|it| it.ends_with('=')) {
+                text = format!("{start}{REDACTED}");
             }
         }
         redact_message(&text)

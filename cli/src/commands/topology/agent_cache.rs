@@ -26,6 +26,10 @@ impl AgentMetadata for CachedAgents {
         self.host.objection(agent, parameters)
     }
 
+    fn unique_parameters(&self, agent: &AgentSpec) -> Vec<Vec<String>> {
+        self.host.unique_parameters(agent)
+    }
+
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
         let mut cache = self.cache.borrow_mut();
         cache.entry(agent.clone()).or_insert_with(|| self.host.describe(agent)).clone()

@@ -11,8 +11,9 @@ use rota_cib::value::parse_bool;
 use rota_cib::{Config, Text};
 use rota_xml::Element;
 
-use super::is_drbd_fence;
+use super::DRBD_FENCE_PREFIX;
 use super::replay::refusals;
+use super::source::SourceMap;
 use crate::document::schema::config_to_element;
 use crate::edit::find::{is_fence_device, parent_ids, resource_exists};
 use crate::edit::nvsets::first_value;
@@ -20,15 +21,23 @@ use crate::edit::session::EditSession;
 use crate::error::UserError;
 
 /// Checks the merged configuration. Problems that the current one already has are ignored.
-pub(super) fn check_change(session: &mut EditSession<'_>) -> Result<(), UserError> {
+pub(super) fn check_change(
+    session: &mut EditSession<'_>,
+    source: &SourceMap,
+) -> Result<(), UserError> {
     let context = session.context;
     let current = &context.cib.config;
     check_maintenance(current, &session.config)?;
-    let mut problems = refusals(&context, &with_inherited_parameters(&session.config));
-    if !problems.is_empty() {
-        let known = refusals(&context, &with_inherited_parameters(current));
-        problems.retain(|problem| !known.contains(problem));
+    let mut refused = refusals(&context, &with_inherited_parameters(&session.config));
+    if !refused.is_empty() {
+        let known = BTreeSet::from_iter(refusals(&context, &with_inherited_parameters(current)));
+        refused.retain(|problem| !known.contains(problem));
     }
+    let locate = |(subject, problem): (Vec<String>, String)| {
+        let line = source.line_of_problem(&subject, &problem).map(|line| format!("line {line}: "));
+        format!("{}{}: {problem}", line.unwrap_or_default(), subject.join(" "))
+    };
+    let mut problems = Vec::from_iter(refused.into_iter().map(locate));
     problems.extend(dangerous_deletions(current, &session.config));
     problems.extend(deleted_promotion_bans(current, &session.config));
     problems.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))
@@ -68,7 +77,8 @@ fn dangerous_deletions(current: &Config, merged: &Config) -> Vec<String> {
     let property = |name| first_value(&merged.properties, name);
     let (services, devices) = (ids(current, false), ids(current, true));
     let mut found = Vec::new();
-    if !services.is_empty() && !services.iter().any(|id| resource_exists(merged, id)) {
+    let remaining: BTreeSet<&str> = merged.resources.iter().flat_map(Resource::ids).collect();
+    if !services.is_empty() && !services.iter().any(|id| remaining.contains(id.as_str())) {
         found.push(format!("--prune would stop and delete all services: {}", services.join(", ")));
     }
     let fencing = property("fencing-enabled").or_else(|| property("stonith-enabled"));
@@ -92,8 +102,9 @@ fn dangerous_deletions(current: &Config, merged: &Config) -> Vec<String> {
 fn deleted_promotion_bans(current: &Config, merged: &Config) -> Vec<String> {
     let is_ban = |constraint: &&Constraint| {
         let Constraint::Location(location) = constraint else { return false };
-        let has_resource = location.rsc.iter().any(|id| resource_exists(merged, id));
-        bans_promotion_elsewhere(location) && (has_resource || is_drbd_fence(constraint))
+        let has_resource = || location.rsc.iter().any(|id| resource_exists(merged, id));
+        bans_promotion_elsewhere(location)
+            && (location.id.starts_with(DRBD_FENCE_PREFIX) || has_resource())
     };
     let bans = current.constraints.iter().filter(is_ban).map(Constraint::id);
     bans.filter(|id| merged.constraints.iter().all(|it| it.id() != *id))
@@ -106,9 +117,11 @@ fn check_maintenance(current: &Config, merged: &Config) -> Result<(), UserError>
     let [before, after] = [current, merged].map(config_to_element);
     let remaining = in_maintenance(&after, None);
     for (id, owner) in in_maintenance(&before, None) {
-        let keeps_owner = resource_exists(merged, id)
-            && (id == owner || parent_ids(merged, id).iter().any(|parent| parent == owner));
-        if !keeps_owner && !remaining.contains_key(id) {
+        let keeps_owner = || {
+            resource_exists(merged, id)
+                && (id == owner || parent_ids(merged, id).iter().any(|parent| parent == owner))
+        };
+        if !remaining.contains_key(id) && !keeps_owner() {
             return Err(UserError::refused(
                 format!("the file would delete or move '{id}', which would end its maintenance"),
                 format!("end that first: rota resource meta {owner} maintenance="),

@@ -39,6 +39,18 @@ pub(super) fn kind(element: &Element) -> &str {
     }
 }
 
+pub(super) fn id_of(element: &Element) -> &str {
+    element.get("id").unwrap_or_default()
+}
+
+/// The name of the resource, node or section that the element's children belong to. `outer` is that of its siblings.
+pub(super) fn owner_name<'e>(element: &'e Element, outer: &'e str) -> &'e str {
+    match is_set(element) || element.name == "operations" {
+        true => outer,
+        false => element.get("uname").or(element.get("id")).unwrap_or(&element.name),
+    }
+}
+
 pub(super) fn is_resource(element: &Element) -> bool {
     matches!(kind(element), "primitive" | "group" | "clone" | "bundle")
 }

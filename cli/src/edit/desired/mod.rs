@@ -1,38 +1,66 @@
 //! Computes the change from the current configuration to the one that a file declares.
 
 mod checks;
+mod difference;
 mod matching;
+mod ownership;
+mod preliminary_stop;
 mod reconcile;
+mod record;
 mod replay;
+mod runtime_state;
 mod script;
+mod source;
+mod workspace;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::constraint::Constraint;
 use rota_cib::node::Node;
 use rota_cib::resource::Resource;
+use rota_cib::validate::ids::all_in_use;
 use rota_cib::{Config, Text, remote, zone};
+use rota_protocol::internal::rolling::ROLLING_ATTRIBUTE;
 
-use super::find::resource_exists;
+use super::goal::{Goal, Intended};
 use super::nvsets::first_value;
-use super::resource::config_with_stopped;
 use super::session::{Context, EditSession, Outcome};
 use super::stonith::coverage::report_uncovered_nodes;
 use super::{preview, references};
 use crate::args::CommandArgs;
+use crate::document::schema::config_to_element;
 use crate::error::UserError;
+use ownership::Ownership;
+use record::Record;
 
 pub(crate) use super::export::secret_variable;
+pub(crate) use difference::Difference;
+pub(crate) use preliminary_stop::preliminary_stop;
 pub(crate) use replay::{replay, replay_export};
+pub(crate) use runtime_state::is_runtime_attribute;
 pub(crate) use script::{ScriptCommand, ScriptError, split_commands};
+pub(crate) use source::SourceMap;
 
-/// The node attribute in which `rota cluster rolling` records its progress.
-pub(crate) const ROLLING_ATTRIBUTE: &str = "rota-rolling";
+/// The id prefix of the constraint that DRBD's fence handler maintains. Deleting it lets an outdated replica be
+/// promoted, and restoring it later bans the current one.
+const DRBD_FENCE_PREFIX: &str = "drbd-fence-by-handler-";
 
-/// Whether DRBD's fence handler maintains this constraint. Deleting it lets an outdated replica be promoted, and
-/// restoring it later bans the current one.
-pub(super) fn is_drbd_fence(constraint: &Constraint) -> bool {
-    constraint.id().starts_with("drbd-fence-by-handler-")
+/// What a file declares.
+pub(crate) struct Desired {
+    /// The name under which the file owns its elements.
+    pub owner: String,
+    pub config: Config,
+    /// The current configuration as the file's format expresses it.
+    pub baseline: Config,
+    pub source: SourceMap,
+}
+
+/// The effect of applying a file.
+pub(crate) struct Plan {
+    /// The change. Its text describes the resulting transition. Without differences, it may still adopt elements.
+    pub outcome: Outcome,
+    pub differences: Vec<Difference>,
+    /// The new and changed resources are as configured.
+    pub goal: Goal,
 }
 
 /// Removes the progress of `rota cluster rolling`, and the standby that it has set.
@@ -49,56 +77,108 @@ pub(super) fn remove_rolling_state(node: &mut Node) {
     }
 }
 
-/// The change that makes the configuration match `desired`, with its description as the text. `baseline` is the
-/// current configuration as the file's format expresses it.
+/// The configuration without the interventions of operators and the state of agents, and a note on each intervention.
+pub(super) fn without_runtime_state(config: &Config) -> Result<(Config, Vec<String>), UserError> {
+    let mut config = config.clone();
+    let record = Record::take(&mut config).unwrap_or_default();
+    let mut tree = config_to_element(&config);
+    let interventions = ownership::remove_runtime_state(&mut tree, &record);
+    let note = |place| format!("not exported, because it is an operator's intervention: {place}");
+    Ok((reconcile::to_config(&tree)?, interventions.iter().map(note).collect()))
+}
+
+/// The change that makes the configuration match a file.
 pub(crate) fn plan_change(
     context: &Context<'_>,
     args: &CommandArgs<'_>,
-    baseline: &Config,
-    mut desired: Config,
-) -> Result<Outcome, UserError> {
-    let current = &context.cib.config;
+    Desired { owner, config: mut desired, mut baseline, source }: Desired,
+) -> Result<Plan, UserError> {
     let mut session = EditSession::new(context, args);
+    let mut current = context.cib.config.clone();
+    let [old_record, ..] = [&mut current, &mut baseline, &mut desired].map(Record::take);
     desired.nodes.iter_mut().for_each(remove_rolling_state);
     skip_unknown_nodes(&mut session, &mut desired);
-    let mut baseline = baseline.clone();
-    for config in [&mut baseline, &mut desired] {
-        config.constraints.retain(|it| !is_drbd_fence(it));
-    }
-    let (merged, undeclared) =
-        reconcile::reconcile([current, &baseline, &desired], session.has_option("--prune"))?;
-    session.config = merged;
-    remove_orphaned_drbd_fences(&mut session.config);
-    if session.config != *current {
-        checks::check_change(&mut session)?;
+
+    let mut tree = config_to_element(&current);
+    let mut ownership = Ownership::new(&owner, old_record.clone(), &current, &mut tree);
+    let prune = session.has_option("--prune");
+    let merged =
+        reconcile::reconcile([&current, &baseline, &desired], &tree, &mut ownership, prune)?;
+    session.config = merged.config;
+    let deleted = deleted_resources(&current, &session.config);
+    remove_references(&mut session.config, &current, &ownership)?;
+    let mut merged_tree = config_to_element(&session.config);
+    let conflicts = ownership.conflicts(&tree, &merged_tree);
+    let record = ownership.into_record(&mut merged_tree, !conflicts.is_empty());
+    conflicts.into_iter().try_for_each(|conflict| session.fail_unless_forced(conflict))?;
+
+    let differences = difference::differences(&current, &session.config, &source);
+    if !differences.is_empty() {
+        checks::check_change(&mut session, &source)?;
         report_uncovered_nodes(&mut session);
     }
-    for element in undeclared {
-        session.add_message(format!("not in the file, and kept without --prune: {element}"));
+    let is_recorded =
+        |old: Record| old.files.get(owner.as_str()) == record.files.get(owner.as_str());
+    if differences.is_empty() && old_record.is_some_and(is_recorded) {
+        session.config.clone_from(&context.cib.config);
+    } else {
+        record.add_to(&mut session.config);
     }
-    let deleted = deleted_resources(current, &session.config);
-    if !deleted.is_empty() {
-        session.outcome.stopped_first = config_with_stopped(current, &deleted);
-        session.outcome.deleted = deleted.into_iter().collect();
-    }
+    session.outcome.messages.extend(merged.kept);
+    session.outcome.deleted = deleted.into_iter().collect();
+    let goal = changed_resources_goal(&current, &session.config);
     let mut outcome = session.finish()?;
-    if let Some(config) = &outcome.config {
-        // Find what the cluster would refuse before any resource is stopped for its deletion.
+    if let Some(config) = outcome.config.as_ref().filter(|_| !differences.is_empty()) {
+        // A preview must show what the cluster would refuse.
         preview::cib_after_command(context, &outcome, context.now)?;
-        outcome.text = preview::describe_change(context, config);
+        outcome.text = preview::describe_effect(&context.evaluator(), context.cib, config);
+        outcome.messages.extend(notes_on(&differences, &source));
     }
-    Ok(outcome)
+    Ok(Plan { outcome, differences, goal })
 }
 
-/// A handler's constraint is deleted together with its resource.
-fn remove_orphaned_drbd_fences(config: &mut Config) {
-    let is_orphaned = |constraint: &&Constraint| {
-        let Constraint::Location(location) = constraint else { return false };
-        is_drbd_fence(constraint) && location.rsc.iter().any(|id| !resource_exists(config, id))
-    };
-    let orphans: Vec<Text> =
-        config.constraints.iter().filter(is_orphaned).map(|it| it.id().clone()).collect();
-    config.constraints.retain(|it| !orphans.contains(it.id()));
+fn changed_resources_goal(current: &Config, merged: &Config) -> Goal {
+    let old: BTreeMap<&Text, &Resource> =
+        current.resources.iter().map(|it| (it.id(), it)).collect();
+    let changed = merged.resources.iter().filter(|it| old.get(it.id()) != Some(it));
+    match Vec::from_iter(changed.map(Resource::id)) {
+        ids if ids.is_empty() => Goal::Settled,
+        ids => Goal::resources(ids, Intended::Configured),
+    }
+}
+
+/// The messages of the commands that concern a changed element.
+fn notes_on(differences: &[Difference], source: &SourceMap) -> Vec<String> {
+    let lines: BTreeSet<usize> = differences.iter().filter_map(|it| it.line).collect();
+    let ids: BTreeSet<&str> = differences.iter().map(|it| it.id.as_str()).collect();
+    source.notes(|line, words| {
+        lines.contains(&line) || words.iter().any(|word| ids.contains(word.as_str()))
+    })
+}
+
+/// Removes the references to pruned resources, as `rota resource delete` does. Such a reference may be a ban.
+fn remove_references(
+    merged: &mut Config,
+    current: &Config,
+    ownership: &Ownership,
+) -> Result<(), UserError> {
+    let before = merged.clone();
+    let remaining = all_in_use(&before);
+    let named = current.resources.iter().flat_map(Resource::ids);
+    let named = named.chain(current.tags.iter().map(|tag| tag.id.as_str()));
+    let gone: BTreeSet<Text> = named.filter(|id| !remaining.contains(id)).map(Text::from).collect();
+    if gone.is_empty() {
+        return Ok(());
+    }
+    references::remove_with_references(merged, &gone);
+    let after = all_in_use(merged);
+    match remaining.difference(&after).find(|id| ownership.declares(id)) {
+        None => Ok(()),
+        Some(id) => Err(UserError::refused(
+            format!("'{id}' refers to a resource that --prune would delete"),
+            "declare that resource in the file, or remove the reference",
+        )),
+    }
 }
 
 /// Members come from joins, never from a file.

@@ -7,97 +7,97 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_access::display::is_sensitive;
 use rota_cib::id_generator::IdGenerator;
-use rota_cib::node::WITNESS_SET_PREFIX;
 use rota_cib::secret::REDACTED;
 use rota_cib::{Config, xml};
 use rota_xml::Element;
 
-use super::ROLLING_ATTRIBUTE;
 use super::matching::{
-    has_same_content, is_constraint, is_plain_set, is_resource, is_set, kind, match_children,
+    has_same_content, id_of, is_constraint, is_plain_set, is_resource, is_set, kind,
+    match_children, owner_name,
 };
+use super::ownership::{Owner, Ownership};
+use super::runtime_state::{Writer, retain_values};
 use crate::document::schema::config_to_element;
 use crate::error::UserError;
 
-/// These values are never pruned, because that would end a maintenance in progress.
-const MAINTENANCE_VALUES: [&str; 3] = ["standby", "maintenance", "maintenance-mode"];
-
-/// Whether the cluster or an agent maintains this property or node attribute. Restoring an exported value could, for
-/// example, promote an outdated replica.
-fn is_runtime_state(owner: &Element, pair: &Element) -> bool {
-    let name = pair.get("name").unwrap_or_default();
-    match kind(owner) {
-        "crm_config" => {
-            name.ends_with("_REPL_INFO")
-                || matches!(
-                    name,
-                    "cluster-name"
-                        | "cluster-infrastructure"
-                        | "dc-version"
-                        | "have-watchdog"
-                        | "last-lrm-refresh"
-                )
-        }
-        "node" => {
-            name == ROLLING_ATTRIBUTE
-                || name.starts_with("master-")
-                || name.starts_with("rmq-node-attr-")
-                || name.ends_with("-data-status")
-        }
-        _ => false,
-    }
+/// The result of a merge.
+pub(super) struct Merged {
+    pub config: Config,
+    /// A sentence about each difference that remains.
+    pub kept: Vec<String>,
 }
 
-fn remove_runtime_state(owner: &mut Element) {
-    let mut children = std::mem::take(&mut owner.children);
-    children.retain(|set| owner.name != "node" || !id_of(set).starts_with(WITNESS_SET_PREFIX));
-    for child in &mut children {
-        child.children.retain(|pair| !is_runtime_state(owner, pair));
-        remove_runtime_state(child);
-    }
-    owner.children = children;
-}
-
-/// The merged configuration, and a description of each element that only `prune` would remove.
+/// Merges `desired` into `current`, which `tree` holds as XML, and records in `ownership` what the file declares.
 pub(super) fn reconcile(
     [current, baseline, desired]: [&Config; 3],
+    tree: &Element,
+    ownership: &mut Ownership,
     prune: bool,
-) -> Result<(Config, Vec<String>), UserError> {
-    let ids = IdGenerator::avoiding_all_ids(current);
-    let [tree, mut baseline, mut desired] = [current, baseline, desired].map(config_to_element);
-    remove_runtime_state(&mut baseline);
-    remove_runtime_state(&mut desired);
-    let top_level =
-        desired.children.iter().flat_map(|section| &section.children).filter(|it| is_resource(it));
+) -> Result<Merged, UserError> {
+    let [mut baseline, mut desired] = [baseline, desired].map(config_to_element);
+    retain_values(&mut baseline, &mut |value, _| !value.writer.is_some_and(Writer::excludes_files));
+    let resources = index_resources(tree);
+    let sections = tree.children.iter().map(|section| section.name.as_str());
+    let existing: BTreeSet<&str> = (resources.values().map(|it| id_of(it)))
+        .chain(current.nodes.iter().map(|node| node.uname.as_str()))
+        .chain(current.templates.iter().map(|template| template.id.as_str()))
+        .chain(sections)
+        .collect();
+    let overridden = ownership.defer_to_runtime(&mut desired, &|owner| existing.contains(owner));
+    let kept = overridden.iter().map(|place| {
+        format!("differs from the file, and kept as an operator or agent set it: {place}")
+    });
     let mut merger = Merger {
-        current: index_resources(&tree),
+        pinned: pinned_resources(tree, &desired, ownership, prune),
+        current: resources,
         baseline: index_resources(&baseline),
         desired: index_resources(&desired),
-        pinned: top_level.filter(|_| !prune).map(id_of).collect(),
         prune,
-        ids,
-        undeclared: Vec::new(),
+        ids: IdGenerator::avoiding_all_ids(current),
+        ownership,
+        kept: kept.collect(),
     };
-    let merged = merger.merge(&tree, &baseline, &desired, "")?;
-    if merged == tree {
-        return Ok((current.clone(), merger.undeclared));
-    }
-    let document = format!("<cib>{}</cib>", merged.text());
+    let merged = merger.merge(tree, &baseline, &desired, "")?;
+    let config = if merged == *tree { current.clone() } else { to_config(&merged)? };
+    Ok(Merged { config, kept: merger.kept })
+}
+
+/// Parses a `configuration` element.
+pub(super) fn to_config(tree: &Element) -> Result<Config, UserError> {
+    let document = format!("<cib>{}</cib>", tree.text());
     let cib = xml::read_allowing_duplicate_ids(document.as_bytes()).map_err(|error| {
         UserError::refused(
             format!("the file conflicts with the current configuration: {}", error.problem),
             "preview its replacement with --prune",
         )
     })?;
-    Ok((cib.config, merger.undeclared))
+    Ok(cib.config)
+}
+
+/// The file's top-level resources that stay in their current parent. Leaving it would be a removal, which needs `prune`
+/// and a parent of the file.
+fn pinned_resources<'e>(
+    current: &Element,
+    desired: &'e Element,
+    ownership: &Ownership,
+    prune: bool,
+) -> BTreeSet<&'e str> {
+    let declared: BTreeSet<_> = top_level(desired).map(index_key).collect();
+    let is_foreign = |parent: &&Element| {
+        !declared.contains(&index_key(parent)) && ownership.owner(parent, "") != Owner::ThisFile
+    };
+    let held: ResourceIndex<'_> =
+        top_level(current).filter(is_foreign).flat_map(index_resources).collect();
+    let is_pinned = |it: &&Element| !prune || held.contains_key(&index_key(it));
+    top_level(desired).filter(is_pinned).map(id_of).collect()
+}
+
+fn top_level(tree: &Element) -> impl Iterator<Item = &Element> {
+    tree.children.iter().flat_map(|section| &section.children).filter(|it| is_resource(it))
 }
 
 /// Resources at any depth, by kind and id.
 type ResourceIndex<'e> = BTreeMap<(String, String), &'e Element>;
-
-fn id_of(element: &Element) -> &str {
-    element.get("id").unwrap_or_default()
-}
 
 fn index_key(element: &Element) -> (String, String) {
     (kind(element).to_owned(), id_of(element).to_owned())
@@ -145,7 +145,8 @@ struct Merger<'e> {
     pinned: BTreeSet<&'e str>,
     prune: bool,
     ids: IdGenerator,
-    undeclared: Vec<String>,
+    ownership: &'e mut Ownership,
+    kept: Vec<String>,
 }
 
 impl Merger<'_> {
@@ -161,10 +162,7 @@ impl Merger<'_> {
         if is_constraint(desired) || matches!(kind(desired), "rule" | "select") {
             return Ok(if has_same_content(baseline, desired) { current } else { desired }.clone());
         }
-        let owner = match is_set(current) || current.name == "operations" {
-            true => owner,
-            false => current.get("uname").or(current.get("id")).unwrap_or(&current.name),
-        };
+        let owner = owner_name(current, owner);
         let mut merged = merge_attributes(current, baseline, desired);
         let (in_baseline, in_desired) =
             (match_children(current, baseline), match_children(current, desired));
@@ -174,7 +172,10 @@ impl Merger<'_> {
                 .or_else(|| merged_set(baseline, child));
             merged.children.extend(match in_desired[at] {
                 Some(at) => {
-                    Some(self.merge(child, base.unwrap_or(child), &desired.children[at], owner)?)
+                    let child =
+                        self.merge(child, base.unwrap_or(child), &desired.children[at], owner)?;
+                    self.ownership.claim(&child, owner);
+                    Some(child)
                 }
                 None => self.keep_or_remove(child, base, desired, owner)?,
             });
@@ -191,7 +192,7 @@ impl Merger<'_> {
         if merged.name == "group" {
             order_members(&mut merged, desired);
         }
-        check_members(&merged, current)?;
+        check_members(&merged, current, self.prune)?;
         Ok(merged)
     }
 
@@ -200,6 +201,7 @@ impl Merger<'_> {
         current: &Element,
         desired: &Element,
     ) -> Result<Element, UserError> {
+        self.ownership.claim(current, "");
         let baseline = self.baseline.get(&index_key(current)).copied();
         self.merge(current, baseline.unwrap_or(current), desired, "")
     }
@@ -216,14 +218,14 @@ impl Merger<'_> {
             if !self.pinned.contains(id_of(current)) {
                 return Ok(None);
             }
-            self.undeclared.push(format!("the membership of {} in {owner}", id_of(current)));
+            let membership = format!("the membership of {} in {owner}", id_of(current));
+            self.report(
+                if self.prune { Owner::OperatorOrAgent } else { Owner::ThisFile },
+                &membership,
+            );
             return self.merge_resource(current, desired).map(Some);
         }
-        let name = current.get("name").filter(|_| current.name == "nvpair");
-        let is_protected = name.is_some_and(|name| MAINTENANCE_VALUES.contains(&name));
-        let Some(baseline) = baseline.filter(|_| !is_protected) else {
-            return Ok(Some(current.clone()));
-        };
+        let Some(baseline) = baseline else { return Ok(Some(current.clone())) };
         let mut desired = without_children(baseline);
         if is_container(current) || current.name == "node" {
             // A further set must not override the values that the file declares.
@@ -236,20 +238,57 @@ impl Merger<'_> {
                 is_container(current) && rest.children.is_empty() && !current.children.is_empty();
             return Ok((!is_emptied).then_some(rest));
         }
-        if self.prune {
-            return Ok(None);
-        }
-        // A parent that the file lacks may contain resources that it declares.
-        let reported = self.undeclared.len();
-        let kept = if is_resource(current) {
-            self.merge(current, baseline, &desired, owner)?
-        } else {
-            current.clone()
+        let whose = self.ownership.owner(current, owner);
+        let is_pruned = self.prune && whose == Owner::ThisFile;
+        let kept = match is_resource(current) {
+            true => self.remaining_members(current, baseline, is_pruned)?,
+            false => (!is_pruned).then(|| current.clone()),
         };
-        self.undeclared.truncate(reported);
-        self.undeclared
-            .push(format!("{} in {owner}", name.or(current.get("id")).unwrap_or(&current.name)));
-        Ok(Some(kept))
+        if kept.is_some() {
+            let name = current.get("name").filter(|_| current.name == "nvpair");
+            let name = name.or(current.get("id")).unwrap_or(&current.name);
+            let whose = if is_pruned { Owner::OperatorOrAgent } else { whose };
+            self.report(whose, &format!("{name} in {owner}"));
+        }
+        Ok(kept)
+    }
+
+    /// What remains of a resource that the file lacks. The file may declare some of its members, and others may have
+    /// another owner, so that it stays even if it `is_pruned`.
+    fn remaining_members(
+        &mut self,
+        current: &Element,
+        baseline: &Element,
+        is_pruned: bool,
+    ) -> Result<Option<Element>, UserError> {
+        let (reported, desired) = (self.kept.len(), without_children(baseline));
+        let mut kept = without_children(current);
+        for child in &current.children {
+            kept.children.extend(match is_resource(child) {
+                true => {
+                    let baseline = self.baseline.get(&index_key(child)).copied();
+                    self.keep_or_remove(child, baseline, &desired, id_of(current))?
+                }
+                false => Some(child.clone()),
+            });
+        }
+        self.kept.truncate(reported);
+        check_members(&kept, current, self.prune)?;
+        let is_container = matches!(kind(current), "group" | "clone");
+        let is_emptied = self.prune && is_container && member_count(current) > 0;
+        Ok((member_count(&kept) > 0 || !is_pruned && !is_emptied).then_some(kept))
+    }
+
+    fn report(&mut self, owner: Owner, element: &str) {
+        self.kept.extend(match owner {
+            Owner::ThisFile => {
+                Some(format!("not in the file, and kept without --prune: {element}"))
+            }
+            Owner::OperatorOrAgent => {
+                Some(format!("not in the file, and kept for an operator or agent: {element}"))
+            }
+            Owner::OtherFile => None,
+        });
     }
 
     /// Handles an element that the current configuration does not have in this place.
@@ -266,6 +305,7 @@ impl Merger<'_> {
             empty.set("id", &self.ids.generate(id));
         }
         let added = self.merge(&empty, &empty, desired, owner)?;
+        self.ownership.claim(&added, owner);
         Ok((!is_container(&added) || !added.children.is_empty()).then_some(added))
     }
 }
@@ -309,34 +349,32 @@ fn merge_attributes(current: &Element, baseline: &Element, desired: &Element) ->
 
 /// Sorts a group's members as the file does. An undeclared member stays behind its predecessor.
 fn order_members(group: &mut Element, desired: &Element) {
+    let members = desired.children.iter().enumerate().filter(|(_, member)| is_resource(member));
+    let ranks: BTreeMap<&str, usize> = members.map(|(at, member)| (id_of(member), at)).collect();
     let mut rank = None;
     let mut ranked = Vec::new();
     for child in group.children.drain(..) {
-        rank = desired
-            .children
-            .iter()
-            .position(|member| is_resource(member) && id_of(member) == id_of(&child))
-            .or(rank);
+        rank = ranks.get(id_of(&child)).or(rank);
         ranked.push((rank, child));
     }
     ranked.sort_by_key(|(rank, _)| *rank);
     group.children.extend(ranked.into_iter().map(|(_, child)| child));
 }
 
-fn check_members(merged: &Element, current: &Element) -> Result<(), UserError> {
-    let count =
-        |parent: &Element| parent.children.iter().filter(|child| is_resource(child)).count();
-    match (kind(merged), count(merged)) {
-        ("group" | "clone", 0) | ("clone" | "bundle", 2..) if count(current) > 0 => {
-            Err(UserError::refused(
-                format!(
-                    "the file replaces or moves the whole content of {} '{}'",
-                    kind(merged),
-                    id_of(merged)
-                ),
-                "that requires a deletion, so use --prune",
-            ))
+fn member_count(parent: &Element) -> usize {
+    parent.children.iter().filter(|child| is_resource(child)).count()
+}
+
+fn check_members(merged: &Element, current: &Element, prune: bool) -> Result<(), UserError> {
+    let advice = match (kind(merged), member_count(merged), prune) {
+        _ if member_count(current) == 0 => return Ok(()),
+        ("group" | "clone", 0, false) | ("clone" | "bundle", 2.., false) => {
+            "that requires a deletion, so use --prune"
         }
-        _ => Ok(()),
-    }
+        ("clone" | "bundle", 2.., true) => "the file does not own that content, so delete it first",
+        _ => return Ok(()),
+    };
+    let (kind, id) = (kind(merged), id_of(merged));
+    let problem = format!("the file replaces or moves the whole content of {kind} '{id}'");
+    Err(UserError::refused(problem, advice))
 }

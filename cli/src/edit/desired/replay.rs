@@ -3,39 +3,36 @@
 use rota_cib::change::{Author, apply};
 use rota_cib::node::Node;
 use rota_cib::resource::Resource;
-use rota_cib::{Cib, Config};
+use rota_cib::{Cib, Config, Text};
 
 use super::script::{ScriptCommand, ScriptError, split_commands};
+use super::source::SourceMap;
+use super::workspace::Workspace;
 use crate::edit::{CibScope, Context, EditRequest, export};
 use crate::error::UserError;
 
-/// The configuration that `commands` create on an empty cluster, and their messages.
+/// The configuration that `commands` create on an empty cluster.
 pub(crate) fn replay(
     context: &Context<'_>,
     commands: &[ScriptCommand],
     force: bool,
-) -> Result<(Config, Vec<String>), ScriptError> {
-    let (mut cib, mut messages) = (starting_point(&context.cib.config), Vec::new());
-    for ScriptCommand { line, words } in commands {
-        // Only a change needs --force, and changes are validated after the merge.
-        let added = run_command(context, &mut cib, words, force)
-            .or_else(|error| match error {
-                UserError::Doubted(_) => run_command(context, &mut cib, words, true),
-                error => Err(error),
-            })
-            .map_err(|error| ScriptError { line: *line, problem: error.to_string() })?;
-        messages.extend(added.messages.iter().map(|message| format!("line {line}: {message}")));
+) -> Result<(Config, SourceMap), ScriptError> {
+    let (mut workspace, mut source) = (starting_point(&context.cib.config), SourceMap::default());
+    for command in commands {
+        let (findings, ids) = run_command(context, &mut workspace, &command.words, force)
+            .map_err(|error| ScriptError { line: command.line, problem: error.to_string() })?;
+        source.add(command, ids, &findings.overridden, findings.messages);
     }
-    Ok((cib.config, messages))
+    Ok((workspace.into_config(), source))
 }
 
 /// The current configuration as far as commands can express it, and a warning for each omitted part.
 pub(crate) fn replay_export(context: &Context<'_>) -> (Config, Vec<String>) {
-    let (mut cib, mut omitted) = (starting_point(&context.cib.config), Vec::new());
+    let (mut workspace, mut omitted) = (starting_point(&context.cib.config), Vec::new());
     for line in export::export_config(&context.cib.config, true) {
         let commands = split_commands(&line, &|_, _| Ok(String::new())).unwrap_or_default();
         omitted.extend(match commands.first() {
-            Some(command) => run_command(context, &mut cib, &command.words, true)
+            Some(command) => run_command(context, &mut workspace, &command.words, true)
                 .err()
                 .map(|error| error.to_string()),
             None => line.strip_prefix("# ").map(str::to_owned),
@@ -43,48 +40,41 @@ pub(crate) fn replay_export(context: &Context<'_>) -> (Config, Vec<String>) {
     }
     let warning =
         |reason| format!("warning: a part of the configuration is not compared ({reason})");
-    (cib.config, omitted.into_iter().map(warning).collect())
+    (workspace.into_config(), omitted.into_iter().map(warning).collect())
 }
 
-/// The reasons for which unforced commands would refuse to create `config`, each with its element.
-pub(super) fn refusals(context: &Context<'_>, config: &Config) -> Vec<String> {
-    let (mut cib, mut found) = (starting_point(config), Vec::new());
+/// The reasons for which unforced commands would refuse to create `config`. Each comes with the first words of its
+/// command, which name the element.
+pub(super) fn refusals(context: &Context<'_>, config: &Config) -> Vec<(Vec<String>, String)> {
+    let (mut workspace, mut found) = (starting_point(config), Vec::new());
     for line in export::export_config(config, true) {
         for command in split_commands(&line, &|_, _| Ok(String::new())).unwrap_or_default() {
-            let problems = match run_command(context, &mut cib, &command.words, true) {
-                Ok(findings) => findings.overridden,
+            let problems = match run_command(context, &mut workspace, &command.words, true) {
+                Ok((findings, _)) => findings.overridden,
                 // The export may have omitted the element. References are validated on the whole configuration.
                 Err(UserError::NotFound { .. }) => Vec::new(),
                 Err(error) => vec![error.to_string()],
             };
-            let words = command.words.iter().skip(1).map(String::as_str);
+            let words = command.words.iter().skip(1);
             let subject =
                 words.take_while(|it| !it.contains('=')).filter(|it| !it.starts_with("--"));
-            let subject =
-                Vec::from_iter(subject.take_while(|it| !matches!(*it, "op" | "meta"))).join(" ");
-            found.extend(problems.iter().map(|problem| format!("{subject}: {problem}")));
+            let subject = subject.take_while(|it| !matches!(it.as_str(), "op" | "meta"));
+            found.extend(problems.into_iter().map(|it| (subject.clone().cloned().collect(), it)));
         }
     }
     found
 }
 
 /// What commands can refer to but not create: nodes, templates, and the resources that use a template.
-fn starting_point(config: &Config) -> Cib {
+fn starting_point(config: &Config) -> Workspace {
     let bare =
         |node: &Node| Node { attributes: Vec::new(), utilization: Vec::new(), ..node.clone() };
     let nodes = config.nodes.iter().map(bare).collect();
     let unbundled = config.resources.iter().filter(|it| !matches!(it, Resource::Bundle(_)));
     let derived = unbundled.flat_map(Resource::primitives).filter(|it| it.template.is_some());
     let resources = Vec::from_iter(derived.cloned().map(Resource::from)).into();
-    Cib {
-        config: Config {
-            nodes,
-            resources,
-            templates: config.templates.clone(),
-            ..Config::default()
-        },
-        ..Cib::default()
-    }
+    let templates = config.templates.clone();
+    Workspace::new(Config { nodes, resources, templates, ..Config::default() })
 }
 
 /// What a command reported.
@@ -94,12 +84,13 @@ struct Findings {
     overridden: Vec<String>,
 }
 
+/// Runs one command, and also returns the ids that it creates.
 fn run_command(
     context: &Context<'_>,
-    cib: &mut Cib,
+    workspace: &mut Workspace,
     words: &[String],
     force: bool,
-) -> Result<Findings, UserError> {
+) -> Result<(Findings, Vec<Text>), UserError> {
     let Some((program, args)) =
         words.split_first().filter(|(first, _)| matches!(first.as_str(), "rota" | "pcs"))
     else {
@@ -116,14 +107,34 @@ fn run_command(
             "give them to 'rota config apply'",
         ));
     }
-    if !request.is_change() || request.required_cib_scope() == CibScope::Histories {
+    // A standby reads the history only to warn of outages.
+    let is_standby = request.verb.syntax.name == "node standby"
+        && !request.arguments.view().has_option("--dry-run");
+    if !request.is_change() || request.required_cib_scope() == CibScope::Histories && !is_standby {
         return Err(UserError::refused(
             "this command does not define configuration",
             "remove it from the file",
         ));
     }
     request.arguments.is_pcs = program == "pcs";
-    request.arguments.options.extend(force.then_some(("--force", None)));
+    let mut forced = EditRequest { verb: request.verb, arguments: request.arguments.clone() };
+    forced.arguments.options.push(("--force", None));
+    workspace.edit(request.verb.syntax.name, args, |cib| {
+        // Only a change needs --force, and changes are validated after the merge.
+        run_request(context, cib, if force { &forced } else { &request }).or_else(|error| {
+            match error {
+                UserError::Doubted(_) => run_request(context, cib, &forced),
+                error => Err(error),
+            }
+        })
+    })
+}
+
+fn run_request(
+    context: &Context<'_>,
+    cib: &mut Cib,
+    request: &EditRequest,
+) -> Result<Findings, UserError> {
     let (outcome, overridden) = request.replay(&Context {
         cib,
         agents: context.agents,

@@ -1,5 +1,7 @@
 //! Splits a file of commands into arguments, as a shell would. No shell runs, and shell syntax other than quoting,
-//! comments and variables is an error. The crate `shlex` would lose the difference between `$A` and `'$A'`.
+//! comments, variables and their assignment is an error. The crate `shlex` would lose the difference between `$A` and `'$A'`.
+
+use std::collections::BTreeMap;
 
 /// One command of a file.
 pub(crate) struct ScriptCommand {
@@ -24,22 +26,39 @@ pub(crate) fn split_commands(
     text: &str,
     variables: Variables<'_>,
 ) -> Result<Vec<ScriptCommand>, ScriptError> {
-    let mut lexer = Lexer { rest: text, line: 1, variables };
+    let mut lexer = Lexer { rest: text, line: 1, variables, assigned: BTreeMap::new() };
     let mut commands = Vec::new();
     while !lexer.rest.is_empty() {
         let line = lexer.line;
         let words = lexer.command().map_err(|problem| ScriptError { line, problem })?;
-        if !words.is_empty() {
+        if let Some((name, value)) = assignment(&words) {
+            lexer.assigned.insert(name.to_owned(), value.to_owned());
+        } else if !words.is_empty() {
             commands.push(ScriptCommand { line, words });
         }
     }
     Ok(commands)
 }
 
+/// The name and value of `NAME=VALUE` or `export NAME=VALUE`.
+fn assignment(words: &[String]) -> Option<(&str, &str)> {
+    let word = match words {
+        [word] => word,
+        [keyword, word] if keyword == "export" => word,
+        _ => return None,
+    };
+    word.split_once('=').filter(|(name, _)| !name.is_empty() && name.chars().all(is_name))
+}
+
+const fn is_name(character: char) -> bool {
+    character.is_ascii_alphanumeric() || character == '_'
+}
+
 struct Lexer<'t> {
     rest: &'t str,
     line: usize,
     variables: Variables<'t>,
+    assigned: BTreeMap<String, String>,
 }
 
 impl Lexer<'_> {
@@ -97,7 +116,6 @@ impl Lexer<'_> {
     /// Appends the value of what follows a `$`.
     fn expand(&mut self, word: &mut String) -> Result<(), String> {
         let rest = self.rest;
-        let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
         // This is how the export writes a control character.
         if let Some((octal, after)) =
             rest.strip_prefix("(printf '\\").and_then(|it| it.split_once("')"))
@@ -120,7 +138,10 @@ impl Lexer<'_> {
             return Err(unexpected('$'));
         }
         self.rest = after;
-        let value = (self.variables)(name, word)?;
+        let value = match self.assigned.get(name) {
+            Some(value) => value.clone(),
+            None => (self.variables)(name, word)?,
+        };
         word.push_str(&value);
         Ok(())
     }

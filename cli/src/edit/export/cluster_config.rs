@@ -2,9 +2,10 @@
 
 use rota_cib::Config;
 use rota_cib::fencing::Level;
+use rota_cib::internal::is_owners_set;
 use rota_cib::nvset::NvSet;
 
-use super::super::desired::{is_drbd_fence, remove_rolling_state};
+use super::super::desired::remove_rolling_state;
 use super::super::stonith::format_target;
 use super::alerts_and_acls::{export_acls, export_alerts};
 use super::{
@@ -21,8 +22,11 @@ pub(in super::super) fn export_properties(config: &Config) -> Vec<String> {
     let set = |set: &NvSet| {
         command_line([owned_args(["property", "set", "--force", "--"]), set_args(set)].concat())
     };
-    let plain =
-        config.properties.iter().filter(is_unconditional).filter(|set| !set.pairs.is_empty());
+    let plain = config
+        .properties
+        .iter()
+        .filter(is_unconditional)
+        .filter(|set| !set.pairs.is_empty() && !is_owners_set(set));
     plain.map(set).chain(conditional_set_comments("properties", &[&config.properties])).collect()
 }
 
@@ -106,12 +110,7 @@ pub(in super::super) fn export_config(config: &Config, show_secrets: bool) -> Ve
         export_resources(config.resources.iter(), show_secrets),
         export_fencing_levels(config),
         export_tags(config),
-        config
-            .constraints
-            .iter()
-            .filter(|it| !is_drbd_fence(it))
-            .flat_map(export_constraint)
-            .collect(),
+        config.constraints.iter().flat_map(export_constraint).collect(),
         export_alerts(config, show_secrets),
         export_acls(config),
     ]

@@ -1,6 +1,7 @@
 //! `rota resource update`
 
 use rota_cib::Text;
+use rota_cib::internal::is_obsolete_spelling;
 use rota_cib::options::{META, find as find_option, suggest};
 use rota_cib::resource::Primitive;
 
@@ -172,6 +173,10 @@ pub(in super::super) fn check_meta(
     for (name, value) in values {
         match find_option(META, name) {
             _ if value.is_empty() => {}
+            Some(known) if is_obsolete_spelling(known, name) => session.add_message(format!(
+                "warning: the meta attribute '{name}' has no effect (did you mean '{}'?)",
+                known.name
+            )),
             Some(known) if known.kind.accepts(value) => {}
             Some(known) => session.fail_unless_forced(format!(
                 "'{value}' is not a valid value for '{name}', give {}",

@@ -151,6 +151,9 @@ fn describe_edit(edit: &Edit, inverse_edits: &[Edit]) -> String {
                 _ => None,
             });
             match (&**item, old) {
+                (Item::Properties(new), _) if rota_cib::internal::is_owners_set(new) => {
+                    "the owners of elements changed".to_owned()
+                }
                 (Item::Properties(new), Some(Item::Properties(old))) => {
                     describe_property_changes(old, new)
                 }

@@ -1,0 +1,39 @@
+//! The deletions that the cluster cannot carry out in the same commit as the rest of a file.
+
+use std::collections::BTreeSet;
+
+use rota_cib::resource::{Primitive, Resource};
+use rota_cib::validate::unsupported::is_remote;
+use rota_cib::{Config, Text};
+
+use crate::edit::nvsets::first_value;
+use crate::edit::resource::config_with_stopped;
+use crate::edit::session::Outcome;
+
+/// The part of `outcome` that has to stop before the commit, if any. Remote nodes, guests and bundles do, because their
+/// nodes leave the cluster with their definition. Unless the cluster `retains_ordering`, every deleted resource does.
+pub(crate) fn preliminary_stop(
+    current: &Config,
+    outcome: &Outcome,
+    retains_ordering: bool,
+) -> Option<Outcome> {
+    let defines_node =
+        |it: &Primitive| is_remote(it) || first_value(&it.meta, "remote-node").is_some();
+    let deleted: BTreeSet<&str> = outcome.deleted.iter().map(Text::as_str).collect();
+    let loses_node = |top: &Resource| {
+        matches!(top, Resource::Bundle(bundle) if deleted.contains(bundle.id.as_str()))
+            || top
+                .primitives()
+                .iter()
+                .any(|it| deleted.contains(it.id.as_str()) && defines_node(it))
+    };
+    let early = current.resources.iter().filter(|it| !retains_ordering || loses_node(it));
+    let early: BTreeSet<Text> =
+        early.flat_map(Resource::ids).filter(|id| deleted.contains(id)).map(Text::from).collect();
+    (!early.is_empty()).then(|| Outcome {
+        stopped_first: config_with_stopped(current, &early),
+        deleted: early.into_iter().collect(),
+        wait: outcome.wait,
+        ..Outcome::default()
+    })
+}
