@@ -50,7 +50,10 @@ class Drbd:
         for victim, role, loses_bmc in cuts:
             name = f"{role.lower()}{'-and-bmc' if loses_bmc else ''}-power-cut-{victim.name}"
             scenarios[name] = partial(self.power_cut, victim, role, loses_bmc)
-        return scenarios | {"tie-breaker": self.secondary_lost_with_tie_breaker}
+        return scenarios | {
+            "outdated-replica": self.primary_lost_while_peer_is_outdated,
+            "tie-breaker": self.secondary_lost_with_tie_breaker,
+        }
 
     def set_up(self) -> None:
         """Configures fencing, and follows the recipe."""
@@ -166,4 +169,33 @@ class Drbd:
             self.wait_until_redundant()
         require(self.node_in_role("Primary") is primary, "the primary moved")
         require([(node.power_ons, len(node.resets)) for node in self.cluster.nodes] == boots, "a node was fenced")
+        return self.writer.verify(began)
+
+    def primary_lost_while_peer_is_outdated(self) -> str:
+        """Cuts the replication link, prunes with an unchanged file, and cuts the primary's power. Nothing takes over."""
+        primary = self.node_in_role("Primary")
+        secondary = self.cluster.peer_of(primary)
+        began = time.monotonic()
+        primary.run("rota config --output-format cmd >/root/cluster.rota; rota config apply /root/cluster.rota")
+        # The node stays off, so that only the outdated replica is left.
+        primary.run("rota property set stonith-action=off")
+        secondary.disconnect("replication")
+        until("the peer is outdated", lambda: "ds:UpToDate/Outdated" in drbd_state(primary))
+        self.writer.wait_for_writes()
+        output = primary.run("rota config apply /root/cluster.rota --prune")
+        require("No change" in output, f"the unchanged file changed something: {output}")
+        primary.power_off()
+        until(f"{primary.name} is fenced", lambda: node_status(secondary, primary.name).get("state") == "offline")
+        secondary.run("rota status wait 280")
+        # DRBD does not know that this replica is outdated, and a monitor could still raise its promotion score.
+        time.sleep(60)
+        log(f"{secondary.name}: {drbd_state(secondary)}")
+        require(self.has_constraint(secondary), "the outdated replica is not banned from promotion")
+        require("ro:Secondary/" in drbd_state(secondary), "the outdated replica was promoted")
+        secondary.connect("replication")
+        primary.power_on()
+        primary.wait_for_boot()
+        self.wait_until_redundant()
+        require(self.node_in_role("Primary") is primary, "the outdated replica was promoted")
+        primary.run("rota property unset stonith-action")
         return self.writer.verify(began)

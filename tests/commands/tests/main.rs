@@ -6,7 +6,9 @@
 #![cfg(test)]
 
 mod client;
+mod deletions;
 mod forecasts;
 mod seeds;
 mod site;
+mod unchanged_file;
 mod upgrade;
