@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use rota_cib::Text;
+use rota_cib::internal::Secrets;
 use rota_fencing_devices::metadata::{is_trusted, unfences};
 use rota_fencing_devices::{ParameterType, Params, Registry};
+use rota_runner::internal::SecretStore;
 use rota_runner::metadata::Metadata;
 
 use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
@@ -269,7 +272,14 @@ fn ocf_command(program: &Path, action: &str) -> Command {
 const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
 
 fn ocf_validation_error(program: &Path, parameters: &[(&str, &str)]) -> Option<String> {
-    let parameters = parameters.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value));
+    let mut secrets = Secrets::from_iter(parameters.iter().copied());
+    let mut parameters: Vec<(Text, Text)> =
+        parameters.iter().map(|&(name, value)| (name.into(), value.into())).collect();
+    let references = parameters.iter_mut().map(|(name, value)| (&*name, value));
+    // The nodes may be able to read a secret that this user or host cannot, so its absence is no objection.
+    SecretStore::default().resolve("new", references, &mut secrets).ok()?;
+    let parameters =
+        parameters.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value.as_str()));
     let output = ocf_command(program, "validate-all")
         .env("OCF_RESOURCE_INSTANCE", "new")
         .envs(parameters)
@@ -279,7 +289,7 @@ fn ocf_validation_error(program: &Path, parameters: &[(&str, &str)]) -> Option<S
         Ok(output) => output,
         Err(error) => return Some(error.to_string()),
     };
-    let text = String::from_utf8_lossy(&output.stderr);
+    let text = secrets.redact(&String::from_utf8_lossy(&output.stderr));
     let reason = text.lines().rev().find_map(|line| line.strip_prefix(EXIT_REASON_PREFIX));
     let last = reason.or_else(|| text.lines().last()).unwrap_or_default().trim();
     let code = output.status.code().unwrap_or_default();

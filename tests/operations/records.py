@@ -3,8 +3,11 @@
 import json
 import os
 import pwd
+import re
+import socket
 import time
 import unittest
+from unittest import mock
 
 from cluster import AGENT, ClusterTest
 
@@ -43,6 +46,48 @@ class Records(ClusterTest):
                 self.wait_for(lambda: "n3               online" in self.rota("status"))
         password = (self.directory / "bmc-accounts").read_text().split(":")[1]
         self.assertEqual(self.rota("history", password), "")
+
+    def test_a_command_precedes_its_effects_and_has_its_sender_and_result(self):
+        def commands(*words):
+            lines = self.rota("history", *words, "--output-format=json", node="n3").splitlines()
+            return [it["command"] for it in map(json.loads, lines) if "command" in it]
+
+        def result(*words):
+            return self.wait_for(lambda: commands(*words), lambda found: found and found[-1]["result"])[-1]
+
+        self.rota("resource", "move", "front", node="n2")
+        self.assertEqual(result("move")["result"]["exit_code"], 0)
+        lines = self.rota("history", "--limit=1000", node="n3").splitlines()
+        order = [f"{USER} (on n2) ran 'rota resource move front': succeeded", "temporarily", "stop of web"]
+        positions = [max(at for at, line in enumerate(lines) if text in line) for text in order]
+        self.assertEqual(positions, sorted(positions), lines)
+
+        self.assertNotEqual(self.attempt("exec", "n1", "api", "token", "revoke", "nothing").returncode, 0)
+        self.assertIn("nothing", result("revoke")["result"]["error"])
+
+        token = re.search(r"rota_api_\S+", self.rota("api", "token", "create", "pipeline"))[0]
+        change = {"operation": "resource meta", "names": ["web"], "values": {"priority": "7"}}
+        self.assertEqual(self.http("/api/v1/changes", token=token, body=json.dumps(change))[0], 200)
+        sent = result("priority=7")
+        self.assertRegex(self.rota("history", "--changes", node="n3"), "API token pipeline.*\n.*priority=7\n$")
+        self.assertEqual((sent["user"], sent["token"], sent["client"]), (USER, "pipeline", self.client_address()))
+
+        with mock.patch.dict(os.environ, ROTA_API_TOKEN_NAME="pipeline"):
+            self.rota("resource", "meta", "web", "priority=8")
+        self.assertIsNone(result("priority=8")["token"])
+
+        self.rota("cluster", "cib", str(self.directory / "cib.xml"))
+        self.rota("cluster", "cib-push", str(self.directory / "cib.xml"), "--dry-run")
+        self.rota("resource", "disable", "web", "--dry-run")
+        self.rota("compat", "attrd_updater", "-n", "load", "-U", "1")
+        self.rota("compat", "crm_resource", "-r", "web", "--refresh")
+        result("crm_resource")
+        self.assertEqual([it["line"] for it in commands()][-2:], ["rota resource meta web priority=8", "crm_resource -r web --refresh"])
+
+    def client_address(self):
+        host, port = self.address().rsplit(":", 1)
+        with socket.create_connection((host, int(port))) as connection:
+            return connection.getsockname()[0]
 
     def test_past_availability_does_not_depend_on_the_current_members(self):
         def reports():

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use crate::args::{self, Arguments, Command, ParseStyle, Syntax};
+use crate::client::command_record;
 use crate::commands::{self, pcs_output};
 use crate::crm_tools::{self, Tool};
 use crate::edit::{self, EditRequest};
@@ -69,8 +70,10 @@ pub fn main() -> ExitCode {
         Some(error) => Err(Error::File(format!("could not write to standard output: {error}"))),
         None => Ok(code),
     };
-    run().and_then(check_output).unwrap_or_else(|error| {
+    let mut message = String::new();
+    let code = run().and_then(check_output).unwrap_or_else(|error| {
         let code = error.code();
+        message = error.to_string();
         eprintln!("rota: [{}] {error}", code.name);
         let is_pcs =
             std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(PCS_PROGRAM));
@@ -80,7 +83,9 @@ pub fn main() -> ExitCode {
         } else {
             ExitCode::from(code.exit)
         }
-    })
+    });
+    command_record::end(code, message);
+    code
 }
 
 fn run() -> Result<ExitCode, Error> {
@@ -90,6 +95,13 @@ fn run() -> Result<ExitCode, Error> {
     let args = args.collect::<Result<Vec<_>, _>>()?;
     let (path, args) = args.split_first().map_or(("", &[][..]), |(path, args)| (path, args));
     let name = path.rsplit('/').next().unwrap_or_default();
+    match args {
+        [compat, tool, args @ ..] if compat == "compat" => command_record::begin(tool, args),
+        _ if name == PCS_PROGRAM || Tool::by_name(name).is_some() => {
+            command_record::begin(name, args)
+        }
+        _ => command_record::begin("rota", args),
+    }
     if let Some(tool) = Tool::by_name(name) {
         return Ok(tool.run(args));
     }

@@ -108,8 +108,17 @@ impl Client {
         call(self.admin.clone()).await.map(Response::into_inner)
     }
 
-    /// Makes a call that must not be repeated.
+    /// Makes a call that changes the cluster, after recording this command in the history.
     pub(super) fn call_write<T>(
+        &self,
+        call: impl AsyncFnOnce(Admin) -> Reply<T>,
+    ) -> Result<T, Error> {
+        self.record_command();
+        self.call_once(call)
+    }
+
+    /// Makes a call that must not be repeated.
+    pub(super) fn call_once<T>(
         &self,
         call: impl AsyncFnOnce(Admin) -> Reply<T>,
     ) -> Result<T, Error> {

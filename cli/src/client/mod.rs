@@ -4,6 +4,7 @@ mod api_tokens;
 mod calls;
 mod cib;
 mod cluster_settings;
+pub(crate) mod command_record;
 mod connect;
 mod disks;
 mod health;
@@ -188,6 +189,10 @@ impl Client {
     /// # Errors
     /// When the change is refused, or the cluster has no quorum.
     pub fn commit_change(&mut self, change: &Change) -> Result<Version, Error> {
+        // Previews and commands that have nothing to do commit an empty change, to confirm that they read the latest CIB.
+        if !matches!(change, Change::Configure(it) if it.edits.is_empty()) {
+            self.record_command();
+        }
         let change = change.encode().map_err(encode_error)?;
         let mut request = tonic::Request::new(ChangeRequest { change });
         if self.is_tool {
@@ -197,7 +202,7 @@ impl Client {
             request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
         }
         let reply =
-            self.call_write(async |mut admin| admin.change(request).await.map(keep_metadata))?;
+            self.call_once(async |mut admin| admin.change(request).await.map(keep_metadata))?;
         committed_version(reply)
     }
 

@@ -7,9 +7,8 @@ use rota_cib::internal::OWNERS_SET;
 use rota_cib::{Config, xml};
 use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
-use serde_json::Value;
-
-use rota_access::display::{is_sensitive, redact_message};
+pub use rota_access::internal::redact_json as redact_secrets;
+use rota_cib::internal::{is_sensitive, redact_recipient, redact_text};
 use rota_cib::secret::REDACTED;
 
 /// How two configurations differ.
@@ -76,29 +75,6 @@ pub fn render_edits(edits: &[Edit], inverse: &[Edit]) -> String {
     text
 }
 
-/// Redacts passwords in a JSON record, both in name/value objects and in pairs.
-pub fn redact_secrets(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            let text = |name: &str| fields.get(name).and_then(Value::as_str);
-            if text("value")
-                .is_some_and(|value| is_sensitive(text("name").unwrap_or_default(), value))
-            {
-                fields.insert("value".to_owned(), REDACTED.into());
-            }
-            fields.values_mut().for_each(redact_secrets);
-        }
-        Value::Array(all) => match all.as_mut_slice() {
-            [Value::String(name), Value::String(value)] if is_sensitive(name, value) => {
-                REDACTED.clone_into(value);
-            }
-            all => all.iter_mut().for_each(redact_secrets),
-        },
-        Value::String(text) => *text = redact_message(text),
-        Value::Null | Value::Bool(_) | Value::Number(_) => {}
-    }
-}
-
 fn put_item(edit: &Edit) -> Option<&Item> {
     match edit {
         Edit::Put { item, .. } => Some(item),
@@ -161,7 +137,11 @@ fn redact_line(line: &str) -> String {
         _ => {
             let redact =
                 |(at, part)| if at % 2 == 1 && is_sensitive("", part) { REDACTED } else { part };
-            line.split('"').enumerate().map(redact).collect::<Vec<_>>().join("\"")
+            let line = line.split('"').enumerate().map(redact).collect::<Vec<_>>().join("\"");
+            match line.trim_start().starts_with("<recipient ") {
+                true => redact_recipient(&line),
+                false => redact_text(&line),
+            }
         }
     }
 }

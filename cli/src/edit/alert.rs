@@ -324,7 +324,10 @@ pub(super) fn show_alerts(session: &mut EditSession<'_>, _: &[&str]) -> Result<(
             session.write_line("  Recipients:");
         }
         for one in &alert.recipients {
-            let value = display_value("", &one.value, session.has_option("--show-secrets"));
+            let value = match session.has_option("--show-secrets") {
+                true => one.value.to_string(),
+                false => rota_cib::internal::redact_recipient(display_value("", &one.value, false)),
+            };
             session.write_line(format!("   Recipient: {} (value={value})", one.id));
             write_details(session, 4, one.description.as_deref(), &one.parameters, &one.meta);
         }

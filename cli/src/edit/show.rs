@@ -291,8 +291,13 @@ impl IndentedWriter {
         self.write_line(&format!("{}: {}", op.name, op.id));
         self.indented(|lines| {
             lines.write_line(&format!("interval={}", op.interval));
-            let mut options: Vec<String> =
-                op.attributes.iter().map(|(name, value)| format!("{name}={value}")).collect();
+            let mut options: Vec<String> = op
+                .attributes
+                .iter()
+                .map(|(name, value)| {
+                    format!("{name}={}", display_value(name, value, lines.show_secrets))
+                })
+                .collect();
             options.sort_unstable();
             options.iter().for_each(|option| lines.write_line(option));
             for pair in op.parameters.iter().flat_map(|set| &set.pairs) {

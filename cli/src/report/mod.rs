@@ -17,7 +17,7 @@ use crate::document::diff::render_edits;
 use crate::edit::REDACTED;
 use crate::error::Error;
 use crate::host::clock::{format_millis, parse_since_ms};
-use redaction::{collect_secrets, redact_document, redact_text};
+use redaction::{collect_secrets, redact_document};
 
 /// How much of the end of a log file is included.
 const LOG_BYTES_MAX: u64 = 32 << 20;
@@ -64,7 +64,7 @@ impl Period {
 #[derive(Default)]
 pub struct Report {
     files: Files,
-    secrets: Vec<String>,
+    secrets: rota_cib::internal::Secrets,
 }
 
 impl Report {
@@ -87,7 +87,7 @@ impl Report {
     }
 
     fn add_cib(&mut self, path: &str, cib: &Cib) -> Result<(), Error> {
-        self.secrets.extend(collect_secrets(cib));
+        collect_secrets(cib, &mut self.secrets);
         self.add(
             path,
             redact_document(&xml::write(cib))
@@ -162,13 +162,8 @@ impl Report {
     }
 
     /// The files, without any password of the current configuration or of an included earlier one.
-    pub fn into_redacted(mut self) -> Files {
-        self.secrets.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
-        self.secrets.dedup();
-        self.files
-            .into_iter()
-            .map(|(path, text)| (path, redact_text(text.as_bytes(), &self.secrets)))
-            .collect()
+    pub fn into_redacted(self) -> Files {
+        self.files.into_iter().map(|(path, text)| (path, self.secrets.redact(&text))).collect()
     }
 
     /// Writes the archive.

@@ -1,13 +1,9 @@
 //! Removes passwords from the files of a report.
 
-use rota_access::display::{is_sensitive, redact_message, url_passwords};
+use rota_access::internal::redact_element;
 use rota_cib::Cib;
-use rota_cib::secret::REDACTED;
-use rota_ids::xml::Escaping;
+use rota_cib::internal::Secrets;
 use rota_xml::Element;
-
-/// Shorter secrets are not searched for, because they would match by chance.
-const SECRET_BYTES_MIN: usize = 4;
 
 /// A document with all passwords redacted.
 pub(super) fn redact_document(document: &str) -> Result<String, rota_xml::XmlError> {
@@ -16,44 +12,26 @@ pub(super) fn redact_document(document: &str) -> Result<String, rota_xml::XmlErr
     Ok(root.text())
 }
 
-/// The configuration's passwords in plain and escaped forms.
-pub(super) fn collect_secrets(cib: &Cib) -> Vec<String> {
-    let mut all = Vec::new();
+/// Adds the configuration's secrets, which the logs of agents and of older releases may quote.
+pub(super) fn collect_secrets(cib: &Cib, secrets: &mut Secrets) {
     cib.config.for_each_set(|_, _, set| {
-        let pairs = set.pairs.iter().filter_map(|pair| pair.name.as_ref().zip(pair.value.as_ref()));
-        let secrets = pairs.flat_map(|(name, value)| {
-            let whole = is_sensitive(name, "").then_some(value.as_str());
-            url_passwords(value).map(|at| &value.as_str()[at]).chain(whole)
-        });
-        for value in secrets.filter(|value| value.len() >= SECRET_BYTES_MIN) {
-            let in_json = value.replace('\\', "\\\\").replace('"', "\\\"");
-            let in_xml = Escaping::DoubleQuoted.escape(value);
-            all.extend([value.to_owned(), in_json, in_xml]);
+        for (name, value) in
+            set.pairs.iter().filter_map(|it| it.name.as_ref().zip(it.value.as_ref()))
+        {
+            secrets.add_parameter(name, value);
         }
     });
-    all
-}
-
-/// Redacts these passwords from a text, since agents may print them.
-pub(super) fn redact_text(text: &[u8], secrets: &[String]) -> String {
-    let text = String::from_utf8_lossy(text).into_owned();
-    redact_message(&secrets.iter().fold(text, |text, secret| text.replace(secret, REDACTED)))
-}
-
-fn redact_element(element: &mut Element) {
-    let pair = element.get("name").zip(element.get("value"));
-    if pair.is_some_and(|(name, value)| is_sensitive(name, value)) {
-        element.set("value", REDACTED);
+    for op in cib.config.all_primitives().flat_map(|it| &it.operations.ops) {
+        op.attributes.iter().for_each(|(name, value)| secrets.add_parameter(name, value));
     }
-    // Such as the container options of a bundle.
-    for (_, value) in element.attributes.iter_mut().filter(|(_, value)| is_sensitive("", value)) {
-        REDACTED.clone_into(value);
+    for recipient in cib.config.alerts.iter().flat_map(|alert| &alert.recipients) {
+        secrets.add_recipient(&recipient.value);
     }
-    element.children.iter_mut().for_each(redact_element);
 }
 
 #[cfg(test)]
 mod tests {
+    use rota_cib::secret::REDACTED;
     use rota_cib::xml;
 
     use super::*;
@@ -83,7 +61,7 @@ mod tests {
     fn urls_and_cookies_are_redacted() {
         let text = r#"<a><nvpair name="erlang_cookie" value="abc"/><recipient value="https://u:abc@h/"/></a>"#;
         assert!(!redact_document(text).expect("a document").contains("abc"));
-        assert_eq!(redact_text(b"mysql://u:abc@h", &[]), "mysql://u:********@h");
+        assert_eq!(Secrets::default().redact("mysql://u:abc@h"), "mysql://u:********@h");
     }
 
     #[test]
@@ -91,8 +69,9 @@ mod tests {
         let text = r#"<cib validate-with="pacemaker-3.9"><configuration><resources><primitive id="a" class="ocf"
             provider="x" type="y"><instance_attributes id="i"><nvpair id="p" name="password" value="a&amp;b&quot;c"/>
             <nvpair id="u" name="user" value="keystone"/></instance_attributes></primitive></resources></configuration></cib>"#;
-        let secrets = collect_secrets(&xml::read(text.as_bytes()).expect("a document"));
-        let redacted = redact_text(br#"keystone: a&b"c a&amp;b&quot;c a&b\"c"#, &secrets);
+        let mut secrets = Secrets::default();
+        collect_secrets(&xml::read(text.as_bytes()).expect("a document"), &mut secrets);
+        let redacted = secrets.redact(r#"keystone: a&b"c a&amp;b&quot;c a&b\"c"#);
         assert_eq!(redacted, format!("keystone: {REDACTED} {REDACTED} {REDACTED}"));
     }
 }

@@ -139,6 +139,9 @@ fn slow_a_rolling_maintenance_has_one_runner_and_its_commands_never_overlap() {
     assert_eq!(results.iter().filter(|it| it.0 == 0).count(), 1, "{results:?}");
     assert!(results.iter().any(refused), "{results:?}");
     assert_eq!(calls(), "begin\nend\nbegin\nend\n");
+    // The first runner has renewed its lease, which is no further command.
+    let history = cluster.run_ok_on("n2", "history --limit=9999");
+    assert_eq!(history.matches("ran 'rota cluster rolling start").count(), 1, "{history}");
     assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
 }
 

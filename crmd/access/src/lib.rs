@@ -6,11 +6,16 @@
 //! [`Rights`].
 
 mod change;
+mod command_line;
 mod compat;
 pub mod display;
+mod documents;
 mod hidden_elements;
+#[doc(hidden)]
+pub mod internal;
 mod permissions;
 pub mod redaction;
+mod references;
 
 use rota_cib::Config;
 use rota_cib::acl::{AclSubject, are_enforced};
@@ -84,6 +89,12 @@ impl Rights {
     /// Whether the user may change the whole document, which makes them an administrator.
     pub fn can_write_all(&self, document: &Element) -> bool {
         PermissionMap::new(self, document).all(|permission| permission == Permission::Write)
+    }
+
+    /// Whether no role of the user permits any change.
+    #[doc(hidden)]
+    pub fn is_read_only(&self) -> bool {
+        self.0.iter().all(|rule| rule.permission != Permission::Write)
     }
 
     /// Checks that the user may change `before` into `after`.

@@ -3,5 +3,6 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod command_line;
 mod redaction;
 mod roles;

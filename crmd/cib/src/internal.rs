@@ -7,6 +7,9 @@ use crate::constraint::{Location, Role};
 use crate::nvset::NvSet;
 use crate::options::CLUSTER;
 use crate::rule::{Comparison, Condition};
+pub use crate::secret::known::Secrets;
+pub use crate::secret::patterns::{is_sensitive, redact_recipient, redact_text, url_passwords};
+pub use crate::secret::reference::SecretReference;
 use crate::typed_options::{TypedOption, duration_value};
 pub use crate::validate::movable_addresses::movable_addresses;
 

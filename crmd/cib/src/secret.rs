@@ -1,4 +1,8 @@
-//! Detects parameters that hold secrets.
+//! Decides what is a secret. All redaction derives from this module.
+
+pub(crate) mod known;
+pub(crate) mod patterns;
+pub(crate) mod reference;
 
 pub use crate::compat::secret_aliases::*;
 
@@ -32,10 +36,11 @@ pub fn is_secret(name: &str) -> bool {
 /// Whether a parameter is secret by name or its value assigns a secret, as container options (`-e DB_PASSWORD=x`) and
 /// mount options (`username=u,password=x`) can.
 pub fn contains_secret(name: &str, value: &str) -> bool {
-    let is_name_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
-    let assigns_secret = |(at, _): (usize, &str)| {
-        let key = value[..at].rsplit(|c| !is_name_char(c)).next();
-        key.is_some_and(is_secret) && value[at + 1..].starts_with(|c: char| !c.is_whitespace())
-    };
-    is_secret(name) || value.match_indices('=').any(assigns_secret)
+    is_secret(name) || patterns::assignments(value).any(|(key, _)| is_secret(key))
+}
+
+/// Whether the values of this name must not be displayed. This adds shared secrets such as `erlang_cookie`, which agents
+/// read from the CIB, to [`is_secret`].
+fn is_sensitive_name(name: &str) -> bool {
+    is_secret(name) || name.to_ascii_lowercase().ends_with(patterns::COOKIE)
 }

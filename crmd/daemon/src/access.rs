@@ -4,6 +4,7 @@ pub mod user;
 
 use std::sync::Arc;
 
+use rota_access::internal::{new_secret_reference, redact_element};
 use rota_access::{Rights, keep_hidden_members, redaction};
 use rota_cib::change::{Change, ChangeError, Lifetime, apply_live, new_duplicate_ids};
 use rota_cib::{Cib, xml};
@@ -55,13 +56,22 @@ impl UserAccess {
         self.is_root
     }
 
+    /// Whether the user can write nothing back, so that every secret can be redacted.
+    pub fn is_read_only(&self) -> bool {
+        self.rights.as_ref().is_some_and(Rights::is_read_only)
+    }
+
     /// The part of a CIB that the user may read. Fails if that is nothing.
     pub fn readable_cib(&self, mut cib: Arc<Cib>) -> Result<Arc<Cib>, Status> {
         if !self.is_root {
             redaction::redact(&mut Arc::make_mut(&mut cib).config);
         }
         let Some(rights) = &self.rights else { return Ok(cib) };
-        visible_part(rights, &to_xml_tree(&cib)?).map(Arc::new)
+        let mut document = to_xml_tree(&cib)?;
+        if rights.is_read_only() {
+            redact_element(&mut document);
+        }
+        visible_part(rights, &document).map(Arc::new)
     }
 
     /// Fails unless the user has the permission.
@@ -132,6 +142,13 @@ impl UserAccess {
                 .map_err(|refused| Status::failed_precondition(refused.to_string()))?;
             let checked = rights.check(&before, &to_xml_tree(&after)?);
             checked.map_err(|forbidden| Status::permission_denied(forbidden.to_string()))?;
+            if let Some(id) = new_secret_reference(&cib.config, &after.config)
+                && !rights.can_write_all(&before)
+            {
+                return Err(Status::permission_denied(format!(
+                    "{id}: a new reference to a secret requires permission to write the whole CIB"
+                )));
+            }
             Ok(proposed)
         };
         *change = run_blocking(check).await?;

@@ -6,6 +6,7 @@ pub mod devices;
 pub mod monitor;
 pub mod reachability;
 pub mod readiness;
+mod secrets;
 pub mod session_pool;
 pub mod watchdog;
 pub mod watchdog_timeout;

@@ -12,9 +12,11 @@ use std::time::Duration;
 use jiff::Zoned;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::{Pid, User, geteuid};
+use rota_cib::internal::{SecretReference, Secrets, redact_recipient};
 use rota_events::alert::{AlertTarget, alert_variables};
 use rota_events::cluster_event::ClusterEvent;
 use rota_ids::Text;
+use rota_runner::internal::SecretStore;
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStderr, Command};
 use tokio::runtime::Handle;
@@ -89,7 +91,7 @@ impl AlertDispatcher {
         let Ok(permit) = Arc::clone(&queue.queue_permits).try_acquire_owned() else {
             if queue.dropped_calls.fetch_add(1, Ordering::Relaxed) == 0 {
                 tracing::warn!(
-                    alert = %target.alert, recipient = %target.recipient,
+                    alert = %target.alert, recipient = redact_recipient(&target.recipient),
                     "the alert agent is too slow: {QUEUED_ALERTS_MAX} calls are queued, \
                          and further ones are dropped"
                 );
@@ -97,14 +99,21 @@ impl AlertDispatcher {
             self.counters.count_alert(&target.alert, "dropped");
             return;
         };
-        let command = self.build_command(target, event, at);
+        let mut command = self.build_command(target, event, at);
         let (alert, timeout) = (target.alert.clone(), target.timeout);
         let (counters, health) = (Arc::clone(&self.counters), Arc::clone(&self.health));
         let target = target.clone();
         self.runtime.spawn(async move {
             // Acquiring cannot fail, because the semaphore is never closed.
             let _run_permit = queue.run_permits.acquire().await;
-            let result = run_agent(command, timeout).await;
+            let mut secrets = Secrets::default();
+            let result = match add_secrets(&mut command, target.clone()).await {
+                Ok(added) => {
+                    secrets = added;
+                    run_agent(command, timeout).await
+                }
+                Err(reason) => Err(AgentFailure { reason, stderr: String::new() }),
+            };
             drop(permit);
             let left_out = queue.dropped_calls.swap(0, Ordering::Relaxed);
             if left_out > 0 {
@@ -114,6 +123,7 @@ impl AlertDispatcher {
             health
                 .record_result(&target, result.as_ref().err().map(|failed| failed.reason.as_str()));
             if let Err(AgentFailure { reason, stderr }) = result {
+                let stderr = secrets.redact(&stderr);
                 let colon = if stderr.is_empty() { "" } else { ": " };
                 tracing::warn!(%alert, "the alert agent failed: {reason}{colon}{stderr}");
             }
@@ -123,8 +133,7 @@ impl AlertDispatcher {
     fn build_command(&self, target: &AlertTarget, event: &ClusterEvent, at: &Zoned) -> Command {
         let mut command = Command::new(target.path.as_str());
         command.env_clear().envs(&self.environment);
-        let is_name = |name: &str| !name.is_empty() && !name.contains(['=', '\0']);
-        let settings = target.settings.iter().filter(|(name, _)| is_name(name));
+        let settings = target.settings.iter().filter(|(name, _)| is_variable_name(name));
         command.envs(settings.map(|(name, value)| (name.as_str(), value.as_str())));
         let mut all = alert_variables(event);
         let time = at.timestamp();
@@ -150,10 +159,36 @@ impl AlertDispatcher {
     }
 }
 
+fn is_variable_name(name: &str) -> bool {
+    !name.is_empty() && !name.contains(['=', '\0'])
+}
+
+/// Replaces the references in the agent's recipient and settings, and returns all their secrets.
+async fn add_secrets(command: &mut Command, mut target: AlertTarget) -> Result<Secrets, String> {
+    let mut secrets = Secrets::from_iter(target.settings.iter().cloned());
+    secrets.add_recipient(&target.recipient);
+    let recipient = ["CRM_alert_recipient", "CRM_notify_recipient"];
+    target.settings.extend(recipient.map(|name| (name.into(), target.recipient.clone())));
+    target
+        .settings
+        .retain(|(name, it)| is_variable_name(name) && SecretReference::parse(it).is_some());
+    if target.settings.is_empty() {
+        return Ok(secrets);
+    }
+    let read = tokio::task::spawn_blocking(move || {
+        let pairs = target.settings.iter_mut().map(|(name, value)| (&*name, value));
+        let result = SecretStore::default().resolve(&target.alert, pairs, &mut secrets);
+        result.map(|()| (target.settings, secrets)).map_err(|error| error.to_string())
+    });
+    let (variables, secrets) = read.await.map_err(|error| error.to_string())??;
+    command.envs(variables.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+    Ok(secrets)
+}
+
 /// The failure of an agent.
 struct AgentFailure {
     reason: String,
-    /// The agent's stderr. It goes only to the daemon log, because it may contain a secret such as a webhook URL.
+    /// The agent's stderr. It goes only to the daemon log, after redaction.
     stderr: String,
 }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::sanitize_exit_reason;
+use rota_cib::internal::redact_text;
 use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
@@ -129,11 +130,13 @@ fn is_pending(
 
 fn rejection(report: &Report) -> Option<RequestError> {
     let record = &report.result.as_ref().filter(|it| !it.code().is_success())?.record;
-    let reason = record.exit_reason.as_deref().filter(|it| !it.is_empty());
+    // The agent's node has redacted this, but one of an earlier release overlooks the passwords in URLs.
+    let reason = record.exit_reason.as_deref().filter(|it| !it.is_empty()).map(redact_text);
     Some(RequestError::ParametersRejected {
         resource: strip_instance_suffix(&report.instance).into(),
         node: report.node.clone(),
         reason: reason
+            .as_deref()
             .map_or_else(|| format!("exit code {}", record.rc).into(), sanitize_exit_reason),
     })
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::api_token::ApiTokenChange;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
-use crate::internal::{Interruption, PowerReading};
+use crate::internal::{CommandRecord, Interruption, PowerReading};
 use crate::limits::PROPOSAL_HEAD_BYTES;
 use crate::quorum_device::QuorumDevice;
 use crate::ticket::TicketUpdate;
@@ -51,6 +51,9 @@ pub enum Extension {
     /// A change to the job of a rolling maintenance, and the user who made it.
     #[doc(hidden)]
     Rolling(Box<crate::internal::rolling::RollingUpdate>, Text),
+    /// A command has begun or ended. This is only for the history, and changes no state.
+    #[doc(hidden)]
+    Command(Box<CommandRecord>),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.

@@ -1,9 +1,11 @@
 //! Items that only the workspace needs. They are not public API, and change between releases.
 
+mod command;
 mod observations;
 pub mod rolling;
 mod timers;
 
+pub use command::{API_TOKEN_VARIABLE, CommandRecord, CommandResult, HTTP_CLIENT_VARIABLE};
 pub use observations::{Interruption, PowerReading};
 pub use rota_fencing::two_node::WINDOW as FENCE_RACE_WINDOW;
 pub use timers::Timers;
@@ -23,6 +25,9 @@ pub const ORDERED_DELETION: u32 = 34;
 pub const fn validates_after_commit(level: u32) -> bool {
     level >= crate::level::DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT
 }
+
+/// From this feature level on, the log records administrators' commands.
+pub const COMMAND_RECORDS: u32 = 34;
 
 /// The gRPC metadata key with which the tools that agents call identify their changes.
 pub const TOOL_KEY: &str = "rota-tool";

@@ -9,7 +9,7 @@ use rota_fencing::Proof;
 use crate::cluster_settings::ClusterSetting;
 use crate::entry::Entry;
 use crate::extension::Extension;
-use crate::internal::SUSPICION;
+use crate::internal::{COMMAND_RECORDS, SUSPICION};
 
 pub use crate::compat::level_aliases::*;
 
@@ -172,6 +172,7 @@ impl Extension {
             Self::Rolling(..) => crate::internal::rolling::ROLLING_JOBS,
             Self::Validation(_) => crate::internal::VALIDATION_BEFORE_COMMIT,
             Self::Interruptions(_) | Self::PowerReadings(_) | Self::PowerOffTime(..) => SUSPICION,
+            Self::Command(_) => COMMAND_RECORDS,
         }
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rota_cib::zone::Zone;
 use rota_ids::NodeName;
+use rota_protocol::internal::CommandRecord;
 
 use crate::history::HistoryEvent;
 use crate::history::availability::Outage;
@@ -73,8 +74,24 @@ impl FailureImpact {
 /// `MILLISECONDS` or `MILLISECONDS xCOUNT`. Older releases display it as such.
 const INTERRUPTION_ATTRIBUTE: &str = "#interruption (ms)";
 
+/// Likewise, a command is stored as this attribute, with its record as JSON.
+const COMMAND_ATTRIBUTE: &str = "#command";
+
 #[doc(hidden)]
 impl HistoryEvent {
+    /// The event that a command has begun or ended on a node.
+    pub fn command(node: NodeName, command: &CommandRecord) -> Self {
+        let value = serde_json::to_string(command).ok().map(Into::into);
+        Self::Attribute { node, name: COMMAND_ATTRIBUTE.into(), value }
+    }
+
+    /// The arguments of [`Self::command`], if that made this event.
+    pub fn as_command(&self) -> Option<(&NodeName, CommandRecord)> {
+        let Self::Attribute { node, name, value } = self else { return None };
+        let value = value.as_deref().filter(|_| name == COMMAND_ATTRIBUTE)?;
+        Some((node, serde_json::from_str(value).ok()?))
+    }
+
     /// The event that a member was silent `count` times without being lost.
     pub fn interruption(node: NodeName, count: u32, longest: Duration) -> Self {
         let repeats = if count > 1 { format!(" x{count}") } else { String::new() };

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use rota_agent_process::metadata::Metadata;
-use rota_cib::secret::is_secret;
+use rota_cib::internal::Secrets;
 use rota_cib::validate::corosync;
 use rota_fencing::{Action, Reply, agents};
 use rota_ids::Text;
@@ -350,13 +350,8 @@ fn last_error_line(output: &ProcessResult, params: &Params) -> String {
     let is_meaningful = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
     let last = text.lines().map(str::trim).rfind(is_meaningful).unwrap_or("no output");
     // Strip the timestamp, so that identical errors compare equal.
-    let mut message = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
-    for (name, value) in params.iter() {
-        if is_secret(name) && !value.is_empty() {
-            message = message.replace(value, "***");
-        }
-    }
-    sanitize_line(&message)
+    let message = last.split_once(" ERROR: ").map_or(last, |(_, why)| why);
+    sanitize_line(&Secrets::from_iter(params.iter()).redact(message))
 }
 
 /// The parameter that carries the target: `pcmk_host_argument` if set, otherwise `port` or `plug` if the agent supports

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use rota_agent_process::metadata::{Metadata, Parameter};
+use rota_cib::internal::SecretReference;
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use strsim::levenshtein;
@@ -170,6 +171,12 @@ impl Registry {
         params: &Params,
     ) -> Result<Vec<ParameterProblem>, Error> {
         let metadata = self.agent_metadata(agent).await?;
+        // Each node reads its own secrets, so a stand-in lets the other parameters be checked.
+        let is_reference = |name: &str| params.get(name).and_then(SecretReference::parse).is_some();
+        let stand_ins = params.iter().map(|(name, value)| {
+            (name.into(), if is_reference(name) { "00" } else { value }.into())
+        });
+        let params = &Params::from(Vec::from_iter(stand_ins));
         let mut findings = validate_against_metadata(&metadata, params);
         if let Some(device) = BuiltIn::from_name(agent)
             && let Err(Error::Parameter { name, problem }) = device.validate_params(params)

@@ -157,7 +157,7 @@ async fn failure_includes_the_last_error_line_with_the_password_redacted() {
     );
     assert_eq!(
         power_off(&registry).await.to_string(),
-        "unreachable: off failed with code 1: login with *** failed"
+        "unreachable: off failed with code 1: login with ******** failed"
     );
 }
 

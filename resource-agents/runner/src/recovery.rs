@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
 use nix::unistd::Pid;
+use rota_cib::internal::Secrets;
 use rota_ids::Text;
 use tokio::net::unix::pipe::Receiver;
 use tokio::time::{Instant, sleep};
@@ -21,8 +22,8 @@ use crate::keeper::read_result;
 use crate::limits::{ORPHAN_POLL, OUTPUT_BYTES};
 use crate::outcome::Outcome;
 use crate::queue::{ResourceLock, ResourceQueues};
-use crate::redact::Secrets;
 use crate::request::{Action, Agent, OpId};
+use crate::secrets::{redact_output, secrets_of_process};
 
 /// The operations recovered from the journal.
 #[derive(Debug, Default)]
@@ -95,7 +96,7 @@ impl InFlightOperation {
             result_file: journal.result_path(start.op),
             keeper_pid,
             streams: reopen_pipes(keeper_pid),
-            secrets: Secrets::from_process(keeper_pid),
+            secrets: secrets_of_process(keeper_pid),
             resource_lock: queues.acquire_for_running(&start.resource, start.op)?,
         })
     }
@@ -119,7 +120,7 @@ impl InFlightOperation {
         let ran = monotonic_now().saturating_sub(self.start_record.begun);
         (
             self.start_record,
-            self.secrets.redact(ProcessResult { end, stdout, stderr, ran, stuck }),
+            redact_output(&self.secrets, ProcessResult { end, stdout, stderr, ran, stuck }),
             self.resource_lock,
         )
     }

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use nix::sys::signal::Signal;
+use rota_cib::internal::Secrets;
 use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
@@ -22,8 +23,8 @@ use crate::queue::{ResourceLock, ResourceQueues};
 use crate::recovery::{
     InFlightOperation, RecoveredOperations, RecoveredOutcome, find_keepers, monotonic_now,
 };
-use crate::redact::Secrets;
 use crate::request::{Action, Agent, Class, OpId, Request};
+use crate::secrets::{redact_output, resolve_secrets};
 use crate::stuck_agents::StuckAgents;
 use crate::systemd;
 use crate::unjournaled_agents::lock_unjournaled;
@@ -212,8 +213,8 @@ impl Runner {
     }
 
     async fn execute(&self, request: &Request, lock: &ResourceLock) -> Outcome {
-        let plan = match self.resolve_method(request, lock.cancel_signal()).await {
-            Ok(plan) => plan,
+        let (plan, secrets) = match self.resolve_method(request, lock.cancel_signal()).await {
+            Ok(found) => found,
             Err(outcome) => return *outcome,
         };
         let started_at = Instant::now();
@@ -236,7 +237,7 @@ impl Runner {
                 stuck.fail_if_stuck(&request.resource, request.action, outcome)
             }
             ExecutionMethod::Ocf(invocation) | ExecutionMethod::Lsb(invocation) => {
-                self.run_agent(request, invocation, is_journaled, lock).await
+                self.run_agent(request, invocation, &secrets, is_journaled, lock).await
             }
         };
         if is_journaled {
@@ -245,15 +246,23 @@ impl Runner {
         outcome
     }
 
-    /// Locates the agent on a blocking thread, because the disk may be slow.
+    /// Locates the agent and reads its secrets on a blocking thread, because the disk may be slow.
     async fn resolve_method(
         &self,
         request: &Request,
         cancel: &Notify,
-    ) -> Result<ExecutionMethod, Box<Outcome>> {
-        let (runner, owned_request) = (self.clone(), request.clone());
-        let lookup =
-            spawn_blocking(move || command::resolve_method(&runner.0.config, &owned_request));
+    ) -> Result<(ExecutionMethod, Secrets), Box<Outcome>> {
+        let (runner, mut owned_request) = (self.clone(), request.clone());
+        let lookup = spawn_blocking(move || {
+            // Like missing software, a missing secret rules out only this node.
+            let mut secrets = resolve_secrets(&mut owned_request).map_err(|error| {
+                Box::new(Outcome::new(OcfCode::NotInstalled, Status::Done, error.to_string()))
+            })?;
+            for (name, value) in &runner.0.config.extra_env {
+                secrets.add_parameter(name, value);
+            }
+            Ok((command::resolve_method(&runner.0.config, &owned_request)?, secrets))
+        });
         let (status, reason) = tokio::select! {
             found = timeout(request.timeout, lookup) => match found {
                 Ok(Ok(plan)) => return plan,
@@ -269,6 +278,7 @@ impl Runner {
         &self,
         request: &Request,
         mut invocation: child::Invocation,
+        secrets: &Secrets,
         is_journaled: bool,
         lock: &ResourceLock,
     ) -> Outcome {
@@ -277,10 +287,11 @@ impl Runner {
         if let Some(result) = &result {
             wrap_in_keeper(&self.0.config, request, &mut invocation, result);
         }
-        let secrets =
-            Secrets::from_params(request.params.iter().map(|(name, value)| (&**name, &**value)));
-        let mut process =
-            secrets.redact(child::run(invocation, request.timeout, lock.cancel_signal()).await);
+        let mut process = child::run(invocation, request.timeout, lock.cancel_signal()).await;
+        // Metadata is a document, whose examples look like secrets.
+        if request.action != Action::MetaData {
+            process = redact_output(secrets, process);
+        }
         if let Some(result) = &result {
             process.end = exit_from_result_file(result, process.end);
         }

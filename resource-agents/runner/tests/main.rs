@@ -10,4 +10,5 @@ mod real_agents;
 mod real_systemd;
 mod reload;
 mod restart;
+mod secrets;
 mod systemd_units;

@@ -53,6 +53,8 @@ struct RecordFilter<'w> {
     search_terms: &'w [&'w str],
     since_ms: Option<i64>,
     only_changes: bool,
+    /// Whether to include the commands that did not come over HTTP.
+    local_commands: bool,
 }
 
 impl<'w> RecordFilter<'w> {
@@ -62,12 +64,17 @@ impl<'w> RecordFilter<'w> {
             search_terms: args.positionals(),
             since_ms,
             only_changes: args.has_option("--changes"),
+            local_commands: false,
         })
     }
 
     fn matches(&self, record: &Record) -> bool {
         self.since_ms.is_none_or(|since| record.at_ms >= since)
-            && (!self.only_changes || record.what.is_administrative())
+            && match record.what.as_command() {
+                // A change names its user, but not the token or the address that it came from.
+                Some((_, command)) => self.local_commands || command.client.is_some(),
+                None => !self.only_changes || record.what.is_administrative(),
+            }
             && (self.search_terms.is_empty() || {
                 let text = searchable_text(&record.what);
                 self.search_terms.iter().all(|word| contains_word(&text, word))
@@ -138,6 +145,10 @@ fn record_json(position: RecordPosition, record: &Record) -> Value {
         "what": record.what,
     });
     diff::redact_secrets(&mut value);
+    if let Some((_, command)) = record.what.as_command() {
+        value["what"] = json!(HistoryEvent::Altered { words: record.what.to_string().into() });
+        value["command"] = json!(command);
+    }
     value
 }
 
@@ -156,6 +167,7 @@ pub(super) fn wants_json(args: &CommandArgs<'_>) -> Result<bool, Error> {
 pub fn list_history(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (mut filter, limit, as_json) =
         (RecordFilter::from_args(args)?, parse_limit(args)?, wants_json(args)?);
+    filter.local_commands = !filter.only_changes;
     filter.search_terms =
         filter.search_terms.strip_prefix(&["list"]).unwrap_or(filter.search_terms);
     let mut found = linked_commits::merge_command_steps(read_records(

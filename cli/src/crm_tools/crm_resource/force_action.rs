@@ -214,7 +214,7 @@ fn execute_agent(
     let instance = target.id.clone().unwrap_or_else(|| "test".into());
     let configured = || settings.as_ref().map_or_else(host_name, |s| s.node.as_str().into());
     let node = target.node.clone().unwrap_or_else(configured);
-    let request = Request {
+    let mut request = Request {
         op: OpId(0),
         note: String::new(),
         resource: instance.clone(),
@@ -228,6 +228,10 @@ fn execute_agent(
         params,
         meta: BTreeMap::new(),
     };
+    if let Err(error) = rota_runner::internal::resolve_secrets(&mut request) {
+        eprintln!("{error}");
+        return Err(unknown());
+    }
     let config = daemon_runner_config(settings.as_ref());
     let path = config.ocf_root.join("resource.d").join(&target.provider).join(&target.agent);
     let mut command = Command::new(path);

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use rota_cib::internal::Secrets;
 use rota_cib::node::Node;
 use rota_cib::{Cib, Text};
 use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::metadata::render_xml;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::NodeName;
+use rota_runner::internal::SecretStore;
 use tokio::runtime::LocalRuntime;
 
 use super::super::args::Args;
@@ -52,17 +54,21 @@ fn configured_devices(cib: &Cib) -> Vec<Device> {
     )
 }
 
-fn device_call(device: &Device) -> DeviceCall {
-    let (agent, params) = (device.agent.clone(), Params::from(device.params.clone()));
-    DeviceCall { agent, params, target: None, plug: Text::default() }
+fn device_call(device: &Device) -> Result<DeviceCall, Failure> {
+    let (agent, mut params) = (device.agent.clone(), device.params.clone());
+    let pairs = params.iter_mut().map(|(name, value)| (&*name, value));
+    SecretStore::default()
+        .resolve(&device.id.to_string(), pairs, &mut Secrets::default())
+        .map_err(tool_failure)?;
+    Ok(DeviceCall { agent, params: Params::from(params), target: None, plug: Text::default() })
 }
 
 /// The nodes that a device recognises, with one query per node.
 fn recognised_nodes(device: &Device, nodes: &[Node]) -> Result<Vec<NodeName>, Failure> {
-    let (registry, runtime) = (Registry::default(), runtime()?);
+    let (registry, runtime, call) = (Registry::default(), runtime()?, device_call(device)?);
     let is_recognised = |node: &NodeName| {
         let plug = device.targets.plug(node).unwrap_or_default();
-        let call = DeviceCall { target: Some(node.clone()), plug, ..device_call(device) };
+        let call = DeviceCall { target: Some(node.clone()), plug, ..call.clone() };
         runtime.block_on(registry.check_target_known(&call, QUERY_TIMEOUT)).is_ok()
     };
     Ok(nodes.iter().map(|node| NodeName(node.uname.clone())).filter(is_recognised).collect())
@@ -79,7 +85,7 @@ fn device_targets(device: &Device, cib: &Cib) -> Result<Option<Vec<NodeName>>, F
         Targets::Listed(None) => {
             let registry = Registry::default();
             let listed =
-                runtime()?.block_on(registry.list_targets(&device_call(device), QUERY_TIMEOUT));
+                runtime()?.block_on(registry.list_targets(&device_call(device)?, QUERY_TIMEOUT));
             Ok(Some(listed.map_err(tool_failure)?.hosts.into_keys().collect()))
         }
     }
@@ -155,7 +161,8 @@ pub fn query_device(command: &str, id: &str) -> ToolResult {
         return Ok(());
     }
     let registry = Registry::default();
-    match runtime()?.block_on(registry.run(&device_call(&device), Action::Monitor, QUERY_TIMEOUT)) {
+    match runtime()?.block_on(registry.run(&device_call(&device)?, Action::Monitor, QUERY_TIMEOUT))
+    {
         Reply::Works => Ok(()),
         Reply::Refused { why } | Reply::Unreachable { why } | Reply::TimedOut { why } => {
             Err(tool_failure(format!("{id} does not work: {why}")))

@@ -149,8 +149,8 @@ fn lint_ignored_options(config: &Config) -> Vec<String> {
 fn lint_values<'s>(owner: &'s str, set: &'s NvSet) -> impl Iterator<Item = String> + 's {
     set.pairs.iter().filter_map(move |pair| match (pair.name.as_deref()?, pair.value.as_deref()?) {
         (name, "lrm://") => Some(format!(
-            "{name} of {owner} is a cibsecret placeholder, which the agent would get literally; \
-                 set the real value"
+            "{name} of {owner} is a cibsecret placeholder: keep its files in \
+                 /var/lib/pacemaker/lrm/secrets on every node"
         )),
         ("remote-fencing-rate", rate) if rate.parse::<i64>().is_ok_and(|rate| rate < 1) => {
             Some(format!("remote-fencing-rate={rate} is not a positive rate; with 0, no lost remote node is fenced automatically"))

@@ -128,6 +128,15 @@ impl User {
         self.uid == 0 || self.uid == geteuid().as_raw()
     }
 
+    /// Whether this daemon has started the client, as it does for the web UI and the HTTP API.
+    pub fn is_child_of_daemon(&self) -> bool {
+        let status =
+            self.pid.and_then(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")).ok());
+        let status = status.unwrap_or_default();
+        let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
+        parent.and_then(|pid| pid.trim().parse().ok()) == Some(std::process::id())
+    }
+
     /// The uid and the primary gid.
     pub const fn uid_and_gid(&self) -> (u32, u32) {
         (self.uid, self.gid)

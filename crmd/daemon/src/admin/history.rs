@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use rota_access::internal::redact_json;
 use rota_access::redaction;
 use rota_events::history::{HistoryEvent, Record, RecordPosition};
 use rota_monitoring::{HistoryQuery, HistoryStore};
@@ -49,8 +50,12 @@ pub async fn stream_history(
     let found =
         read.map_err(|error| Status::internal(error.to_string()))?.map_err(Status::unavailable)?;
     let (records, reader) = channel(READ_AHEAD);
-    let mut records =
-        HistorySubscriber { records, ids, may_read_passwords: access.may_read_passwords() };
+    let mut records = HistorySubscriber {
+        records,
+        ids,
+        may_read_passwords: access.may_read_passwords(),
+        is_read_only: access.is_read_only(),
+    };
     tokio::spawn(async move {
         let mut last = None;
         for (position, record) in found {
@@ -81,6 +86,7 @@ struct HistorySubscriber {
     records: Sender<Result<HistoryRecord, Status>>,
     ids: ShownIds,
     may_read_passwords: bool,
+    is_read_only: bool,
 }
 
 impl HistorySubscriber {
@@ -96,7 +102,15 @@ impl HistorySubscriber {
         let Some(mut record) = Record::decode(&encoded) else {
             return self.may_read_passwords.then_some(encoded);
         };
-        let HistoryEvent::Configured(change) = &mut record.what else { return Some(encoded) };
+        // A command was redacted when it was recorded.
+        if self.is_read_only && record.what.as_command().is_none() {
+            let mut json = serde_json::to_value(&record.what).ok()?;
+            redact_json(&mut json);
+            record.what = serde_json::from_value(json).ok()?;
+        }
+        let HistoryEvent::Configured(change) = &mut record.what else {
+            return if self.is_read_only { record.encode() } else { Some(encoded) };
+        };
         self.ids.apply_to_history([&mut change.edits, &mut change.back]);
         if !self.may_read_passwords {
             redaction::redact_edits(&mut change.edits);

@@ -1,6 +1,7 @@
 //! The gRPC service for the command line, on a Unix socket.
 
 mod api_tokens;
+mod commands;
 mod disks;
 mod health;
 mod instances;
@@ -24,6 +25,7 @@ use rota_protocol::entry::decode_change;
 use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::api_tokens_server::ApiTokensServer;
+use rota_wire::admin::commands_server::CommandsServer;
 use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
@@ -101,6 +103,7 @@ pub fn serve(
         request_permits: tokio::sync::Semaphore::new(PENDING_MAX),
     };
     let service = Arc::new(service);
+    let commands = CommandsServer::from_arc(Arc::clone(&service));
     let disks = DisksServer::from_arc(Arc::clone(&service));
     let api_tokens = ApiTokensServer::from_arc(Arc::clone(&service));
     let health = HealthServer::from_arc(Arc::clone(&service));
@@ -121,6 +124,7 @@ pub fn serve(
             .add_service(rolling)
             .add_service(instances)
             .add_service(quorum_devices)
+            .add_service(commands)
             .add_service(disks);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");

@@ -21,6 +21,7 @@ use rota_monitoring::web::{
     FqdnPolicy, Restriction, SessionStore, SessionUser,
 };
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_protocol::internal::API_TOKEN_VARIABLE;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::WebLinkReply;
 use sha2::{Digest, Sha256};
@@ -280,7 +281,9 @@ impl DocumentRenderer {
             .ok_or_else(|| Status::unauthenticated("the token is unknown, expired or revoked"))?;
         let user = run_blocking(move || User::from_account(&token.user)).await?;
         let access = UserAccess::for_user(inputs, &user).await.ok_or_else(shutting_down_error)?;
-        let mut caller = Caller::new(Arc::new(self.session_user(user)?));
+        let mut session = self.session_user(user)?;
+        session.rota.environment.insert(API_TOKEN_VARIABLE.to_owned(), token.name.to_string());
+        let mut caller = Caller::new(Arc::new(session));
         caller.may_read_all = access.require(inputs, RequiredPermission::ReadAll).await.is_ok();
         caller.restriction = match (token.read_only, has_quorum) {
             (true, _) => Some(Restriction::ReadOnly),

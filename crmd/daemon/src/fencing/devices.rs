@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use rota_fencing::AttemptId;
-use rota_fencing_devices::{DeviceCall, Params, Registry};
+use rota_fencing::{AttemptId, Reply};
+use rota_fencing_devices::{DeviceCall, Registry};
 use rota_node::internal::Input;
 use rota_node::message::FenceDeviceRequest;
 use tokio::task::AbortHandle;
 
+use super::secrets;
 use crate::inputs::{InputSender, LoopInput};
 
 /// The device actions in flight on this node.
@@ -31,13 +32,15 @@ impl FenceDeviceRunner {
         let (registry, inputs) = (self.registry.clone(), self.inputs.clone());
         let running = Arc::clone(&self.running);
         let task = tokio::spawn(async move {
-            let call = to_device_call(&request);
             let deadline = Duration::from_millis(request.timeout_ms);
             tracing::info!(
                 device = %request.device, target = %request.target, action = request.action.as_str(),
                 "calling fence device"
             );
-            let reply = registry.run(&call, request.action, deadline).await;
+            let reply = match to_device_call(&request).await {
+                Ok(call) => registry.run(&call, request.action, deadline).await,
+                Err(reply) => reply,
+            };
             tracing::info!(device = %request.device, target = %request.target, %reply, "fence device replied");
             running.lock().unwrap_or_else(PoisonError::into_inner).remove(&attempt);
             inputs.send(LoopInput::Node(Input::DeviceEnded { attempt, reply }));
@@ -57,11 +60,11 @@ impl FenceDeviceRunner {
     }
 }
 
-fn to_device_call(request: &FenceDeviceRequest) -> DeviceCall {
-    DeviceCall {
+async fn to_device_call(request: &FenceDeviceRequest) -> Result<DeviceCall, Reply> {
+    Ok(DeviceCall {
         agent: request.agent.clone(),
-        params: Params::from(request.params.clone()),
+        params: secrets::resolve(request.device.as_str(), request.params.clone()).await?,
         target: Some(request.target.clone()),
         plug: request.plug.clone(),
-    }
+    })
 }

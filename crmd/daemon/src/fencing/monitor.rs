@@ -17,15 +17,19 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
     let mut device = device_from_op(op, nodes);
     device.mark_multi_host(nodes);
     let needs_listing = matches!(device.targets, Targets::Listed(_));
+    let params = super::secrets::resolve(&op.resource, device.params).await;
     let call = DeviceCall {
         agent: op.agent.clone(),
-        params: device.params.into(),
+        params: params.clone().unwrap_or_default(),
         target: None,
         plug: Text::default(),
     };
     let timeout = Duration::from_millis(u64::from(op.timeout_ms));
     let elapsed = || now().moment.since(started.moment);
-    let reply = registry.run(&call, Action::Monitor, timeout).await;
+    let reply = match params {
+        Ok(_) => registry.run(&call, Action::Monitor, timeout).await,
+        Err(reply) => reply,
+    };
     let succeeded = matches!(reply, Reply::Works | Reply::On | Reply::Off);
     let mut reason = if succeeded { Text::default() } else { reply.to_string().into() };
     if !succeeded {

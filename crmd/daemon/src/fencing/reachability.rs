@@ -314,12 +314,17 @@ impl DeviceChecker {
         }
         let node = snapshot.state.name_of(self.me).cloned().unwrap_or_else(|| "".into());
         let mut checks = Vec::new();
+        let resolved = super::secrets::resolve(&device.id.to_string(), device.params.clone()).await;
         for (target, plug) in targets {
-            let params = device.params.clone().into();
+            let params = resolved.clone().unwrap_or_default();
             let call = DeviceCall { agent: device.agent.clone(), params, target, plug };
             let started = now();
-            let queried =
-                self.registry.preflight(&call, device.timeouts.status.min(QUERY_TIMEOUT)).await;
+            let queried = match &resolved {
+                Ok(_) => {
+                    self.registry.preflight(&call, device.timeouts.status.min(QUERY_TIMEOUT)).await
+                }
+                Err(reply) => reply.clone().into(),
+            };
             let elapsed = now().moment.since(started.moment);
             let was_off = queried.reply == Reply::Off;
             let reply = match device.reports_power_state() {

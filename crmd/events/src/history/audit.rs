@@ -22,6 +22,16 @@ pub(super) fn requester(extension: Option<&Extension>) -> Option<&Text> {
     }
 }
 
+/// The record of a command that has begun or ended.
+pub(super) fn command_event(
+    applied: &AppliedEntry,
+    extension: Option<&Extension>,
+    state: &ClusterState,
+) -> Option<HistoryEvent> {
+    let Extension::Command(command) = extension.filter(|_| applied.is_done)? else { return None };
+    Some(HistoryEvent::command(state.name_of(applied.proposal.id.node)?.clone(), command))
+}
+
 /// The audit record of an entry that took effect.
 pub(super) fn audit_event(
     applied: &AppliedEntry,

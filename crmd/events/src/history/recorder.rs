@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rota_cib::change::{Author, Change, diff};
+use rota_cib::internal::is_sensitive;
 use rota_cib::resource::AgentClass;
+use rota_cib::secret::REDACTED;
 use rota_cib::status::CANCELLED;
 use rota_cib::{Cib, Config};
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
@@ -16,12 +18,14 @@ use rota_node::links::LinkChangeRequest;
 use rota_node::state::{ClusterState, StateChange};
 use rota_status::history::Operation;
 
-use super::audit::{audit_event, requester};
+use super::audit::{audit_event, command_event, requester};
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
 use super::tickets::GrantedTickets;
 use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
 use crate::cluster_event::{ClusterEvent, remote_node_change};
-use crate::watcher::{AppliedEntry, LocalNode, LogUpdate, PreviousConfig, config_epoch};
+use crate::watcher::{
+    AppliedEntry, AttributeUpdate, LocalNode, LogUpdate, PreviousConfig, config_epoch,
+};
 
 /// How many recent transitions are kept. Several are needed because the DC computes new ones during a slow stop.
 const TRANSITIONS_MAX: usize = 16;
@@ -190,15 +194,10 @@ impl HistoryRecorder {
         }
         all.extend(fencing_or_admin_event(applied, extension, state));
         all.extend(interruption_events(extension.filter(|_| applied.is_done), state));
+        all.extend(command_event(applied, extension, state));
         all.extend(audit_event(applied, extension, state));
         all.extend(self.tickets.record(applied, extension, &state.cib));
-        // Skip fail count attributes, because failures have history records of their own.
-        let attributes = applied.attributes.iter().filter(|it| !is_failure_attribute(&it.name));
-        all.extend(attributes.map(|state_change| HistoryEvent::Attribute {
-            node: state_change.node.clone(),
-            name: state_change.name.clone(),
-            value: state_change.value.clone(),
-        }));
+        all.extend(applied.attributes.iter().filter_map(attribute_event));
         let via = state.name_of(applied.proposal.id.node).cloned();
         let record = |history_event| {
             let is_loss = matches!(
@@ -374,8 +373,15 @@ impl HistoryRecorder {
     }
 }
 
-fn is_failure_attribute(name: &str) -> bool {
-    name.starts_with("fail-count-") || name.starts_with("last-failure-")
+fn attribute_event(update: &AttributeUpdate) -> Option<HistoryEvent> {
+    let AttributeUpdate { node, name, value, .. } = update;
+    let redact =
+        |value: &Text| if is_sensitive(name, value) { REDACTED.into() } else { value.clone() };
+    let value = value.as_ref().map(redact);
+    let event = HistoryEvent::Attribute { node: node.clone(), name: name.clone(), value };
+    // Failures have records of their own, and an attribute must not pass for a command.
+    let is_failure = name.starts_with("fail-count-") || name.starts_with("last-failure-");
+    (!is_failure && event.as_command().is_none()).then_some(event)
 }
 
 /// The time of an operation that ran without quorum and reached the Raft log later; `None` for other entries.

@@ -32,12 +32,14 @@ pub struct Caller {
     pub may_read_all: bool,
     /// Why the caller may only read, regardless of ACLs.
     pub restriction: Option<Restriction>,
+    /// The client's address, for the history.
+    pub(super) address: Option<String>,
 }
 
 impl Caller {
     /// A caller who has only the user's documents and commands.
     pub const fn new(user: Arc<SessionUser>) -> Self {
-        Self { user, may_read_all: false, restriction: None }
+        Self { user, may_read_all: false, restriction: None, address: None }
     }
 }
 

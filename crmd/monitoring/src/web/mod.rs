@@ -89,7 +89,7 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
             "at_ms": record.at_ms,
             "text": text,
             "user": user,
-            "administrative": record.what.is_administrative(),
+            "administrative": record.what.is_administrative() || record.what.as_command().is_some(),
             "kind": event_category(&record.what),
         }))
     });
@@ -102,6 +102,7 @@ fn event_category(event: &HistoryEvent) -> Value {
         return json!({ "is": "node", "node": node, "joined": false });
     }
     match event {
+        _ if event.as_command().is_some() => json!({ "is": "change" }),
         HistoryEvent::Configured(_) => json!({ "is": "change" }),
         HistoryEvent::Operation { operation, .. } => {
             let has_failed = !operation.succeeded() && !operation.is_discovery();

@@ -1,10 +1,14 @@
 //! Accepts HTTP and HTTPS connections, limiting their number and lifetime.
 
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::Router;
+use axum::http::{HeaderValue, Request};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
@@ -17,6 +21,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::Backend;
 use super::routes::{AccessPolicy, routes};
+use super::state::CLIENT_HEADER;
 use crate::limits::{CONNECTION_LIFETIME, CONNECTIONS_MAX, REQUEST_TIMEOUT};
 
 /// Builds a TLS acceptor from a PEM certificate and key. Also returns the leaf certificate in DER.
@@ -59,13 +64,13 @@ async fn accept_connections(listener: TcpListener, tls: Option<TlsAcceptor>, rou
         // The semaphore is never closed. Excess connections wait in the listen backlog.
         let permit = Arc::clone(&permits).acquire_owned().await;
         match listener.accept().await {
-            Ok((stream, _)) => {
+            Ok((stream, client)) => {
                 let (routes, tls) = (routes.clone(), tls.clone());
                 tokio::spawn(async move {
                     // Errors of a single connection are ignored.
                     let _ = tokio::time::timeout(
                         CONNECTION_LIFETIME,
-                        handle_connection(stream, tls, routes),
+                        handle_connection(stream, client.ip(), tls, routes),
                     )
                     .await;
                     drop(permit);
@@ -81,18 +86,29 @@ async fn accept_connections(listener: TcpListener, tls: Option<TlsAcceptor>, rou
 
 async fn handle_connection(
     stream: TcpStream,
+    client: IpAddr,
     tls: Option<TlsAcceptor>,
     routes: Router,
 ) -> io::Result<()> {
-    let Some(tls) = tls else { return serve_http(stream, routes).await };
+    let Some(tls) = tls else { return serve_http(stream, client, routes).await };
     let handshake = tokio::time::timeout(REQUEST_TIMEOUT, tls.accept(stream)).await;
-    serve_http(handshake??, routes).await
+    serve_http(handshake??, client, routes).await
 }
 
-async fn serve_http(stream: impl AsyncRead + AsyncWrite + Unpin, routes: Router) -> io::Result<()> {
+async fn serve_http(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    client: IpAddr,
+    routes: Router,
+) -> io::Result<()> {
     let mut server = http1::Builder::new();
     // This timeout also closes idle connections.
     server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT);
-    let served = server.serve_connection(TokioIo::new(stream), TowerToHyperService::new(routes));
-    served.await.map_err(io::Error::other)
+    let routes = TowerToHyperService::new(routes);
+    let client =
+        HeaderValue::try_from(client.to_canonical().to_string()).map_err(io::Error::other)?;
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        request.headers_mut().insert(CLIENT_HEADER, client.clone());
+        routes.call(request)
+    });
+    server.serve_connection(TokioIo::new(stream), service).await.map_err(io::Error::other)
 }

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
+use rota_protocol::internal::HTTP_CLIENT_VARIABLE;
 use tokio::sync::Semaphore;
 
 use super::commands::CommandOutput;
@@ -13,6 +14,9 @@ use super::error::RequestError;
 use super::tokens::{RateLimiter, TokenSecret};
 use super::{AccessPolicy, Backend, Caller};
 use crate::limits::COMMANDS_MAX;
+
+/// The header with the client's address. The server sets it in every request, and so replaces a forged one.
+pub(super) const CLIENT_HEADER: &str = "rota-client";
 
 #[derive(Clone)]
 pub(super) struct RouterState {
@@ -39,12 +43,15 @@ impl RouterState {
     /// Authenticates a request by its API token or session key.
     pub async fn caller(&self, headers: &HeaderMap) -> Result<Caller, RequestError> {
         let key = bearer_token(headers).unwrap_or_default();
-        if let Some(token) = TokenSecret::parse(key) {
-            return self.token_caller(&token).await;
-        }
-        let user = self.policy.guests.as_ref().and_then(|all| all.find(key, Instant::now()));
-        let advice = "sign in first: 'rota web' on that host prints a link";
-        user.map(Caller::new).ok_or_else(|| RequestError::new("unauthorized", advice))
+        let caller = if let Some(token) = TokenSecret::parse(key) {
+            self.token_caller(&token).await?
+        } else {
+            let user = self.policy.guests.as_ref().and_then(|all| all.find(key, Instant::now()));
+            let advice = "sign in first: 'rota web' on that host prints a link";
+            user.map(Caller::new).ok_or_else(|| RequestError::new("unauthorized", advice))?
+        };
+        let address = headers.get(CLIENT_HEADER).and_then(|it| it.to_str().ok());
+        Ok(Caller { address: address.map(str::to_owned), ..caller })
     }
 
     pub async fn token_caller(&self, token: &TokenSecret) -> Result<Caller, RequestError> {
@@ -79,7 +86,9 @@ impl RouterState {
         // Spawn a task, so that a disconnect cannot abort a restart and leave the service stopped.
         let run = tokio::spawn(async move {
             let _permit = permit;
-            caller.user.rota.run_with_input(&arguments, &input).await
+            let mut rota = caller.user.rota.clone();
+            rota.environment.extend(caller.address.map(|it| (HTTP_CLIENT_VARIABLE.to_owned(), it)));
+            rota.run_with_input(&arguments, &input).await
         });
         run.await.map_err(RequestError::internal)
     }

@@ -120,6 +120,9 @@ pub enum ExtendedRequest {
     /// A change that is refused if one of these calls of `validate-all` rejects its parameters.
     #[doc(hidden)]
     Validated(Vec<(NodeName, rota_transition::ResourceOp)>, Box<Self>),
+    /// Records a command in the history. The reply does not wait for the commit.
+    #[doc(hidden)]
+    RecordCommand(Box<crate::protocol::internal::CommandRecord>),
 }
 
 impl From<ClientRequest> for ExtendedRequest {

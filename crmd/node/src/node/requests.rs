@@ -6,6 +6,7 @@ use rota_replica::LogStore;
 use super::Node;
 use crate::event::{ClientRequest, ExtendedRequest, RequestId};
 use crate::fencing::Fencing;
+use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
 use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE};
@@ -30,6 +31,9 @@ impl<S: LogStore> Node<S> {
             ExtendedRequest::Validated(calls, request) => {
                 self.parameter_checks.hold(id, calls, *request, &mut self.cx)
             }
+            ExtendedRequest::RecordCommand(command) => {
+                return self.record_command(id, Extension::Command(command));
+            }
             ExtendedRequest::Ticket(update, user) => {
                 self.submit_entry(id, Extension::Ticket(update, user))
             }
@@ -51,6 +55,19 @@ impl<S: LogStore> Node<S> {
         if let Err(error) = result {
             self.cx.refuse(id, error);
         }
+    }
+
+    /// Proposals are sent in order, so the record precedes the command's changes. A command never waits for its record,
+    /// and never fails because of it: it may be the command that restores quorum.
+    fn record_command(&mut self, id: RequestId, record: Extension) {
+        let cx = &mut self.cx;
+        if cx.state.reached >= record.level()
+            && cx.is_quorate()
+            && cx.proposals.iter().count() < CLIENTS_MAX
+        {
+            cx.propose(record);
+        }
+        cx.reply_done(id);
     }
 
     fn route_request(

@@ -145,6 +145,7 @@ pub(crate) fn apply_extension(
             state.record_power_off_time(*node, *time);
             Ok(())
         }
+        Extension::Command(_) => Ok(()),
         _ => Err(ApplyError::UnsupportedEntry),
     }
 }

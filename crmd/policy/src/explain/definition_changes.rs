@@ -1,8 +1,8 @@
 //! Describes definition changes. The history holds only digests, so old values come from the previous configuration and
 //! are used only if they match the recorded digest.
 
+use rota_cib::internal::is_sensitive;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
-use rota_cib::secret::contains_secret;
 use rota_cib::status::OperationRecord;
 use rota_cib::{Config, Text};
 use rota_ids::OpKind;
@@ -75,7 +75,7 @@ fn current_params(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> NvP
 fn describe_param_diff(old: &Primitive, current: &NvPairs, secret_names: &[&str]) -> Vec<Text> {
     let mut found = Vec::new();
     let is_secret =
-        |name: &str, value: &str| secret_names.contains(&name) || contains_secret(name, value);
+        |name: &str, value: &str| secret_names.contains(&name) || is_sensitive(name, value);
     for (name, value) in current {
         let old_value = old.parameters.iter().find_map(|set| set.get(name));
         if old_value == Some(value) {
@@ -115,7 +115,7 @@ fn changes_from_digests(
         without.remove(at);
         if op.digest.as_ref() == Some(&parameters_digest(&without)) {
             return vec![
-                match secret_names.contains(&name.as_str()) || contains_secret(name, value) {
+                match secret_names.contains(&name.as_str()) || is_sensitive(name, value) {
                     true => format_smolstr!("parameter {name} added (a secret)"),
                     false => format_smolstr!("parameter {name} added, {value}"),
                 },

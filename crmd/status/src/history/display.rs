@@ -5,12 +5,14 @@ use std::fmt;
 use std::time::Duration;
 
 use rota_cib::change::{ConfigSection, Edit, Item};
+use rota_cib::internal::is_sensitive;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
-use rota_cib::secret::{REDACTED, contains_secret};
+use rota_cib::secret::REDACTED;
 use rota_ids::{NodeName, Text};
 
 use rota_protocol::cluster_settings::ClusterSetting;
+use rota_protocol::internal::{CommandRecord, CommandResult};
 
 use super::record::{ConfigChange, HistoryEvent, NodeChange};
 
@@ -43,6 +45,9 @@ impl fmt::Display for HistoryEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some((node, count, longest)) = self.as_interruption() {
             return write_interruption(f, node, count, longest);
+        }
+        if let Some((node, command)) = self.as_command() {
+            return write_command(f, node, &command);
         }
         match self {
             Self::Configured(change) => write!(f, "{change}"),
@@ -102,6 +107,31 @@ impl fmt::Display for HistoryEvent {
             Self::Service { resource, up: false, why, .. } => {
                 write!(f, "{resource} became unavailable: {why}")
             }
+        }
+    }
+}
+
+fn write_command(
+    f: &mut fmt::Formatter<'_>,
+    node: &NodeName,
+    command: &CommandRecord,
+) -> fmt::Result {
+    write!(f, "{} (", command.user)?;
+    match (&command.token, &command.client) {
+        (Some(token), _) => write!(f, "API token {token}, ")?,
+        (None, Some(_)) => f.write_str("web UI, ")?,
+        (None, None) => {}
+    }
+    if let Some(client) = &command.client {
+        write!(f, "from {client}, ")?;
+    }
+    write!(f, "on {node}) ran '{}'", command.line)?;
+    match &command.result {
+        None => Ok(()),
+        Some(CommandResult { exit_code: 0, .. }) => f.write_str(": succeeded"),
+        Some(CommandResult { exit_code, error }) => {
+            let colon = if error.is_empty() { "" } else { ": " };
+            write!(f, ": failed with exit code {exit_code}{colon}{error}")
         }
     }
 }
@@ -169,11 +199,15 @@ fn describe_edit(edit: &Edit, inverse_edits: &[Edit]) -> String {
         }
         Edit::Remove { list, id } => format!("{} {id} removed", section_label(*list)),
         Edit::SetProperties { values, .. } => {
-            let values = values.iter().map(|(name, value)| format!("{name}={value}"));
+            let values = values.iter().map(|(name, value)| assignment(name, value));
             values.collect::<Vec<_>>().join(" ")
         }
         Edit::ReplaceAll(_) => "the whole configuration was replaced".to_owned(),
     }
+}
+
+fn assignment(name: &str, value: &str) -> String {
+    format!("{name}={}", if is_sensitive(name, value) { REDACTED } else { value })
 }
 
 /// An item's display name: a node's name, or otherwise the id.
@@ -195,10 +229,7 @@ fn describe_value_changes(old: &Item, new: &Item) -> Vec<String> {
     let removed = before.keys().filter(|key| !after.contains_key(key));
     let removed = removed.map(|(prefix, name)| format!("{prefix}{name} unset"));
     let set = after.iter().filter(|(key, value)| before.get(key) != Some(value));
-    let set = set.map(|((prefix, name), value)| match contains_secret(name, value) {
-        true => format!("{prefix}{name}={REDACTED}"),
-        false => format!("{prefix}{name}={value}"),
-    });
+    let set = set.map(|((prefix, name), value)| format!("{prefix}{}", assignment(name, value)));
     items.extend(set.chain(removed));
     if !items.is_empty() && without_values(old) != without_values(new) {
         items.push("and more".to_owned());
@@ -276,7 +307,7 @@ fn describe_property_changes(old: &NvSet, new: &NvSet) -> String {
     let removed = names(old).into_iter().filter(|name| new.get(name).is_none());
     let removed: Vec<String> = removed.map(|name| format!("{name} unset")).collect();
     let set = names(new).into_iter().filter(|name| new.get(name) != old.get(name));
-    let set = set.map(|name| format!("{name}={}", new.get(&name).cloned().unwrap_or_default()));
+    let set = set.map(|name| assignment(&name, new.get(&name).map_or("", Text::as_str)));
     set.chain(removed).collect::<Vec<_>>().join(", ")
 }
 

@@ -1,7 +1,8 @@
 //! Changes the job of a rolling maintenance.
 
+use rota_cib::internal::redact_text;
 use rota_node::ExtendedRequest;
-use rota_node::internal::rolling::{ROLLING_JOBS, RollingUpdate};
+use rota_node::internal::rolling::{ROLLING_JOBS, RollingResult, RollingUpdate};
 use rota_wire::admin::rolling_server::Rolling;
 use rota_wire::admin::{ChangeReply, RollingUpdateRequest};
 use tonic::{Request, Response, Status};
@@ -23,8 +24,11 @@ impl Rolling for AdminService {
             return Err(Status::unimplemented("a rolling job needs 'rota upgrade finalize'"));
         }
         let wait = CommitWait::from_request(&request);
-        let update = RollingUpdate::decode(&request.into_inner().update)
+        let mut update = RollingUpdate::decode(&request.into_inner().update)
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
+        if let RollingUpdate::End(_, RollingResult::Failed(reason)) = &mut update {
+            *reason = redact_text(reason).into();
+        }
         let request = ExtendedRequest::Rolling(Box::new(update), user.author());
         Ok(ReplyFormat::Typed.encode(self.submit(request, wait).await?))
     }

@@ -47,6 +47,7 @@ impl EventKind {
     fn of(event: &HistoryEvent) -> Self {
         match event {
             _ if event.as_interruption().is_some() => Self::Membership,
+            _ if event.as_command().is_some() => Self::Administration,
             HistoryEvent::Configured(_) => Self::Configuration,
             HistoryEvent::Timing { .. }
             | HistoryEvent::Agreed { .. }

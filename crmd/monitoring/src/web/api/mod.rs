@@ -99,11 +99,11 @@ pub(super) fn routes() -> Router<RouterState> {
 async fn authenticate(state: &RouterState, headers: &HeaderMap) -> Result<Caller, RequestError> {
     // Do not ask for a token where it would be sent in the clear.
     state.api_backend()?;
-    let Some(token) = bearer_token(headers).and_then(TokenSecret::parse) else {
+    if bearer_token(headers).and_then(TokenSecret::parse).is_none() {
         let advice = "send 'Authorization: Bearer TOKEN' with a token from 'rota api token create'";
         return Err(RequestError::new("unauthorized", advice));
-    };
-    state.token_caller(&token).await
+    }
+    state.caller(headers).await
 }
 
 fn respond<T: Serialize>(result: Result<T, RequestError>) -> Response {

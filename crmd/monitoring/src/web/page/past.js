@@ -48,7 +48,7 @@ export async function tryDevices() {
 
 export const showChanges = () => load(byId("changes"), "history", (answer) => {
   const rows = lines(answer).reverse().map((change) => {
-    const by = change.what.Configured?.by ?? {};
+    const by = change.what.Configured?.by ?? change.command ?? {};
     return [
       moment(change.at_ms),
       `${by.user ?? ""}${by.origin ? ` on ${by.origin}` : ""}`,

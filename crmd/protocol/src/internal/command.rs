@@ -1,0 +1,36 @@
+//! The record of an administrator's command.
+
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+/// A command that changes the cluster. It is logged before its first change, and again with its result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommandRecord {
+    /// Links the two records of a command. It is unique for a node and a user.
+    pub id: u64,
+    /// The user whose permissions apply.
+    pub user: Text,
+    /// The name of the API token with which the command was requested.
+    pub token: Option<Text>,
+    /// The address of the client, if the command was requested over HTTP.
+    pub client: Option<Text>,
+    /// The command line, without secrets.
+    pub line: Text,
+    /// How the command ended; `None` when it begins.
+    pub result: Option<CommandResult>,
+}
+
+/// How a command ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommandResult {
+    /// The exit code.
+    pub exit_code: u8,
+    /// The error message, without secrets. It may be empty.
+    pub error: Text,
+}
+
+/// The variable in which the daemon gives [`CommandRecord::token`] to a command that it runs.
+pub const API_TOKEN_VARIABLE: &str = "ROTA_API_TOKEN_NAME";
+
+/// The variable in which the daemon gives [`CommandRecord::client`] to a command that it runs.
+pub const HTTP_CLIENT_VARIABLE: &str = "ROTA_HTTP_CLIENT";
