@@ -82,18 +82,21 @@ groups:
           summary: "Cluster {{ $labels.cluster }}: fencing is disabled, so split brain is possible."
       - alert: RotaResourceDown
         expr: |
-          max by (cluster, resource) (rota_resource_instances{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) > 0
-          unless on (cluster, resource) max by (cluster, resource) (rota_resource_active{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) > 0
-          unless on (cluster, resource) max by (cluster, resource) (rota_resource_disabled{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) > 0
+          max by (cluster, resource) (rota_service_wanted{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) == 1
+          unless on (cluster, resource) max by (cluster, resource) (rota_service_serving{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) == 1
+          unless on (cluster, resource) max by (cluster, resource) (rota_resource_active{job="rota", role="unpromoted"} and on (instance) rota_quorum{job="rota"} == 1) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Cluster {{ $labels.cluster }}: {{ $labels.resource }} is not running on any node."
+          summary: "Cluster {{ $labels.cluster }}: {{ $labels.resource }} is not working on any node."
           description: "rota resource why {{ $labels.resource }}"
       - alert: RotaNobodyPromoted
         expr: |
-          max by (cluster, resource) (rota_resource_active{job="rota", role="unpromoted"} and on (instance) rota_quorum{job="rota"} == 1) > 0
-          unless on (cluster, resource) max by (cluster, resource) (rota_resource_active{job="rota", role="promoted"} and on (instance) rota_quorum{job="rota"} == 1) > 0
+          (
+            max by (cluster, resource) (rota_service_wanted{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) == 1
+            unless on (cluster, resource) max by (cluster, resource) (rota_service_serving{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) == 1
+          )
+          and on (cluster, resource) max by (cluster, resource) (rota_resource_active{job="rota", role="unpromoted"} and on (instance) rota_quorum{job="rota"} == 1) > 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -102,6 +102,20 @@ def a_node_is_emptied_and_used_again(page: Page) -> None:
     expect(card).to_contain_text("online")
 
 
+def the_forecast_names_a_single_point_of_failure(page: Page) -> None:
+    """Bans that leave one node are no problem yet, but all is not well."""
+    page.keyboard.press("1")
+    expect(page.locator("#forecast")).to_have_text("The cluster would recover from the loss of any one node.")
+    host = sandbox("exec", "n1", "status", "query", "resource", "web", "get-nodes").strip()
+    for other in {"n1", "n2", "n3"} - {host}:
+        sandbox("exec", "n1", "resource", "ban", "front", other)
+    expect(page.locator("#forecast")).to_contain_text(f"if {host} fails, web stays down")
+    expect(page.locator("#verdict")).to_contain_text(f"No problems now, but if {host} fails")
+    picture(page, "forecast")
+    sandbox("exec", "n1", "resource", "clear", "front")
+    expect(page.locator("#verdict")).to_have_text("All is well.")
+
+
 def a_change_is_taken_back(page: Page) -> None:
     """What somebody does on the command line stands there, and goes by a click."""
     sandbox("exec", "n2", "property", "set", "batch-limit=7")
@@ -210,6 +224,7 @@ def main() -> None:
         assert "#now" in page.url, f"the ticket stays in the address: {page.url}"
         picture(page, "now")
         a_node_is_emptied_and_used_again(page)
+        the_forecast_names_a_single_point_of_failure(page)
         a_change_is_taken_back(page)
         refusals_say_why(page)
         without_a_quorum_it_says_what_the_daemon_says(page)

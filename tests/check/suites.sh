@@ -17,7 +17,7 @@ browser-config    ci,full        its forms under ACLs, a power cut with a dead B
 alert-rules       ci,full        the Prometheus rules and the dashboard's queries, under promtool
 health            full           the forecasts of 'rota health', compared with power cuts in the sandbox
 http-api          ci,full        API tokens and ACLs, and schemathesis against the OpenAPI description
-records           ci,full        the audit trail, past availability, the text of incidents, and passwords in any output
+records           ci,full        the audit trail, availability in every view, the text of incidents, and passwords in any output
 browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
 lab               -              only the lab's part of 'tests'
@@ -229,6 +229,7 @@ suite_records() {
     build
     /usr/bin/python3 -B tests/operations/records.py
     /usr/bin/python3 -B tests/operations/passwords.py
+    /usr/bin/python3 -B tests/operations/services.py
 }
 
 suite_browser_incident() {

@@ -9,6 +9,9 @@ from pathlib import Path
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 ON, OFF, RISING = "1x60", "0x60", "0+1x60"
 ACTIVE = 'rota_resource_active{resource="db",node="n1",role="promoted"}'
+UNPROMOTED = ACTIVE.replace("promoted", "unpromoted")
+WANTED = 'rota_service_wanted{resource="db"}'
+SERVING = 'rota_service_serving{resource="db"}'
 AT_RISK = 'rota_resource_at_risk{resource="db",node="n1"}'
 FENCEABLE = 'rota_node_fenceable{node="n1"}'
 UNCLEAN = 'rota_node_state{node="n2",state="unclean"}'
@@ -20,6 +23,8 @@ HEALTHY = {
     "rota_maintenance_mode": OFF,
     'rota_node_state{node="n1",state="online"}': ON,
     'rota_resource_instances{resource="db"}': ON,
+    WANTED: ON,
+    SERVING: ON,
     ACTIVE: ON,
     FENCEABLE: ON,
 }
@@ -28,7 +33,7 @@ DEAD = dict.fromkeys(HEALTHY, "1x5 stale") | {"up": "1x5 0x55"}
 CASES = [
     ({}, []),
     (DEAD, ["RotaClusterDown", "RotaTargetDown"]),
-    ({"rota_quorum": OFF, UNCLEAN: ON, ACTIVE: OFF}, ["RotaNoQuorum"]),
+    ({"rota_quorum": OFF, UNCLEAN: ON, ACTIVE: OFF, SERVING: OFF}, ["RotaNoQuorum"]),
     ({UNCLEAN: ON}, ["RotaNodeGone"]),
     ({FENCEABLE: OFF, AT_RISK: ON}, ["RotaNodeUnfenceable"]),
     ({AT_RISK: ON}, ["RotaResourceAtRisk"]),
@@ -38,9 +43,11 @@ CASES = [
     ({"rota_warnings": ON}, []),  # A sound two-node cluster.
     ({'rota_fencing_stuck{node="n2"}': ON}, ["RotaFencingStuck"]),
     ({"rota_fencing_enabled": OFF}, ["RotaFencingOff"]),
-    ({ACTIVE: "1x5 stale"}, ["RotaResourceDown"]),
-    ({ACTIVE: "1x5 stale", 'rota_resource_disabled{resource="db"}': ON}, []),
-    ({ACTIVE: "1x5 stale", ACTIVE.replace("promoted", "unpromoted"): ON}, ["RotaNobodyPromoted"]),
+    ({ACTIVE: "1x5 stale", SERVING: OFF}, ["RotaResourceDown"]),
+    ({SERVING: OFF}, ["RotaResourceDown"]),  # The only instance has failed.
+    ({ACTIVE: "1x5 stale", SERVING: OFF, WANTED: OFF}, []),  # Disabled, or at a standby site.
+    ({ACTIVE: "1x5 stale", SERVING: OFF, UNPROMOTED: ON}, ["RotaNobodyPromoted"]),
+    ({ACTIVE: "1x5 stale", UNPROMOTED: ON}, []),  # The replica at a standby site.
     ({'rota_resource_blocked{resource="db"}': ON}, ["RotaResourceBlocked"]),
     ({'rota_replica_diverged{node="n1"}': ON}, ["RotaReplicaDiverged"]),
     ({'rota_forked_stores{node="n1"}': ON}, ["RotaChangesLost"]),

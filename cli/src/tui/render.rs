@@ -212,9 +212,10 @@ fn render_resources(screen: &Screen, size: Size, theme: Theme) -> Vec<Line<'stat
             "  {name:<column$}  {}{reason}",
             status::describe_resource_with(resource, absent_nodes, screen.is_unknown(resource))
         );
+        let health = screen.report.as_ref().map(|it| it.health_of(resource, absent_nodes));
         lines.push(theme.list_row(
             text,
-            theme.resource_style(resource, absent_nodes),
+            health.map(|it| theme.resource_style(it)).unwrap_or_default(),
             has_focus && index == at,
             size.width,
         ));

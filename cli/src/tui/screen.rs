@@ -174,12 +174,15 @@ impl Screen {
                     status::describe_resource_with(resource, &absent, self.is_unknown(resource))
                 )
             };
-            (!self.problems_only || resource.health(&absent).needs_attention())
+            (!self.problems_only || report.health_of(resource, &absent).needs_attention())
                 && (filter.is_empty() || line().to_lowercase().contains(&filter))
         };
         let mut resources: Vec<_> = report.resources.iter().filter(is_visible).collect();
         resources.sort_by_cached_key(|resource| {
-            (!resource.health(&absent).needs_attention(), resource.agent.starts_with("stonith:"))
+            (
+                !report.health_of(resource, &absent).needs_attention(),
+                resource.agent.starts_with("stonith:"),
+            )
         });
         resources
     }

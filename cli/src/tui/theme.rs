@@ -2,7 +2,7 @@
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::Line;
-use rota_status::{NodeCondition, NodeReport, ResourceReport, Severity};
+use rota_status::{Health, NodeCondition, NodeReport, Severity};
 
 /// Selects coloured or plain rendering.
 #[derive(Clone, Copy)]
@@ -81,8 +81,8 @@ impl Theme {
     }
 
     /// The style of a resource's row, based on the resource's health.
-    pub fn resource_style(self, resource: &ResourceReport, nodes: &[NodeReport]) -> Style {
-        match resource.health(nodes).severity() {
+    pub fn resource_style(self, health: Health) -> Style {
+        match health.severity() {
             Severity::Critical => self.colour_style(Color::Red),
             Severity::Notice => self.colour_style(Color::Yellow),
             Severity::Ok => Style::new(),

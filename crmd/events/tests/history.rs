@@ -46,13 +46,13 @@ impl HistoryFixture {
     }
 
     /// Reports a transition of term 1 that stops web on n2.
-    fn record_transition(&mut self, number: u64, is_user_requested: bool) -> Vec<Record> {
+    fn record_transition(&mut self, number: u64, reason: &str) -> Vec<Record> {
         let plan = TransitionSummary {
             term: rota_ids::Term(1),
             number,
             why: "the configuration changed".into(),
-            by_people: is_user_requested,
-            actions: vec![("web_stop_0 on n2".into(), Some("it is disabled".into()))],
+            by_people: true,
+            actions: vec![("web_stop_0 on n2".into(), Some(reason.into()))],
         };
         let logged = ObserverEvent::Planned { dc: "n1".into(), plan: Box::new(plan) };
         let update = self.cluster.watcher.process(logged).unwrap();
@@ -200,114 +200,121 @@ fn availability_changes_are_recorded_with_their_causes() {
     );
 }
 
-#[test]
-fn planned_stop_is_distinguished_from_a_failure() {
+const DISABLED: &str =
+    "<meta_attributes id='d'><nvpair id='t' name='target-role' value='Stopped'/></meta_attributes>";
+
+fn web_with(meta: &str) -> String {
+    format!(
+        "<resources><primitive id='web' class='ocf' provider='heartbeat' type='Dummy'>{meta}</primitive></resources>"
+    )
+}
+
+/// A history in which `web` has started on n2, and has then got this meta attribute set.
+fn running_web(meta: &str) -> HistoryFixture {
     let mut fixture = HistoryFixture::new();
-    let applied = fixture.cluster.configure(WEB_RESOURCES_XML);
+    let applied = fixture.cluster.configure(&web_with(""));
     fixture.record(applied);
     let applied = fixture.cluster.log_result(2, ("web", "start", 0), 0, 0);
     fixture.record(applied);
-    assert_eq!(
-        fixture.record_transition(1, true)[0].what.to_string(),
-        "transition 1/1, because the configuration changed: web_stop_0 on n2"
-    );
-    let applied = fixture.cluster.log_transition_result(2, ("web", "stop", 0), 1, 1);
-    let records = fixture.record(applied);
-    let HistoryEvent::Service { up: false, why, wanted: true, .. } = &records[1].what else {
-        panic!("{records:?}")
-    };
-    assert_eq!(why, "it is disabled");
+    let applied = fixture.cluster.configure(&web_with(meta));
+    fixture.record(applied);
+    fixture
 }
 
-/// Whether the only availability change in these records is a planned stop.
-fn is_planned_stop(records: &[Record]) -> bool {
-    let changes = records.iter().filter_map(|record| match &record.what {
-        HistoryEvent::Service { up, wanted, .. } => Some(!*up && *wanted),
+/// The cause of the only availability record, which must say that the resource is unavailable, and whether that is meant.
+fn unavailability(records: &[Record]) -> (&str, bool) {
+    let mut changes = records.iter().filter_map(|record| match &record.what {
+        HistoryEvent::Service { up, why, wanted, .. } => Some((*up, why.as_str(), *wanted)),
         _ => None,
     });
-    changes.collect::<Vec<_>>() == [true]
+    let (Some((false, why, is_meant)), None) = (changes.next(), changes.next()) else {
+        panic!("{records:?}")
+    };
+    (why, is_meant)
 }
 
 /// New transitions are computed during a slow stop.
 #[test]
 fn stop_has_the_reason_from_its_own_transition() {
-    let mut fixture = HistoryFixture::new();
-    let applied = fixture.cluster.configure(WEB_RESOURCES_XML);
-    fixture.record(applied);
-    let applied = fixture.cluster.log_result(2, ("web", "start", 0), 0, 0);
-    fixture.record(applied);
-    fixture.record_transition(1, true);
-    fixture.record_transition(2, false);
+    let mut fixture = running_web(DISABLED);
+    assert_eq!(
+        fixture.record_transition(1, "it is disabled")[0].what.to_string(),
+        "transition 1/1, because the configuration changed: web_stop_0 on n2"
+    );
+    fixture.record_transition(2, "another reason");
     let applied = fixture.cluster.log_transition_result(2, ("web", "stop", 0), 1, 1);
-    assert!(is_planned_stop(&fixture.record(applied)));
+    assert_eq!(unavailability(&fixture.record(applied)), ("it is disabled", true));
+}
+
+/// As for a move, a restart or a node's shutdown.
+#[test]
+fn requested_stop_of_an_enabled_service_is_an_outage_from_its_beginning() {
+    let mut fixture = running_web("");
+    fixture.record_transition(1, "n2 is in standby");
+    let applied = fixture.cluster.log_transition_result(2, ("web", "stop", 0), 1, 1);
+    let records = fixture.record(applied);
+    assert_eq!(unavailability(&records), ("n2 is in standby", false));
+    assert_eq!(records[1].at_ms, CLOCK.now_ms - 12);
 }
 
 /// A promotable resource becomes unavailable with its demotion, before its stop.
 #[test]
-fn requested_demotion_is_planned_downtime() {
-    let web = "<primitive id='web' class='ocf' provider='heartbeat' type='Stateful'/>";
+fn demotion_of_a_disabled_resource_is_planned_downtime() {
     let roles =
         "<meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>";
     // The second is how older schemas write it.
-    for db in
-        [format!("<clone id='c'>{roles}{web}</clone>"), format!("<master id='c'>{web}</master>")]
-    {
+    for (tag, roles) in [("clone", roles), ("master", "")] {
+        let db = |meta: &str| {
+            format!(
+                "<resources><{tag} id='c'>{roles}{meta}<primitive id='web' class='ocf' provider='heartbeat' \
+                 type='Stateful'/></{tag}></resources>"
+            )
+        };
         let mut fixture = HistoryFixture::new();
-        let applied = fixture.cluster.configure(&format!("<resources>{db}</resources>"));
+        let applied = fixture.cluster.configure(&db(""));
         fixture.record(applied);
         for task in ["start", "promote"] {
             let applied = fixture.cluster.log_result(2, ("web:0", task, 0), 0, 0);
             fixture.record(applied);
         }
-        fixture.record_transition(1, true);
-        let applied = fixture.cluster.log_transition_result(2, ("web:0", "demote", 0), 1, 1);
-        assert!(is_planned_stop(&fixture.record(applied)), "{db}");
+        let applied = fixture.cluster.configure(&db(DISABLED));
+        fixture.record(applied);
+        let applied = fixture.cluster.log_result(2, ("web:0", "demote", 0), 0, 0);
+        assert!(unavailability(&fixture.record(applied)).1, "{tag}");
     }
 }
 
-/// `rota cluster stop` is a user request, although it changes no configuration.
 #[test]
-fn stop_for_node_shutdown_is_planned_downtime() {
+fn failed_start_begins_an_outage_that_disabling_ends() {
     let mut fixture = HistoryFixture::new();
-    let applied = fixture.cluster.configure(WEB_RESOURCES_XML);
-    fixture.record(applied);
-    let applied = fixture.cluster.log_result(2, ("web", "start", 0), 0, 0);
-    fixture.record(applied);
-    let applied = fixture.cluster.set_attribute(2, 2, "shutdown", "1700000000");
-    fixture.record(applied);
-    fixture.record_transition(1, false);
-    let applied = fixture.cluster.log_transition_result(2, ("web", "stop", 0), 1, 1);
-    assert!(is_planned_stop(&fixture.record(applied)));
-}
-
-/// For example, the restart after `resource update web port=bad`.
-#[test]
-fn failed_start_after_a_planned_stop_begins_an_outage() {
-    let mut fixture = HistoryFixture::new();
-    let applied = fixture.cluster.configure(WEB_RESOURCES_XML);
-    fixture.record(applied);
-    let applied = fixture.cluster.log_result(2, ("web", "start", 0), 0, 0);
-    fixture.record(applied);
-    fixture.record_transition(1, true);
-    let applied = fixture.cluster.log_transition_result(2, ("web", "stop", 0), 1, 1);
+    let applied = fixture.cluster.configure(&web_with(""));
     fixture.record(applied);
     let applied = fixture.cluster.log_result(2, ("web", "start", 0), 1, 0);
     let records = fixture.record(applied);
-    let HistoryEvent::Service { up: false, wanted: false, still: true, .. } = &records[1].what
-    else {
-        panic!("{records:?}")
-    };
+    assert!(!unavailability(&records).1);
     let text = records[1].what.to_string();
     assert!(text.starts_with("web is unavailable: start of web on n2 "), "{text}");
     // It is recorded once.
     let applied = fixture.cluster.log_result(3, ("web", "start", 0), 1, 0);
     assert_eq!(fixture.record(applied).len(), 1);
-    let applied = fixture.cluster.log_result(1, ("web", "start", 0), 0, 0);
-    assert!(
-        fixture
-            .record_as_text(applied)
-            .contains(&"web is available: start of web on n1 succeeded".to_owned())
-    );
+    let applied = fixture.cluster.configure(&web_with(DISABLED));
+    assert_eq!(unavailability(&fixture.record(applied)), ("it is disabled", true));
+}
+
+#[test]
+fn service_that_is_never_started_is_down_since_its_creation() {
+    let mut fixture = HistoryFixture::new();
+    let ban = "<constraints><rsc_location id='l' rsc='web'><rule id='r' score='-INFINITY'>\
+               <expression id='e' attribute='#uname' operation='defined'/></rule></rsc_location></constraints>";
+    let applied = fixture.cluster.configure(&(web_with("") + ban));
+    fixture.record(applied);
+    let state = fixture.cluster.watcher.state();
+    let deadline = fixture.recorder.deadline_ms(state).unwrap();
+    assert_eq!(fixture.recorder.records_at(state, deadline - 1), []);
+    let records = fixture.recorder.records_at(state, deadline);
+    let (why, is_meant) = unavailability(&records);
+    assert!(why.starts_with("no node can run it: n1, n2, n3: location l") && !is_meant, "{why}");
+    assert_eq!((records[0].at_ms, fixture.recorder.deadline_ms(state)), (CLOCK.now_ms, None));
 }
 
 #[test]

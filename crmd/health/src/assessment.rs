@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
+use rota_cib::query::is_maintenance_mode;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
-use rota_policy::{Options, status_tree};
-use rota_status::internal::{FailureDetection, Margin, Status};
+use rota_ids::{NodeName, WallTime};
+use rota_policy::Options;
+use rota_policy::internal::{Services, services};
+use rota_status::internal::{FailureDetection, Margin, ServiceReport, Status};
 use rota_status::votes::{TieBreakerReport, even_votes_warning};
-use rota_status::{NodeCondition, RemoteKind, split_remedy};
+use rota_status::{NodeCondition, RemoteKind};
 
 use crate::report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
-use crate::services::{self, Service, Services};
 use crate::simulation::SimulationCache;
 
 /// Whether the other nodes' fence devices could fence a node.
@@ -60,14 +61,13 @@ impl<'a> Assessment<'a> {
         zone: &Zone,
     ) -> Self {
         let options = status.restraint.clone().into_options(zone.clone());
-        let tree = status_tree::from_cib(cib, now, &options);
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
             feature_level: rota_protocol::level::LATEST,
             tie_breaker: status.tie_breaker.clone(),
-            services: services::collect(&tree, &absent_nodes(&status)),
-            is_maintenance_mode: tree.maintenance,
+            services: wanted_services(cib, now, &options, &status.absent_node_names()),
+            is_maintenance_mode: is_maintenance_mode(cib, now, zone),
             status,
             cib,
             now,
@@ -104,8 +104,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn build_report(&self, node_losses: Vec<NodeLoss>, unchecked: Vec<String>) -> HealthReport {
-        let down = self.services.iter().filter(|(_, service)| !service.is_available());
-        let unavailable: Vec<_> = down.map(|(id, it)| self.explain_outage(id, it)).collect();
+        let unavailable = self.outages();
         let (critical, warnings) = (self.critical_problems(&unavailable), self.warnings());
         let risk = node_losses.iter().flat_map(NodeLoss::consequences).next();
         let (status, summary) = if let Some(first) = critical.first() {
@@ -175,25 +174,17 @@ impl<'a> Assessment<'a> {
             .collect()
     }
 
-    fn explain_outage(&self, id: &Text, service: &Service) -> UnavailableService {
-        let status = &*self.status;
-        let instances =
-            || status.resources.iter().filter(|it| *id == strip_instance_suffix(&it.id));
-        let mut absent = status.all_nodes().filter(|node| !node.state.is_member());
-        let reason = if let Some(node) = absent.find(|it| service.locations.contains(&it.name.0)) {
-            format!("it was active on {}, which is unreachable", node.name)
-        } else if let Some(action) = instances().find_map(|it| it.doing.as_ref()) {
-            format!("it is {}", action.to_lowercase())
-        } else if let Some(reason) = instances().find_map(|it| it.why.as_ref()) {
-            split_remedy(reason).0.trim_end().to_owned()
-        } else if instances().any(|it| it.failed) {
-            "it has failed".to_owned()
-        } else if service.needs_promotion && !service.locations.is_empty() {
-            "no instance is promoted".to_owned()
-        } else {
-            "it is not running".to_owned()
-        };
-        UnavailableService { resource: id.to_string(), reason }
+    /// The current outages, with each root cause ahead of the services that wait for it.
+    fn outages(&self) -> Vec<UnavailableService> {
+        let mut services = ServiceReport::list(&self.services);
+        self.status.explain_outages(&mut services);
+        let mut down = Vec::from_iter(services.into_iter().filter(|(_, it)| it.is_down()));
+        down.sort_by_key(|(_, it)| it.waits_for.is_some());
+        let outages = down.into_iter().map(|(id, it)| UnavailableService {
+            resource: id.to_string(),
+            reason: it.cause.unwrap_or_default().to_string(),
+        });
+        outages.collect()
     }
 }
 
@@ -213,7 +204,14 @@ fn interruption_warnings(detection: &FailureDetection) -> impl Iterator<Item = S
     })
 }
 
-/// The nodes whose recorded resource states are not current.
-pub(crate) fn absent_nodes(status: &Status) -> BTreeSet<&str> {
-    status.all_nodes().filter(|it| !it.state.is_member()).map(|it| it.name.as_str()).collect()
+/// The services that this cluster is meant to provide. Instances on the `absent` nodes provide nothing.
+pub(crate) fn wanted_services(
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+    absent: &BTreeSet<&str>,
+) -> Services {
+    let mut all = services(cib, now, options, absent);
+    all.retain(|_, it| it.is_wanted());
+    all
 }

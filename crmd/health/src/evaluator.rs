@@ -11,14 +11,14 @@ use rota_cib::status::PENDING;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, OpKind, Text, WallTime, strip_instance_suffix};
 use rota_policy::explain::explain_placement;
+use rota_policy::internal::{Service, Services};
 use rota_policy::simulate::{self, InjectedFailures};
-use rota_policy::{Options, Plan, status_tree};
+use rota_policy::{Options, Plan};
 use rota_status::{RemoteReport, SchedulerContext};
 use rota_transition::Task;
 
-use crate::assessment::{Assessment, absent_nodes};
+use crate::assessment::{Assessment, wanted_services};
 use crate::report::UnavailableService;
-use crate::services::{self, Service, Services};
 
 // The values of a node's `in_ccm`, `crmd`, `join` and `expected`.
 pub(crate) const ONLINE: [&str; 4] = ["true", "online", "member", "member"];
@@ -126,7 +126,7 @@ impl<'a> Evaluator<'a> {
                 simulate::forget_node(&mut simulation.cib, node.as_str());
             }
         }
-        simulation.absent = absent_nodes(&check.status);
+        simulation.absent = check.status.absent_node_names();
         simulation.absent.insert(lost.as_str());
         simulation.evaluator.options.quorum = Some(scenario != Scenario::NoQuorum);
         simulation.loss = Some((lost, scenario));
@@ -134,10 +134,7 @@ impl<'a> Evaluator<'a> {
     }
 
     fn services(&self, cib: &Cib, absent: &BTreeSet<&str>) -> Services {
-        let tree = status_tree::from_cib(cib, self.now, &self.options);
-        let unclean =
-            tree.nodes.iter().filter(|it| it.unclean && !it.online).map(|it| it.name.as_str());
-        services::collect(&tree, &unclean.chain(absent.iter().copied()).collect())
+        wanted_services(cib, self.now, &self.options, absent)
     }
 }
 

@@ -9,7 +9,6 @@ mod evaluator;
 pub mod internal;
 mod node_loss;
 mod report;
-mod services;
 mod simulation;
 #[cfg(test)]
 mod tests;

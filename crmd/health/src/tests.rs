@@ -1,5 +1,6 @@
 //! Forecasts for clusters that the sandbox cannot form. `tests/operations/health.py` compares others with power cuts.
 
+use rota_cib::status::TicketState;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
@@ -106,7 +107,12 @@ fn a_promotable_service_needs_a_promoted_instance() {
         summary.starts_with("if n1 fails, db stays down") && summary.contains("ban2"),
         "{summary}"
     );
-    assert_eq!(check(&both).summary, "db is unavailable: no instance is promoted");
+    let mut unpromoted = cluster(2, &clone, &both);
+    let db = json!({"id": "db:0", "agent": "", "parents": ["c"], "role": "Unpromoted", "nodes": ["n1"],
+        "failed": false, "managed": true, "blocked": false});
+    unpromoted.0.resources.push(serde_json::from_value(db).unwrap());
+    let report = forecast(&assessment(&unpromoted, &FencingAbility::Power));
+    assert_eq!(report.summary, "db is unavailable: no instance is promoted");
 }
 
 #[test]
@@ -184,4 +190,29 @@ fn an_interruption_above_three_quarters_of_the_detection_time_is_a_warning() {
     );
     assert!(check(80_000, 100_000).summary.ends_with("timing 120s'"));
     assert!(check(100_000, 120_000).summary.ends_with("Check its network and host"));
+}
+
+#[test]
+fn services_that_wait_for_another_sites_ticket_are_not_wanted() {
+    let app = "<group id='g'><primitive id='fs' class='ocf' provider='t' type='D'/>
+               <primitive id='app' class='ocf' provider='t' type='D'/></group>";
+    let constraints =
+        "<rsc_ticket id='t' ticket='T' rsc='db'/><rsc_order id='o' first='db' then='g'/>";
+    let unavailable = |expires: i64| {
+        let (status, mut cib) = cluster(3, &format!("{DB}{app}"), constraints);
+        let other =
+            vec![("owner".into(), "7".into()), ("expires".into(), expires.to_string().into())];
+        cib.status.tickets = vec![TicketState { id: "T".into(), other, ..TicketState::default() }];
+        let report = forecast(&assessment(&(status, cib), &FencingAbility::Power));
+        Vec::from_iter(
+            report.unavailable.into_iter().map(|it| format!("{}: {}", it.resource, it.reason)),
+        )
+    };
+    assert_eq!(unavailable(NOW.0 + 1), [""; 0]);
+    // Once the grant has expired, no site provides them.
+    let waits = "it depends on db, which is unavailable";
+    assert_eq!(
+        unavailable(NOW.0),
+        ["db: it is not running".to_owned(), format!("app: {waits}"), format!("fs: {waits}")]
+    );
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use std::{io, thread};
 
 use jiff::Zoned;
@@ -141,7 +142,7 @@ impl ObserverThread {
                 health,
             ),
             counters,
-            recorder: HistoryRecorder::new(me),
+            recorder: HistoryRecorder::new(me).in_zone(zone.clone()),
             last_position: history.last_at_startup().unwrap_or_default(),
             history,
             zone,
@@ -151,7 +152,7 @@ impl ObserverThread {
 
     fn run(mut self, log: &Receiver<QueueMessage<QueuedEvent>>) {
         let mut next = 0;
-        for queued in log {
+        while let Some(queued) = self.receive(log) {
             let (number, logged, extension) = match queued {
                 QueueMessage::Item(item) => *item,
                 QueueMessage::Flush(done) => {
@@ -170,6 +171,21 @@ impl ObserverThread {
             next = number + 1;
             self.process_update(logged, extension.as_ref());
         }
+    }
+
+    /// Waits for the next message, and meanwhile writes the records that become due. `None` ends the thread.
+    fn receive<T>(&mut self, log: &Receiver<T>) -> Option<T> {
+        while let Some(deadline) = self.recorder.deadline_ms(self.watcher.state()) {
+            let left = deadline.saturating_sub(now_ms()).try_into().unwrap_or(0);
+            match log.recv_timeout(Duration::from_millis(left)) {
+                Err(RecvTimeoutError::Timeout) => {
+                    let records = self.recorder.records_at(self.watcher.state(), now_ms());
+                    self.append(records, false);
+                }
+                received => return received.ok(),
+            }
+        }
+        log.recv().ok()
     }
 
     fn process_update(&mut self, logged: ObserverEvent, extension: Option<&Extension>) {
@@ -204,10 +220,14 @@ impl ObserverThread {
         let clock = RecordTimes { now_ms: now_ms(), awake_ms: self.history.last_alive_ms() };
         let records =
             self.recorder.records_for_extended(update, extension, self.watcher.state(), clock);
+        self.append(records, matches!(update, LogUpdate::Planned { .. }));
+    }
+
+    fn append(&mut self, records: Vec<Record>, is_transition: bool) {
         let entry = self.watcher.applied_index().0;
         // After a restart, the log replays entries that are already recorded.
         let is_known = self.history.last_at_startup().is_some_and(|known| entry <= known.entry);
-        if is_known && !matches!(update, LogUpdate::Planned { .. }) {
+        if is_known && !is_transition {
             return;
         }
         for record in records {

@@ -10,7 +10,7 @@ use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
 use rota_monitoring::internal::metrics_document;
-use rota_monitoring::metrics::{Counters, render_metrics, render_with_health};
+use rota_monitoring::metrics::{Counters, render_metrics};
 use rota_monitoring::{Config, LogObserver};
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
 use rota_node::level::LATEST;
@@ -114,7 +114,9 @@ fn add_unreported_fencing(state: &mut ClusterState, incarnation: Incarnation) {
 
 #[test]
 fn rules_and_dashboard_use_only_existing_metrics() {
-    let report: StatusReport = serde_json::from_str(REPORT).unwrap();
+    let mut status: Status = serde_json::from_str(REPORT).unwrap();
+    status.services =
+        serde_json::from_str(r#"{"vip": {"wanted": true, "serving": false}}"#).unwrap();
     let counters = Counters::default();
     counters.count_entry(&entry_with_events());
     counters.count_alert("mail", "ok");
@@ -124,7 +126,8 @@ fn rules_and_dashboard_use_only_existing_metrics() {
             "unchecked_nodes": [], "node_losses": [
                 {"node": "n1", "survivable": false, "stays_down": [{"resource": "web", "reason": ""}]}]}"#,
     );
-    let page = render_with_health(&report, &single_node_snapshot(), &health.unwrap(), &counters);
+    let page =
+        metrics_document(&status, Some(&single_node_snapshot()), Some(&health.unwrap()), &counters);
     let exported = metric_names(&page);
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
     for file in ["metrics-rules.yml", "metrics-dashboard.json"] {
@@ -235,12 +238,11 @@ fn gauges_have_a_cluster_label() {
 fn rules_use_the_exported_role_labels() {
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics-rules.yml");
     let rules = std::fs::read_to_string(rules).unwrap();
-    for role in ["Promoted", "Unpromoted"] {
-        let report: StatusReport = serde_json::from_str(&REPORT.replace("Started", role)).unwrap();
-        let label = format!("role=\"{}\"", role.to_lowercase());
-        assert!(render_metrics(&report, &Counters::default()).contains(&label), "{label}");
-        assert!(rules.contains(&label), "{label}");
-    }
+    let report: StatusReport =
+        serde_json::from_str(&REPORT.replace("Started", "Unpromoted")).unwrap();
+    let label = r#"role="unpromoted""#;
+    assert!(render_metrics(&report, &Counters::default()).contains(label));
+    assert!(rules.contains(label));
 }
 
 /// A partitioned node reports all others as lost, and its own services as running.
@@ -248,9 +250,9 @@ fn rules_use_the_exported_role_labels() {
 fn node_and_resource_rules_require_quorum() {
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics-rules.yml");
     let rules = std::fs::read_to_string(rules).unwrap();
-    let selectors = rules
-        .split("(rota_")
-        .filter(|text| text.starts_with("node_state{") || text.starts_with("resource_"));
+    let selectors = rules.split("(rota_").filter(|text| {
+        ["node_state{", "resource_", "service_"].iter().any(|it| text.starts_with(it))
+    });
     let selectors: Vec<&str> = selectors.collect();
     assert!(selectors.len() > 5, "{selectors:?}");
     for text in selectors {

@@ -72,10 +72,13 @@ pub fn instance_statuses(cib: &Cib, now: WallTime, zone: &Zone) -> Vec<InstanceS
 
 /// Like [`instance_statuses`], with the given options. Failures on a node that is exempt from fencing are reported.
 pub fn instance_statuses_with(cib: &Cib, now: WallTime, options: &Options) -> Vec<InstanceStatus> {
-    let world = unpack_state(cib, now, options);
+    statuses_of(&unpack_state(cib, now, options))
+}
+
+pub(crate) fn statuses_of(world: &WorkingSet<'_>) -> Vec<InstanceStatus> {
     let mut found = Vec::new();
     for &top in &world.top_level {
-        collect_statuses(&world, top, InactiveInstances::Omit, &mut Vec::new(), &mut found);
+        collect_statuses(world, top, InactiveInstances::Omit, &mut Vec::new(), &mut found);
     }
     found.extend(world.connections.iter().map(|connection| InstanceStatus {
         id: world.nodes[connection.node].name.clone(),

@@ -31,6 +31,7 @@ mod plan;
 mod relevant_attributes;
 mod schedule;
 mod score;
+mod services;
 pub mod simulate;
 pub mod status_tree;
 mod unpack;

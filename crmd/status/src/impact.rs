@@ -60,7 +60,11 @@ impl Status {
         } else if !self.quorum {
             ("start the cluster on the missing nodes".to_owned(), Some("rota cluster start".into()))
         } else {
-            let (id, absent) = (&services.first()?.id, self.absent_nodes());
+            // Prefer the root cause to a service that waits for it.
+            let first = &services.first()?.id;
+            let root = self.services.get(first).and_then(|it| it.waits_for.as_ref());
+            let id = root.filter(|id| services.iter().any(|it| it.id == **id)).unwrap_or(first);
+            let absent = self.absent_nodes();
             let mut instances =
                 self.resources.iter().filter(|instance| *id == strip_instance_suffix(&instance.id));
             let (cause, step, command) = advice_for_resource(
@@ -106,8 +110,11 @@ fn is_fence_device(resource: &ResourceReport) -> bool {
 
 fn is_affected(report: &Status, absent: &[NodeReport], resource: &ResourceReport) -> bool {
     // Without quorum the scheduler gives no reasons, so a stopped resource does not count as down.
-    let is_stopped_for_quorum = !report.quorum && resource.nodes.is_empty() && !resource.disabled;
-    is_stopped_for_quorum || resource.health(absent).needs_attention()
+    let is_stopped_for_quorum =
+        !report.quorum && resource.nodes.is_empty() && report.is_wanted(resource);
+    is_stopped_for_quorum
+        || report.health_of(resource, absent).needs_attention()
+        || report.lacks_promotion(resource)
 }
 
 fn affected_services(report: &Status) -> Vec<AffectedService> {
@@ -167,7 +174,8 @@ fn advice_for_resource(
             format!("rota resource cleanup {id}"),
         );
     }
-    let why = resource.why.as_deref().unwrap_or("it has failed");
+    let of_service = report.service_of(resource).and_then(|it| it.cause.as_deref());
+    let why = resource.why.as_deref().or(of_service).unwrap_or("it has failed");
     let cause = split_remedy(why).0.trim_end();
     (
         format!("{id}: {cause}"),

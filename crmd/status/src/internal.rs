@@ -5,3 +5,4 @@ pub use crate::failure_detection::{
     RecordedInterruption, WatchdogTiming,
 };
 pub use crate::report::Status;
+pub use crate::services::ServiceReport;

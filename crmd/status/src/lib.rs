@@ -18,6 +18,7 @@ pub mod removed_node_settings;
 mod report;
 mod resource;
 mod scheduler_context;
+mod services;
 mod ticket;
 pub mod votes;
 

@@ -1,5 +1,7 @@
 //! The list of problems, worst first, each with the command that fixes it.
 
+use std::collections::BTreeMap;
+
 use rota_cib::zone::Zone;
 use rota_ids::{Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
@@ -8,10 +10,8 @@ pub use crate::compat::list_problems;
 pub use crate::compat::problems_aliases::*;
 pub use crate::compat::troubles as of;
 use crate::internal::Status;
-use crate::{
-    FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext, TicketCondition,
-    split_remedy,
-};
+use crate::services::InstanceIndex;
+use crate::{FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext, split_remedy};
 
 /// Something that needs attention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,34 +39,56 @@ impl Status {
         let mut problems: Vec<StatusProblem> =
             self.warnings.iter().map(|warning| StatusProblem::new(warning.as_str())).collect();
         problems.extend(lost_node_problems(self));
-        for resource in self.resources.iter().filter(|item| needs_attention(item)) {
-            if runs_at_another_site(resource, self) {
-                continue;
-            }
-            let problem = if self.unknown_resources.contains(&resource.id) {
-                let id = strip_instance_suffix(&resource.id);
-                StatusProblem::new(format!("{id} may be running on a node whose state is unknown"))
-            } else {
-                resource_problem(resource, &self.restraint)
-            };
-            // Instances of a clone have the same reasons.
-            if !problems.contains(&problem) {
-                problems.push(problem);
-            }
-        }
+        problems.extend(resource_problems(self));
         problems.extend(self.failures.iter().map(|item| failure_problem(item, zone)));
         problems
     }
 }
 
-/// Whether the resource is stopped as it should be, because another site holds its ticket.
-fn runs_at_another_site(resource: &ResourceReport, report: &Status) -> bool {
-    let id = strip_instance_suffix(&resource.id);
-    resource.health(&[]) == Health::Down
-        && report
-            .tickets
-            .iter()
-            .any(|it| it.state == TicketCondition::Elsewhere && it.resources.contains(id))
+/// The problems of resources. Those that only wait for another resource share one, after that resource's own.
+fn resource_problems(report: &Status) -> Vec<StatusProblem> {
+    let (mut problems, mut dependents) = (Vec::new(), BTreeMap::<&Text, Vec<&str>>::new());
+    for resource in &report.resources {
+        let (id, health) = (strip_instance_suffix(&resource.id), report.health_of(resource, &[]));
+        let root = report.service_of(resource).and_then(|it| it.waits_for.as_ref());
+        let problem = if !health.needs_attention() {
+            if !report.lacks_promotion(resource) {
+                continue;
+            }
+            StatusProblem::new(format!("{id} has no promoted instance"))
+                .with_remedy(format!("rota resource why {id}"))
+        } else if report.unknown_resources.contains(&resource.id) {
+            StatusProblem::new(format!("{id} may be running on a node whose state is unknown"))
+        } else if let Some(root) = root.filter(|_| health == Health::Down) {
+            dependents.entry(root).or_default().push(id);
+            continue;
+        } else {
+            resource_problem(resource, &report.restraint)
+        };
+        // Instances of a clone have the same reasons.
+        if !problems.contains(&problem) {
+            problems.push(problem);
+        }
+    }
+    if !dependents.is_empty() {
+        let index = InstanceIndex::new(report);
+        let waiting = dependents.into_iter();
+        problems.extend(waiting.map(|(root, ids)| dependents_problem(&index, root, ids)));
+    }
+    problems
+}
+
+fn dependents_problem(index: &InstanceIndex<'_>, root: &str, mut ids: Vec<&str>) -> StatusProblem {
+    ids.dedup();
+    let (names, obstacle) = (ids.join(", "), index.describe_obstacle(root));
+    let what = match ids.len() {
+        1 => format!("{names} is not running: it depends on {obstacle}"),
+        _ => format!("{names} are not running: they depend on {obstacle}"),
+    };
+    // A disabled resource has no problem of its own that would show the remedy.
+    let reason = index.of(root).filter(|it| it.disabled).find_map(|it| it.why.as_deref());
+    let command = reason.and_then(|it| split_remedy(it).1).map(Text::from);
+    StatusProblem { what: what.into(), command }
 }
 
 fn lost_node_problems(report: &Status) -> impl Iterator<Item = StatusProblem> {

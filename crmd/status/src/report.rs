@@ -8,6 +8,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::failure_detection::FailureDetection;
+use crate::services::ServiceReport;
 use crate::votes::TieBreakerReport;
 use crate::{
     DatagramReport, FailureReport, FencingReport, KeysReport, LinkReport, NodeReport,
@@ -117,6 +118,12 @@ pub struct Status {
     #[serde(default, deserialize_with = "default_if_unknown")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rolling_job: Option<rota_protocol::internal::rolling::RollingJob>,
+    /// The state of each service; empty from a daemon up to release 0.3.0.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub services: BTreeMap<Text, ServiceReport>,
+    /// The primitives that are enabled, but not meant to run in this cluster now.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unwanted_resources: BTreeSet<Text>,
 }
 
 /// A variant that only a newer daemon knows must not make the rest of the status unreadable.
@@ -179,6 +186,8 @@ impl Status {
             fencing_limited: BTreeSet::new(),
             failure_detection: None,
             rolling_job: None,
+            services: BTreeMap::new(),
+            unwanted_resources: BTreeSet::new(),
         }
     }
 
@@ -190,6 +199,11 @@ impl Status {
     /// The members, then the remote and guest nodes.
     pub fn all_nodes(&self) -> impl Iterator<Item = &NodeReport> {
         self.nodes.iter().chain(self.remotes.iter().map(|remote| &remote.node))
+    }
+
+    /// The names of the nodes whose recorded resource states are not current.
+    pub fn absent_node_names(&self) -> BTreeSet<&str> {
+        self.all_nodes().filter(|it| !it.state.is_member()).map(|it| it.name.as_str()).collect()
     }
 
     /// The nodes that are not current members. [`ResourceReport::health`] needs only these, because it treats unlisted

@@ -6,6 +6,7 @@ use rota_cib::Cib;
 use rota_cib::status::TicketState;
 use rota_cib::zone::Zone;
 use rota_ids::{Text, WallTime};
+use rota_policy::internal::is_held_elsewhere;
 use rota_policy::lifecycle::ticket_dependents;
 use serde::{Deserialize, Serialize};
 
@@ -67,7 +68,7 @@ impl TicketReport {
         let state = match (ticket.is_granted(), ticket.standby) {
             (true, Some(true)) => TicketCondition::Standby,
             (true, _) => TicketCondition::Granted,
-            _ if owner.is_some() && !ticket.has_expired(now) => TicketCondition::Elsewhere,
+            _ if is_held_elsewhere(ticket, now) => TicketCondition::Elsewhere,
             _ => TicketCondition::Revoked,
         };
         Self { id: ticket.id.clone(), state, owner, expires, resources: BTreeSet::new() }

@@ -5,6 +5,7 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod availability;
 mod client;
 mod deletions;
 mod forecasts;

@@ -444,7 +444,12 @@ impl World {
                 self.log(format!("{}: must die: {why}", self.name(host_index)));
                 self.crash(host_index, 500 * MS);
             }
-            Output::Observe(logged, _) => self.check_feature_level(host_index, &logged),
+            Output::Observe(logged, extension) => {
+                self.check_feature_level(host_index, &logged);
+                if let Some(observed) = &mut self.observed {
+                    observed.push((self.now, host_index, logged, extension));
+                }
+            }
             Output::LogNotice(notice) => self.log(format!("{}: {notice}", self.name(host_index))),
             Output::SaveProvisionalWrites { serial, content } => {
                 self.provisional_writes.insert(host_index, content);

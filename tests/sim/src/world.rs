@@ -164,6 +164,9 @@ pub struct World {
     pub client: Client,
     /// A deliberate bug.
     pub bug: Option<InjectedBug>,
+    /// What each daemon has passed to its history since a test set this, by time and host.
+    #[doc(hidden)]
+    pub observed: Option<Vec<crate::internal::Observed>>,
     pub(crate) checker_bug: Option<crate::checker_bugs::CheckerBug>,
     /// How long after the last host was admitted the cluster is configured.
     pub settles: Time,
@@ -224,6 +227,7 @@ impl World {
             now: 0,
             bug: None,
             checker_bug: None,
+            observed: None,
             planning_max: Time::MAX,
             settles: 2 * SECOND,
             story: VecDeque::new(),

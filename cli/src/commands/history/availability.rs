@@ -1,8 +1,7 @@
 //! `rota availability`: uptime, outages and their causes.
 
 use rota_cib::Text;
-use rota_ids::NodeName;
-use rota_status::NodeCondition;
+use rota_ids::strip_instance_suffix;
 use rota_status::history::Record;
 use rota_status::history::availability::{AvailabilityReport, Outage};
 use rota_status::internal::Status;
@@ -100,14 +99,14 @@ fn combined_availability(
     (since_ms, until_ms): Period,
     report: &Status,
 ) -> Option<AvailabilityReport> {
-    let is_clean = |name: &NodeName| {
-        report.all_nodes().all(|node| node.name != *name || node.state != NodeCondition::Unclean)
+    let absent = report.absent_nodes();
+    // Fence devices are no services, and a daemon up to release 0.3.0 reports none.
+    let is_active = |id: &str| {
+        let mut all = report.resources.iter().filter(|it| strip_instance_suffix(&it.id) == id);
+        all.any(|it| it.is_active(&absent) && !it.failed)
     };
-    let is_available = |id: &str| {
-        let all =
-            report.resources.iter().filter(|one| rota_ids::strip_instance_suffix(&one.id) == id);
-        all.into_iter().any(|one| one.nodes.iter().any(is_clean) && !one.failed)
-    };
+    let is_available =
+        |id: &str| report.services.get(id).map_or_else(|| is_active(id), |it| it.serving);
     let all_stats = members.iter().map(|(id, period)| {
         let mut outages =
             AvailabilityReport::from_records(id, records.iter(), *period, is_available(id)).outages;

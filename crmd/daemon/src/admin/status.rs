@@ -226,6 +226,7 @@ fn add_stop_reasons(
         resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
     }
     *latest = Some((version, reasons));
+    report.explain_services();
     report.troubles = report.problems(zone);
 }
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rota_cib::resource::Resource;
+use rota_cib::Cib;
 use rota_cib::status::{CANCELLED, DONE, NodeState, normalize_degraded_rc};
-use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, strip_instance_suffix};
+use rota_policy::internal::{Demand, Demands};
 use rota_status::history::Operation;
 
 /// Tracks the role of each active instance, keyed by resource and then by instance and node.
@@ -53,15 +53,15 @@ impl AvailabilityTracker {
     pub fn apply_operation(
         &mut self,
         operation: &Operation,
-        config: &Config,
+        demands: &Demands,
     ) -> Option<AvailabilityChange> {
         let resource: Text = operation.resource().into();
-        let needs_promoted = is_promotable(config, &resource);
-        let before = self.has_active_instance(&resource, needs_promoted);
+        let demand = demands.get(&resource);
+        let before = self.is_available(&resource, demand);
         let rc = normalize_degraded_rc(operation.rc);
         let Operation { instance, node, task, status, .. } = operation;
         self.apply_result(instance, node, task, *status, rc);
-        let is_available = self.has_active_instance(&resource, needs_promoted);
+        let is_available = self.is_available(&resource, demand);
         (is_available != before).then_some(AvailabilityChange { resource, is_available })
     }
 
@@ -88,16 +88,16 @@ impl AvailabilityTracker {
     }
 
     /// Removes a node's instances. Returns the resources that became unavailable.
-    pub fn remove_node(&mut self, node: &NodeName, config: &Config) -> Vec<AvailabilityChange> {
+    pub fn remove_node(&mut self, node: &NodeName, demands: &Demands) -> Vec<AvailabilityChange> {
         let names: Vec<Text> = self.0.keys().cloned().collect();
         let mut changes = Vec::new();
         for resource in names {
-            let needs_promoted = is_promotable(config, &resource);
-            let before = self.has_active_instance(&resource, needs_promoted);
+            let demand = demands.get(&resource);
+            let before = self.is_available(&resource, demand);
             if let Some(instances) = self.0.get_mut(&resource) {
                 instances.retain(|(_, host), _| host != node);
             }
-            if before && !self.has_active_instance(&resource, needs_promoted) {
+            if before && !self.is_available(&resource, demand) {
                 changes.push(AvailabilityChange { resource, is_available: false });
             }
         }
@@ -105,40 +105,30 @@ impl AvailabilityTracker {
     }
 
     /// Restores the instances of a returning node. Returns the resources that became available.
-    pub fn restore_node(&mut self, node: &NodeState, config: &Config) -> Vec<AvailabilityChange> {
+    pub fn restore_node(&mut self, node: &NodeState, demands: &Demands) -> Vec<AvailabilityChange> {
         let before = self.clone();
         self.replay_node_history(node);
-        self.changes_since(&before, config)
+        self.changes_since(&before, demands)
     }
 
     /// The changes of availability since `before`.
-    pub fn changes_since(&self, before: &Self, config: &Config) -> Vec<AvailabilityChange> {
+    pub fn changes_since(&self, before: &Self, demands: &Demands) -> Vec<AvailabilityChange> {
         let mut names: Vec<&Text> = self.0.keys().chain(before.0.keys()).collect();
         names.sort_unstable();
         names.dedup();
         let change = |resource: &Text| {
-            let needs_promoted = is_promotable(config, resource);
-            let is_available = self.has_active_instance(resource, needs_promoted);
-            let differs = is_available != before.has_active_instance(resource, needs_promoted);
+            let demand = demands.get(resource);
+            let is_available = self.is_available(resource, demand);
+            let differs = is_available != before.is_available(resource, demand);
             differs.then(|| AvailabilityChange { resource: resource.clone(), is_available })
         };
         names.into_iter().filter_map(change).collect()
     }
 
-    /// Whether a resource is available.
-    pub fn is_available(&self, resource: &Text, config: &Config) -> bool {
-        self.has_active_instance(resource, is_promotable(config, resource))
+    /// Whether a resource has an active instance in the role that its demand requires.
+    pub fn is_available(&self, resource: &Text, demand: Option<&Demand>) -> bool {
+        let needs_promotion = demand.is_some_and(|it| it.needs_promotion);
+        let mut roles = self.0.get(resource).into_iter().flat_map(BTreeMap::values);
+        roles.any(|role| !needs_promotion || *role == Role::Promoted)
     }
-
-    /// Whether `resource` has an active instance, which must be promoted if `needs_promoted` is set.
-    fn has_active_instance(&self, resource: &Text, needs_promoted: bool) -> bool {
-        let roles = self.0.get(resource).into_iter().flat_map(BTreeMap::values);
-        roles.into_iter().any(|role| !needs_promoted || *role == Role::Promoted)
-    }
-}
-
-fn is_promotable(config: &Config, resource: &str) -> bool {
-    config.resources.iter().any(|top| {
-        matches!(top, Resource::Clone(clone) if top.ids().contains(&resource) && config.is_promotable(clone))
-    })
 }

@@ -3,6 +3,7 @@
 mod audit;
 mod availability_tracker;
 mod recorder;
+mod services;
 mod tickets;
 
 pub use crate::compat::history_aliases::*;

@@ -1,13 +1,14 @@
 //! Turns Raft log entries into history records.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
+use rota_cib::Cib;
 use rota_cib::change::{Author, Change, diff};
 use rota_cib::internal::is_sensitive;
 use rota_cib::resource::AgentClass;
 use rota_cib::secret::REDACTED;
 use rota_cib::status::CANCELLED;
-use rota_cib::{Cib, Config};
+use rota_cib::zone::Zone;
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_membership::ViewChange;
@@ -19,7 +20,8 @@ use rota_node::state::{ClusterState, StateChange};
 use rota_status::history::Operation;
 
 use super::audit::{audit_event, command_event, requester};
-use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
+use super::availability_tracker::AvailabilityTracker;
+use super::services::ServiceRecorder;
 use super::tickets::GrantedTickets;
 use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
 use crate::cluster_event::{ClusterEvent, remote_node_change};
@@ -35,11 +37,9 @@ const TRANSITIONS_MAX: usize = 16;
 pub struct HistoryRecorder {
     /// The local node.
     me: LocalNode,
-    availability: AvailabilityTracker,
+    services: ServiceRecorder,
     /// The latest transitions, newest last, which supply the reasons for actions.
     recent_transitions: VecDeque<(TransitionId, Box<TransitionSummary>)>,
-    /// The resources whose unplanned outage is already recorded.
-    recorded_outages: BTreeSet<Text>,
     /// When each node became unreachable while there was no quorum, in milliseconds since 1970.
     unreachable_since_ms: BTreeMap<NodeId, i64>,
     tickets: GrantedTickets,
@@ -57,16 +57,36 @@ pub struct RecordTimes {
 impl HistoryRecorder {
     /// Creates a history recorder for the local node `me`, with empty state.
     pub fn new(me: LocalNode) -> Self {
-        let (availability, recent_transitions, recorded_outages, unreachable_since_ms, tickets) =
-            Default::default();
-        Self {
-            me,
-            availability,
-            recent_transitions,
-            recorded_outages,
-            unreachable_since_ms,
-            tickets,
+        let (services, recent_transitions, unreachable_since_ms, tickets) = Default::default();
+        Self { me, services, recent_transitions, unreachable_since_ms, tickets }
+    }
+
+    /// Sets the time zone for the dates in rules.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_zone(mut self, zone: Zone) -> Self {
+        self.services.zone = zone;
+        self
+    }
+
+    /// When [`Self::records_at`] is due if no update comes first, in milliseconds since 1970.
+    #[doc(hidden)]
+    pub fn deadline_ms(&self, state: &ClusterState) -> Option<i64> {
+        self.services.deadline_ms(&state.cib)
+    }
+
+    /// The records that follow from the time alone.
+    #[doc(hidden)]
+    pub fn records_at(&mut self, state: &ClusterState, now_ms: i64) -> Vec<Record> {
+        let events = self.services.update_demands(&state.cib, now_ms).into_iter();
+        let mut records =
+            Vec::from_iter(events.map(|what| Record { at_ms: now_ms, via: None, what }));
+        // A node that has not joined yet may have missed the start.
+        match state.is_member(self.me.node, self.me.life) {
+            true => records.extend(self.services.overdue_starts(state, now_ms)),
+            false => self.services.note_activity(now_ms),
         }
+        records
     }
 
     /// Builds the history records for a Raft log update. `state` must already include the update.
@@ -100,6 +120,7 @@ impl HistoryRecorder {
                     why: transition.why.clone(),
                     actions: transition.actions.clone(),
                 };
+                self.services.recheck_rules(&state.cib);
                 self.recent_transitions.push_back((id, transition.clone()));
                 while self.recent_transitions.len() > TRANSITIONS_MAX {
                     self.recent_transitions.pop_front();
@@ -137,16 +158,17 @@ impl HistoryRecorder {
             let member = state.node_named(&NodeName::from(name));
             member.is_some_and(|member| state.incarnation_of(member.id).is_some())
         };
-        let config = &state.cib.config;
-        let services = AvailabilityTracker::from_cib(&state.cib, is_member);
-        let earlier = std::mem::replace(&mut self.availability, services);
+        let mut changes = self.services.update_demands(&state.cib, clock.now_ms);
+        let tracker = AvailabilityTracker::from_cib(&state.cib, is_member);
+        let earlier = std::mem::replace(&mut self.services.tracker, tracker);
         self.tickets = GrantedTickets::from_cib(&state.cib);
+        for change in self.services.tracker.changes_since(&earlier, &self.services.demands) {
+            changes.push(
+                self.services.changed(change, "detected after a gap in this node's history".into()),
+            );
+        }
+        self.services.await_all_starts(clock.now_ms);
         let Some(before) = before else { return Vec::new() };
-        let cause = Text::from("detected after a gap in this node's history");
-        let changes = self.availability.changes_since(&earlier, config);
-        let changes = changes
-            .into_iter()
-            .map(|availability| self.availability_event(availability, cause.clone(), false));
         let changed = config_change_event(before, &state.cib, Author::default(), true);
         let history_event = changed.into_iter().chain(changes);
         history_event
@@ -168,16 +190,25 @@ impl HistoryRecorder {
             applied.proposal.at.0.saturating_mul(1_000)
         };
         let at_ms = unlogged_op_time_ms(entry).map_or(at_ms, |then| then.min(at_ms));
+        let operation = Operation::from_entry(entry).filter(|_| applied.is_done);
+        let began_ms = at_ms - operation.as_ref().map_or(0, |it| it.exec_ms);
+        let overdue = self.services.overdue_starts(state, began_ms);
         let mut lost_ms = at_ms;
         let mut all: Vec<HistoryEvent> = Vec::new();
         if let Some(before) = &applied.before {
             let author = entry_author(applied, extension, state);
             all.extend(config_change_event(before, &state.cib, author, false));
         }
+        // A change must be its entry's first record, whose number is the same on every node.
+        let overdue_at = all.len();
+        all.extend(self.services.update_demands(&state.cib, at_ms));
         for state_change in &applied.news {
             if let StateChange::View(change) = state_change {
                 lost_ms = self.loss_time_ms(change, applied, state, clock).unwrap_or(lost_ms);
                 all.extend(self.membership_events(change, state));
+                if !change.joined.is_empty() {
+                    self.services.await_all_starts(at_ms);
+                }
             }
             if let StateChange::Remotes(changes) = state_change {
                 for &(node, change) in changes {
@@ -189,7 +220,12 @@ impl HistoryRecorder {
                 }
             }
         }
-        if let Some(operation) = Operation::from_entry(entry).filter(|_| applied.is_done) {
+        if let Some(operation) = operation {
+            self.services.note_activity(at_ms);
+            // As in the status, an instance does not serve while it is being stopped.
+            if is_deactivation(&operation) && unlogged_op_time_ms(entry).is_none() {
+                lost_ms = began_ms;
+            }
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
         all.extend(fencing_or_admin_event(applied, extension, state));
@@ -208,7 +244,9 @@ impl HistoryRecorder {
             let at_ms = if is_loss { lost_ms } else { at_ms };
             Record { at_ms, via: via.clone(), what: history_event }
         };
-        all.into_iter().map(record).collect()
+        let mut records: Vec<Record> = all.into_iter().map(record).collect();
+        records.splice(overdue_at..overdue_at, overdue);
+        records
     }
 
     /// When the lost nodes went down, if that was before the membership change.
@@ -255,29 +293,26 @@ impl HistoryRecorder {
         kind: NodeChange,
         state: &ClusterState,
     ) -> Vec<HistoryEvent> {
-        let (Some(node), config) = (state.name_of(node), &state.cib.config) else {
-            return Vec::new();
-        };
+        let Some(node) = state.name_of(node) else { return Vec::new() };
+        let ServiceRecorder { tracker, demands, .. } = &mut self.services;
         let (changes, cause) = match kind {
-            NodeChange::Lost => (self.availability.remove_node(node, config), "was lost"),
-            NodeChange::Left => (self.availability.remove_node(node, config), "left"),
+            NodeChange::Lost => (tracker.remove_node(node, demands), "was lost"),
+            NodeChange::Left => (tracker.remove_node(node, demands), "left"),
             // A node that was only partitioned still runs its resources; a rebooted one has no history.
             _ => {
                 let own = state.cib.status.nodes.iter().find(|own| {
                     kind == NodeChange::Came && own.uname == node.0 && !own.history.is_empty()
                 });
-                (
-                    own.map(|own| self.availability.restore_node(own, config)).unwrap_or_default(),
-                    "is back",
-                )
+                (own.map(|own| tracker.restore_node(own, demands)).unwrap_or_default(), "is back")
             }
         };
-        let changes = changes.into_iter().map(|availability| {
-            self.availability_event(
-                availability,
-                format!("{node} {cause}").into(),
-                kind == NodeChange::Left,
-            )
+        let changes = changes.into_iter().map(|change| {
+            let cause = format!("{node} {cause}").into();
+            match kind {
+                // A node that shuts down leaves only unmanaged resources running, and those may well serve.
+                NodeChange::Left => self.services.changed_as(change, cause, false),
+                _ => self.services.changed(change, cause),
+            }
         });
         [HistoryEvent::Node { node: node.clone(), how: kind }].into_iter().chain(changes).collect()
     }
@@ -293,7 +328,7 @@ impl HistoryRecorder {
         });
         let transition = transition_id(entry);
         let availability_event =
-            if is_device { None } else { self.availability_change(&operation, entry, cib) };
+            if is_device { None } else { self.availability_change(&operation, entry) };
         let is_noise = operation.status == CANCELLED
             || operation.task == "notify"
             || !operation.should_alert();
@@ -307,13 +342,16 @@ impl HistoryRecorder {
         &mut self,
         operation: &Operation,
         entry: &Entry,
-        cib: &Cib,
     ) -> Option<HistoryEvent> {
-        let Some(availability) = self.availability.apply_operation(operation, &cib.config) else {
-            return self.failed_start_event(operation, &cib.config);
+        let ServiceRecorder { tracker, demands, .. } = &mut self.services;
+        let Some(change) = tracker.apply_operation(operation, demands) else {
+            let has_failed = matches!(operation.task.as_str(), "start" | "promote")
+                && operation.status != CANCELLED
+                && !operation.succeeded();
+            let resource = has_failed.then(|| operation.resource().into())?;
+            return self.services.failed_to_start(resource, operation.describe().into());
         };
-        // A promotable resource becomes unavailable with its demotion.
-        let is_stop = matches!(operation.task.as_str(), "stop" | "demote") && operation.succeeded();
+        let is_stop = is_deactivation(operation) && operation.succeeded();
         let transition = transition_id(entry);
         let planned = self.recent_transitions.iter().find(|(id, _)| Some(*id) == transition);
         let Operation { instance, task, interval_ms, node, .. } = operation;
@@ -323,54 +361,18 @@ impl HistoryRecorder {
             let action = summary.actions.iter().find(|(action, _)| *action == key);
             action.and_then(|(_, cause)| cause.clone())
         });
-        let is_user_requested = planned.is_some_and(|(_, summary)| summary.by_people)
-            || is_shutdown_requested(cib, node);
         let cause = match reason {
             _ if is_stop && unlogged_op_time_ms(entry).is_some() => format!("{node} lost quorum"),
             Some(reason) if is_stop => reason.to_string(),
             _ => operation.describe(),
         };
-        Some(self.availability_event(availability, cause.into(), is_stop && is_user_requested))
+        Some(self.services.changed(change, cause.into()))
     }
+}
 
-    /// Records an unplanned outage when the start or promotion of an unavailable resource fails.
-    fn failed_start_event(
-        &mut self,
-        operation: &Operation,
-        config: &Config,
-    ) -> Option<HistoryEvent> {
-        let resource = Text::from(operation.resource());
-        let has_failed = matches!(operation.task.as_str(), "start" | "promote")
-            && operation.status != CANCELLED
-            && !operation.succeeded();
-        if !has_failed
-            || self.availability.is_available(&resource, config)
-            || !self.recorded_outages.insert(resource.clone())
-        {
-            return None;
-        }
-        let cause = operation.describe().into();
-        Some(HistoryEvent::Service { resource, up: false, why: cause, wanted: false, still: true })
-    }
-
-    fn availability_event(
-        &mut self,
-        AvailabilityChange { resource, is_available }: AvailabilityChange,
-        cause: Text,
-        is_planned: bool,
-    ) -> HistoryEvent {
-        match is_available || is_planned {
-            true => self.recorded_outages.remove(&resource),
-            false => self.recorded_outages.insert(resource.clone()),
-        };
-        HistoryEvent::Service {
-            resource,
-            up: is_available,
-            why: cause,
-            wanted: is_planned,
-            still: false,
-        }
-    }
+/// A promotable resource becomes unavailable with its demotion.
+fn is_deactivation(operation: &Operation) -> bool {
+    matches!(operation.task.as_str(), "stop" | "demote")
 }
 
 fn attribute_event(update: &AttributeUpdate) -> Option<HistoryEvent> {
@@ -389,13 +391,6 @@ fn unlogged_op_time_ms(entry: &Entry) -> Option<i64> {
     let result = entry.result()?;
     let is_own = result.order.is_some_and(|order| order.is_local());
     result.record.last_rc_change.filter(|_| is_own).map(|at| at.saturating_mul(1_000))
-}
-
-/// Whether a node's shutdown was requested, which is recorded in its status and not in the configuration.
-fn is_shutdown_requested(cib: &Cib, node: &NodeName) -> bool {
-    let own = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    let mut request = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
-    request.any(|at| at != "0")
 }
 
 /// The change of the configuration, if there is one.
@@ -508,7 +503,6 @@ fn fencing_or_admin_event(
     })
 }
 
-/// Describes a link change as only requested, because the change is cancelled if any node fails to apply it.
 /// The history's text for an extension that has no other record.
 fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<String> {
     Some(match extension {
@@ -528,6 +522,7 @@ fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<Str
     })
 }
 
+/// Describes a link change as only requested, because the change is cancelled if any node fails to apply it.
 fn describe_link_request(request: &LinkChangeRequest) -> String {
     let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
         addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()
@@ -551,7 +546,7 @@ fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> HistoryE
         Outcome::Exhausted { why } => {
             format!("all fence devices failed: {}", crate::with_node_names(why, state))
         }
-        Outcome::Withdrawn => "cancelled".to_owned(),
+        Outcome::Withdrawn => state.describe_withdrawal(fencing_entry, usize::MAX).to_owned(),
     };
     let action = match fencing_entry.wish {
         FenceGoal::Off => "off",

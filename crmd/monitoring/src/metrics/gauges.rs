@@ -12,7 +12,7 @@ use rota_health::{HealthReport, NodeLoss};
 use rota_ids::{NodeName, strip_instance_suffix};
 use rota_node::consistency::ReplicaStatus;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::{FailureDetection, Status};
+use rota_status::internal::{FailureDetection, ServiceReport, Status};
 use rota_status::{LinkReport, NodeCondition, NodeReport, ResourceReport};
 
 use super::Labels;
@@ -29,6 +29,7 @@ pub fn build_gauges(
     add_cluster_gauges(&mut gauges, report);
     add_node_gauges(&mut gauges, report);
     add_resource_gauges(&mut gauges, report);
+    add_service_gauges(&mut gauges, report);
     add_fencing_gauges(&mut gauges, report);
     add_link_gauges(&mut gauges, &report.links);
     if let Some(detection) = &report.failure_detection {
@@ -269,6 +270,17 @@ fn add_resource_gauges(gauges: &mut GaugeRegistry, report: &Status) {
         "Failed operations that have not expired or been cleared",
         failures,
     );
+}
+
+fn add_service_gauges(gauges: &mut GaugeRegistry, report: &Status) {
+    let by_service = |holds: fn(&ServiceReport) -> bool| {
+        let services = report.services.iter();
+        services.map(move |(id, it)| (vec![("resource", id.to_string())], i64::from(holds(it))))
+    };
+    let help = "Whether this cluster is meant to provide a service";
+    gauges.add_family("service_wanted", help, by_service(|it| it.wanted));
+    let help = "Whether an instance of a service is working in the required role";
+    gauges.add_family("service_serving", help, by_service(|it| it.serving));
 }
 
 fn add_fencing_gauges(gauges: &mut GaugeRegistry, report: &Status) {

@@ -15,6 +15,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use rota_health::NodeLoss;
 use serde_json::{Value, json};
 
 use super::commands::{CommandRequest, change_names};
@@ -43,6 +44,7 @@ const FILES: &[(&str, &str, &str)] = &[
     ("/config-forms.js", "text/javascript", include_str!("page/config-forms.js")),
     ("/constraints.js", "text/javascript", include_str!("page/constraints.js")),
     ("/dependencies.js", "text/javascript", include_str!("page/dependencies.js")),
+    ("/forecast.js", "text/javascript", include_str!("page/forecast.js")),
     ("/forms.js", "text/javascript", include_str!("page/forms.js")),
     ("/grid.js", "text/javascript", include_str!("page/grid.js")),
     ("/impact.js", "text/javascript", include_str!("page/impact.js")),
@@ -97,6 +99,7 @@ pub fn routes(policy: AccessPolicy, backend: Option<Arc<dyn Backend>>) -> Router
     pages
         .route("/status.json", get(get_status))
         .route("/events.json", get(get_events))
+        .route("/forecast.json", get(get_forecast))
         .route("/session", post(sign_in).delete(sign_out))
         .route("/options.json", get(async || ([(CONTENT_TYPE, JSON)], options::options_json())))
         .route("/command", post(post_command))
@@ -130,6 +133,20 @@ async fn get_status(state: State<RouterState>, headers: HeaderMap) -> Reply {
 
 async fn get_events(state: State<RouterState>, headers: HeaderMap) -> Reply {
     state.serve_document(&headers, Document::Events, JSON).await
+}
+
+/// What the loss of each node would cause, in the words of `rota health`.
+async fn get_forecast(state: State<RouterState>, headers: HeaderMap) -> Reply {
+    // The forecast is not filtered by ACLs, so it needs the same permission as the events.
+    state.serve_document(&headers, Document::Events, JSON).await?;
+    let Some(backend) = state.backend.clone() else { return Ok(json_response(&Value::Null)) };
+    let report = backend.health().await?;
+    let losses = report.node_losses.iter();
+    Ok(json_response(&json!({
+        "risks": Vec::from_iter(losses.clone().flat_map(NodeLoss::consequences)),
+        "checked": Vec::from_iter(losses.map(|it| &it.node)),
+        "unchecked": report.unchecked_nodes,
+    })))
 }
 
 async fn get_metrics(state: State<RouterState>, headers: HeaderMap) -> Reply {

@@ -21,7 +21,7 @@ pub(super) const CLIENT_HEADER: &str = "rota-client";
 #[derive(Clone)]
 pub(super) struct RouterState {
     pub policy: AccessPolicy,
-    backend: Option<Arc<dyn Backend>>,
+    pub backend: Option<Arc<dyn Backend>>,
     rate_limiter: Arc<RateLimiter>,
     command_permits: Arc<Semaphore>,
 }

@@ -30,7 +30,7 @@ struct ResourceHealth<'a> {
 pub fn status_document(report: &Status) -> serde_json::Result<String> {
     let absent = report.absent_nodes();
     let resources = report.resources.iter().map(|resource| {
-        let health = resource.health(&absent);
+        let health = report.health_of(resource, &absent);
         let active_nodes = resource.active_nodes(&absent).collect();
         ResourceHealth { health, severity: health.severity(), active_nodes }
     });

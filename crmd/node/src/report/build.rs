@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use rota_cib::Cib;
 use rota_cib::constraint::Role;
-use rota_fencing::{DeviceProof, FenceGoal, Outcome, Proof};
+use rota_fencing::{DeviceProof, FenceGoal, HistoryEntry, Outcome, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_policy::internal::{NotWanted, instances_and_services};
 use rota_status::split_remedy;
 
 use super::failure_detection::failure_detection;
@@ -18,7 +19,7 @@ use super::{
 use crate::cib;
 use crate::state::ClusterState;
 use crate::status_snapshot::StatusSnapshot;
-use rota_status::internal::Status;
+use rota_status::internal::{ServiceReport, Status};
 
 /// Builds the status from a snapshot of a node's state.
 pub fn full_status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Status {
@@ -92,15 +93,22 @@ impl StatusBuilder {
         let cib = &*snapshot.cib();
         let context = SchedulerContext::from_snapshot(snapshot);
         let options = context.clone().into_options(snapshot.zone.clone());
-        let running = rota_policy::instance_statuses_with(cib, now, &options);
         let failed = standby_after_failure(cib, now, snapshot);
         let brief = brief_report(snapshot, local_node, now, context.clone(), &failed);
         let history = state.fencing.iter().enumerate();
         let exhausted =
             history.filter(|(_, it)| matches!(it.entry.outcome, Outcome::Exhausted { .. }));
         let unknown_nodes = remotes::unknown_nodes(state);
+        let brief =
+            Status { remotes: remotes::remote_reports(state, brief.fencing, &failed), ..brief };
+        let (running, demands, services) =
+            instances_and_services(cib, now, &options, &brief.absent_node_names());
+        let unwanted = demands.iter().filter_map(|(id, it)| Some((id, it.not_wanted.as_ref()?)));
+        let unwanted = unwanted.filter(|(_, why)| **why != NotWanted::Disabled);
+        let is_all_stopped = unwanted.clone().any(|(_, why)| *why == NotWanted::StopAll);
         let status = Status {
-            remotes: remotes::remote_reports(state, brief.fencing, &failed),
+            services: ServiceReport::list(&services),
+            unwanted_resources: unwanted.map(|(id, _)| id.clone()).collect(),
             resources: running
                 .into_iter()
                 .map(|instance| resource_report(snapshot, &context, instance))
@@ -115,7 +123,9 @@ impl StatusBuilder {
             failed_fencing_indices: exhausted.map(|(index, _)| index).collect(),
             ..brief
         };
-        Self { warnings: collect_warnings(snapshot, cib, &status, &failed, now), status }
+        let mut warnings = collect_warnings(snapshot, cib, &status, &failed, now);
+        warnings.extend(is_all_stopped.then_some(Warning::AllResourcesStopped));
+        Self { warnings, status }
     }
 
     /// Removes the advice to run `rota cluster recover`, which causes a split brain if the other nodes are running.
@@ -130,6 +140,7 @@ impl StatusBuilder {
             warning.record_in(&mut status);
             status.warnings.push(warning.to_string().into());
         }
+        status.explain_services();
         status
     }
 }
@@ -361,7 +372,8 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
         .fencing
         .iter()
         .zip(state.fencing.causes())
-        .map(|(recorded, cause)| {
+        .enumerate()
+        .map(|(index, (recorded, cause))| {
             let mut outcome: Text = match &recorded.entry.outcome {
                 Outcome::Proven(proof) => {
                     format!("fenced: {}", state.describe_fencing_proof(proof)).into()
@@ -370,7 +382,7 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                 Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
                 // Keep this prefix: the `crm_mon` of release f44fe766 matches it.
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
-                Outcome::Withdrawn => "cancelled".into(),
+                Outcome::Withdrawn => state.describe_withdrawal(&recorded.entry, index).into(),
             };
             if let (Some(cause), Outcome::Proven(_) | Outcome::Exhausted { .. }) =
                 (cause, &recorded.entry.outcome)
@@ -394,6 +406,19 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
 }
 
 impl ClusterState {
+    /// Describes the end of a job without a result of its own, after the first `earlier` entries of the history.
+    #[doc(hidden)]
+    pub fn describe_withdrawal(&self, job: &HistoryEntry, earlier: usize) -> &'static str {
+        let is_fenced = self.fencing.iter().take(earlier).any(|it| {
+            matches!(it.entry.outcome, Outcome::Proven(_))
+                && (&it.entry.target, it.entry.incarnation) == (&job.target, job.incarnation)
+        });
+        match is_fenced && job.incarnation.is_some() && job.wish != FenceGoal::On {
+            true => "already fenced; no further attempt is needed",
+            false => "cancelled",
+        }
+    }
+
     /// Describes a fencing confirmation, with node names instead of IDs.
     pub fn describe_fencing_proof(&self, proof: &Proof) -> String {
         let Proof::PoweredOff { devices } = proof else { return proof.to_string() };

@@ -117,6 +117,10 @@ pub(super) enum Warning {
          maintenance-mode=false'"
     )]
     MaintenanceMode,
+    #[error(
+        "all resources are kept stopped. To start them, run 'rota property unset stop-all-resources'"
+    )]
+    AllResourcesStopped,
     #[error("{0}")]
     TransitionRejected(Text),
     #[error(

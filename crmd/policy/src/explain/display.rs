@@ -31,12 +31,21 @@ fn write_resource(f: &mut fmt::Formatter<'_>, subject: &ResourceExplanation) -> 
     for (tasks, text) in group_by_cause(&subject.actions) {
         writeln!(f, "  {tasks}: {text}")?;
     }
-    for node in &subject.nodes {
+    for nodes in subject.nodes.chunk_by(share_root_cause) {
+        let Some(node) = nodes.first() else { continue };
+        let names = Vec::from_iter(nodes.iter().map(|it| it.node.as_str())).join(", ");
         let is_promoted =
             subject.active.iter().any(|(at, role)| *at == node.node && role == "promoted");
-        write_node(f, node, is_promoted)?;
+        write_node(f, &names, node, is_promoted)?;
     }
     Ok(())
+}
+
+/// Whether another resource keeps this one off both nodes for the same reasons, which are then printed once.
+fn share_root_cause(one: &NodeExplanation, other: &NodeExplanation) -> bool {
+    [one, other].iter().all(|it| it.verdict == PlacementVerdict::Barred)
+        && one.facts.iter().any(|fact| !fact.because.is_empty())
+        && (one.score, &one.facts) == (other.score, &other.facts)
 }
 
 /// Groups actions by their cause.
@@ -114,6 +123,7 @@ fn headline(subject: &ResourceExplanation) -> String {
 
 fn write_node(
     f: &mut fmt::Formatter<'_>,
+    names: &str,
     node: &NodeExplanation,
     is_promoted: bool,
 ) -> fmt::Result {
@@ -132,7 +142,7 @@ fn write_node(
         || "not a candidate".to_owned(),
         |s| format!("score {}", score::format_score(s)),
     );
-    writeln!(f, "  {}: {verdict} ({score})", node.node)?;
+    writeln!(f, "  {names}: {verdict} ({score})")?;
     for fact in &node.facts {
         write_factor(f, 4, fact)?;
     }

@@ -7,7 +7,7 @@ use smol_str::format_smolstr;
 
 use super::encoding::ColocationSource;
 use super::node::unavailable_reasons;
-use super::reason::{PlacementFactor, Reason};
+use super::reason::{NodeState, PlacementFactor, Reason};
 use super::resource_wide::render_context;
 use super::{failure, resource_wide, score_difference};
 use crate::assign::{
@@ -200,8 +200,14 @@ struct FactorCollector<'w, 'a> {
 
 impl FactorCollector<'_, '_> {
     fn push(&mut self, reason: Reason, score: Option<i32>) {
-        let fact =
+        let mut fact =
             PlacementFactor::new(reason, score, render_context(self.world, self.rid, self.nid));
+        // Without quorum, only the status knows whether a confirmation would be accepted.
+        if !self.world.quorum
+            && matches!(fact.reason, Reason::Node { state: NodeState::Unclean, .. })
+        {
+            fact.command = Some("rota status".to_owned());
+        }
         if !self.factors.contains(&fact) {
             self.factors.push(fact);
         }

@@ -10,7 +10,7 @@ use super::cause::{CauseTracer, RootCause};
 use super::reason::Reason;
 use super::render::{self, RenderContext};
 use super::resource_wide;
-use super::unassigned::why_unassigned;
+use super::unassigned::{missing_dependency, why_unassigned};
 use crate::model::ResourceIdx;
 use crate::schedule::actions::{ActionIdx, ActionKind};
 
@@ -201,7 +201,8 @@ impl CauseTracer<'_, '_> {
         if !stays_down && rsc.is_managed() && !rsc.is_blocked() {
             return None;
         }
-        if let Some(fact) = resource_wide::factors(self.world, rid).into_iter().next() {
+        let own = resource_wide::factors(self.world, rid).into_iter().next();
+        if let Some(fact) = own.or_else(|| missing_dependency(self.world, rid)) {
             return Some(line(fact.text, fact.command));
         }
         let reason = why_unassigned(self.world, rid);

@@ -218,7 +218,9 @@ impl Status {
             tickets,
             unknown_resources,
         } = conditions.clone();
+        let elsewhere = tickets.iter().filter(|it| it.state == crate::TicketCondition::Elsewhere);
         Self {
+            unwanted_resources: elsewhere.flat_map(|it| it.resources.iter().cloned()).collect(),
             maintenance_mode,
             lacks_fence_device,
             powered_peer,
@@ -321,6 +323,8 @@ impl Status {
             unknown_resources: _,
             failure_detection: _,
             rolling_job: _,
+            services: _,
+            unwanted_resources: _,
         } = self;
         (
             StatusReport {

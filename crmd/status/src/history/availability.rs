@@ -83,7 +83,9 @@ impl AvailabilityReport {
             if record_resource != resource {
                 continue;
             }
-            let at_ms = record.at_ms;
+            // An outage is dated back to its beginning, but never into the previous one.
+            let previous_end = outages.last().and_then(|it| it.to_ms);
+            let at_ms = previous_end.map_or(record.at_ms, |end| end.max(record.at_ms));
             // The resource was unavailable before its first record.
             let before = || Outage::initial(since_ms.min(at_ms), at_ms);
             let begun =
@@ -92,10 +94,11 @@ impl AvailabilityReport {
             match (up, open) {
                 (true, Some(open)) => open.to_ms = Some(at_ms.max(open.from_ms)),
                 (true, None) if !known => outages.push(before()),
-                // A planned stop becomes an unplanned outage when the next start fails.
-                (false, Some(open)) if open.wanted && !*planned => {
-                    open.to_ms = Some(at_ms.max(open.from_ms));
-                    outages.push(begun());
+                // The resource has become wanted and does not start, or it is no longer wanted.
+                (false, Some(open)) if open.wanted != *planned => {
+                    let from_ms = at_ms.max(open.from_ms);
+                    open.to_ms = Some(from_ms);
+                    outages.push(Outage { from_ms, ..begun() });
                 }
                 (false, None) if *was_down && !known => outages.extend([before(), begun()]),
                 (false, None) => outages.push(begun()),

@@ -152,7 +152,7 @@ pub enum HistoryEvent {
         up: bool,
         /// The cause.
         why: Text,
-        /// Whether this was a planned stop.
+        /// Whether the resource is meant to be stopped, so that this is no outage.
         wanted: bool,
         /// Whether the resource was already unavailable, as when a stopped or new resource fails to start.
         #[serde(default)]

@@ -22,6 +22,7 @@ pub(super) struct ClusterStatus {
     fencing_enabled: bool,
     nodes: Vec<NodeStatus>,
     resources: Vec<InstanceStatus>,
+    services: Vec<ServiceStatus>,
     /// Descriptions for people.
     pending_actions: Vec<String>,
     /// Descriptions for people, most severe first.
@@ -60,6 +61,20 @@ struct InstanceStatus {
     reason: Option<String>,
 }
 
+/// A primitive resource, or all instances of a clone or bundle.
+#[derive(Serialize, JsonSchema)]
+struct ServiceStatus {
+    id: String,
+    /// Whether this cluster is meant to provide the service.
+    wanted: bool,
+    /// Whether an instance is working in the required role.
+    serving: bool,
+    /// The root cause of an outage, if it is another service that this one depends on.
+    waits_for: Option<String>,
+    /// Why the service is not wanted, or why it is wanted and does not serve.
+    cause: Option<String>,
+}
+
 pub(super) async fn get(call: Call) -> Result<ClusterStatus, RequestError> {
     let document = (call.caller.user.documents)(Document::Status).await?;
     let report: Status = serde_json::from_str(&document).map_err(RequestError::internal)?;
@@ -77,11 +92,18 @@ pub(super) async fn get(call: Call) -> Result<ClusterStatus, RequestError> {
         agent: instance.agent.to_string(),
         parents: instance.parents.iter().map(Text::to_string).collect(),
         role: instance.role.to_string(),
-        health: instance.health(&absent),
+        health: report.health_of(instance, &absent),
         active_nodes: instance.active_nodes(&absent).map(NodeName::to_string).collect(),
         disabled: instance.disabled,
         managed: instance.managed,
         reason: instance.why.as_ref().map(Text::to_string),
+    });
+    let services = report.services.iter().map(|(id, service)| ServiceStatus {
+        id: id.to_string(),
+        wanted: service.wanted,
+        serving: service.serving,
+        waits_for: service.waits_for.as_ref().map(Text::to_string),
+        cause: service.cause.as_ref().map(Text::to_string),
     });
     Ok(ClusterStatus {
         cluster: report.cluster.to_string(),
@@ -91,6 +113,7 @@ pub(super) async fn get(call: Call) -> Result<ClusterStatus, RequestError> {
         fencing_enabled: report.fencing,
         nodes: members.chain(report.remotes.iter().map(|it| node(&it.node, true))).collect(),
         resources: resources.collect(),
+        services: services.collect(),
         pending_actions: report.pending.iter().map(Text::to_string).collect(),
         problems: report.troubles.iter().map(|problem| problem.what.to_string()).collect(),
     })

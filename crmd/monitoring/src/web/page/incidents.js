@@ -47,7 +47,7 @@ export function groupEvents(events) {
     latest = group;
     if (kind.joined) byNode.delete(kind.node);
     else if (kind.node && kind.is === "failure") byNode.set(kind.node, group);
-    if (kind.up && open) {
+    if ((kind.up || kind.wanted) && open) {
       open.outage.to = event.at_ms;
       byResource.delete(kind.resource);
     } else if (beginsOutage(kind) && !open) {

@@ -19,20 +19,22 @@ function inOurTime(what, failures) {
 
 /** What is wrong first, in words, each with the way out: the same as `rota status` says. Without an answer it says
  * how old all of it is: a green verdict of a daemon that is gone would be believed. */
-export function showVerdict(report, silence) {
+export function showVerdict(report, silence, forecast) {
   const age = silence && `This status is ${Math.round(silence.ms / 1_000)} s old: ${silence.why}`;
   const troubles = [...(age ? [{ what: age }] : []), ...report.troubles];
   const busy = report.pending.length > 0 || report.fencing_now.length > 0;
   const idle = report.resources.filter((one) => one.why || !one.managed).length;
   const away = report.nodes.filter((node) => node.state === "offline").map((node) => node.name);
-  const calm = away.length ? `Offline: ${abridge(away)}. There are no other problems.`
+  const risk = forecast?.risks[0];
+  const calm = away.length ? `Offline: ${abridge(away)}. ${risk ? `Now, ${risk}.` : "There are no other problems."}`
+    : risk ? `No problems now, but ${risk}.`
     : busy ? "No problems. Actions are pending."
     : idle ? `No problems. Disabled or unmanaged: ${count(idle, "resource")}.` : "All is well.";
   const lines = troubles.slice(0, TROUBLES_MAX).map(({ what, command }) =>
     make("p", "", ...inOurTime(what, report.failures), command ? make("code", "", command) : null));
   if (troubles.length > lines.length) lines.push(make("p", "", `and ${troubles.length - lines.length} more; see 'rota status'`));
   const verdict = byId("verdict");
-  verdict.className = troubles.length ? "bad" : busy || away.length ? "busy" : "good";
+  verdict.className = troubles.length ? "bad" : busy || away.length || risk ? "busy" : "good";
   verdict.replaceChildren(...(lines.length ? lines : [make("p", "", calm)]));
 }
 

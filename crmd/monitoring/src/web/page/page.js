@@ -3,6 +3,7 @@
 import { byId, button, clock, fill } from "./parts.js";
 import { showService } from "./acts.js";
 import { drawConfig, showConfig } from "./config.js";
+import { showForecast } from "./forecast.js";
 import { showGrid } from "./grid.js";
 import { showImpact } from "./impact.js";
 import { currentReport, storeStatus } from "./store.js";
@@ -13,16 +14,19 @@ import { askForToken } from "./sign-in.js";
 import { drawTimeline, showTimeline } from "./timeline.js";
 
 const EVERY_MS = 1_000;
+/** The daemon simulates each node's loss again whenever the cluster has changed. */
+const FORECAST_EVERY_MS = 5_000;
 const VIEWS = ["now", "timeline", "fencing", "changes", "availability", "grid", "configuration"];
 /** What a link of `rota web` ends in is longer than any name of a view. */
 const TICKET_LENGTH = 43;
 
 let report = null;
+let forecast = null;
 let answered = Date.now();
 /** Why there was no response since; null while there are some. */
 let silence = null;
 
-const judge = () => report && showVerdict(report, silence && { ms: Date.now() - answered, why: silence });
+const judge = () => report && showVerdict(report, silence && { ms: Date.now() - answered, why: silence }, forecast);
 
 function show() {
   if (!report) return;
@@ -43,7 +47,7 @@ function showMe() {
 }
 
 /** Asks again and again, and uses what has changed. */
-function follow(path, use, failed) {
+function follow(path, use, failed, everyMs = EVERY_MS) {
   let before = null;
   const ask = async () => {
     try {
@@ -52,9 +56,10 @@ function follow(path, use, failed) {
       before = text;
       failed(null);
     } catch (error) {
+      before = null;
       failed(error);
     }
-    setTimeout(ask, EVERY_MS);
+    setTimeout(ask, everyMs);
   };
   ask();
 }
@@ -70,6 +75,12 @@ function noteAnswer(error) {
   byId("seen").textContent = error ? since : from;
   byId("seen").className = error ? "bad" : "";
   if (error?.status === 401) showMe();
+}
+
+function noteForecast(next) {
+  forecast = next;
+  showForecast(forecast);
+  judge();
 }
 
 /** Shows the view that the address names. */
@@ -134,6 +145,7 @@ follow("status.json", (next) => {
   show();
 }, noteAnswer);
 follow("events.json", noteEvents, () => {});
+follow("forecast.json", noteForecast, (error) => error && noteForecast(null), FORECAST_EVERY_MS);
 for (const id of ["filter", "node-filter", "all-nodes", "grid-resources", "grid-nodes"]) byId(id).addEventListener("input", show);
 for (const id of ["event-filter", "event-scope"]) byId(id).addEventListener("input", drawTimeline);
 byId("config-filter").addEventListener("input", drawConfig);
