@@ -58,6 +58,9 @@ pub fn set_acting_user(user: &str) {
     ACTING_USER.get_or_init(|| user.to_owned());
 }
 
+/// The environment variable that is set on the sandbox's simulated hosts.
+pub(crate) const SANDBOX_HOST_VAR: &str = "ROTA_SANDBOX_HOST";
+
 /// The user on whose behalf a privileged caller acts.
 pub fn acting_user() -> Option<String> {
     ACTING_USER

@@ -79,11 +79,6 @@ pub fn run(args: &[String]) -> Result<(), Error> {
     }
 }
 
-/// Whether this process runs on one of the sandbox's simulated hosts.
-pub(crate) fn is_sandbox_host() -> bool {
-    std::env::var_os(processes::HOST_MARKER_VAR).is_some()
-}
-
 /// Replaces this process with `rota ARGS` in a host's environment.
 fn exec_on_host(sandbox: &Sandbox, host: Host, args: &[String]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;

@@ -15,7 +15,7 @@ use nix::unistd::Pid;
 use crate::error::Error;
 
 /// The environment variable that marks a sandbox process. Its value is the directory of the process's host.
-pub const HOST_MARKER_VAR: &str = "ROTA_SANDBOX_HOST";
+pub const HOST_MARKER_VAR: &str = crate::host::SANDBOX_HOST_VAR;
 
 /// How long to wait for killed processes to exit, which can be slow on a busy machine.
 const KILL_TIMEOUT: Duration = Duration::from_secs(10);

@@ -44,7 +44,7 @@ impl<'a> Maintenance<'a> {
         let mut client = Client::connect()?;
         client.catch_up()?;
         let (force, reboot) = (args.has_option("--force"), args.has_option("--reboot"));
-        if reboot && crate::sandbox::is_sandbox_host() {
+        if reboot && std::env::var_os(crate::host::SANDBOX_HOST_VAR).is_some() {
             return Err(Error::Refused(
                 "--reboot would reboot the machine that runs the sandbox".to_owned(),
             ));
