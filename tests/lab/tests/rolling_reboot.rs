@@ -158,8 +158,7 @@ fn kill_and_resume_twice(lab: &Lab) {
     let options = "--reboot --timeout 300 --command 'cd /etc; echo begin >>calls; sleep 20; echo end >>calls'";
     let start = format!("rota cluster rolling start node2 {options} >/dev/null 2>&1 & echo $!");
     let pid = node1.sh(&start).unwrap();
-    wait_until("the command", WAIT_TIMEOUT, || Ok(node2.sh("test -s /etc/calls").is_ok()))
-        .unwrap();
+    wait_until("the command", WAIT_TIMEOUT, || Ok(node2.sh("test -s /etc/calls").is_ok())).unwrap();
     node1.sh(&format!("kill -9 {pid}")).unwrap();
     let resume = format!("rota cluster rolling resume {options} 2>&1");
     let results = std::thread::scope(|scope| {
