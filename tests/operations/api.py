@@ -117,7 +117,9 @@ class Api(ClusterTest):
         self.rota("history", "undo", change["number"], "--yes")
         self.rota("config", "restore", str(backup), "--passphrase-file", str(passphrase))
         self.assert_unauthorized(token)
-        self.assertRegex(self.rota("history", "deploy", "--changes"), "root created .* editor.*\n.*root revoked")
+        uses = "API token deploy.* create extra .*: succeeded\n.*API token deploy.* standby n1': failed.*"
+        trail = f"root created .* editor.*\n.*{uses}\n.*root revoked"
+        self.assertRegex(self.rota("history", "deploy", "--changes"), trail)
         self.assertNotIn(token, self.rota("history") + self.rota("cluster", "cib") + self.sandbox("log"))
 
     def check_limits(self, token, other):

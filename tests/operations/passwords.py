@@ -145,7 +145,8 @@ class Passwords(ClusterTest):
         self.assertIn(f"could not read the secret of key from {secret}", self.rota("status"))
         self.write(secret, "MarkedFile\n")
         self.rota("resource", "cleanup", "db")
-        self.assertEqual(self.wait_for(lambda: [it.read_text() for it in self.directory.glob("*/state-db")]), ["MarkedFile\n"])
+        received = self.wait_for(lambda: [it.read_text() for it in self.directory.glob("*/state-db")])
+        self.assertEqual(received, ["MarkedFile\n"])
 
         absent = self.attempt("exec", "n1", "resource", "update", "db", f"key=secret-file:{secret}.absent")
         self.assertIn(f"could not read the secret of key from {secret}.absent", absent.stderr)
@@ -153,7 +154,8 @@ class Passwords(ClusterTest):
         self.rota("resource", "update", "db", f"key=secret-file:{other}", "--agent-validation", "--wait")
         self.assertEqual([it.read_text() for it in self.directory.glob("*/state-db")], ["MarkedOther\n"])
 
-        password = self.write(self.directory.parent / "bmc", (self.directory / "bmc-accounts").read_text().split(":")[1])
+        account = (self.directory / "bmc-accounts").read_text()
+        password = self.write(self.directory.parent / "bmc", account.split(":")[1])
         self.rota("stonith", "update", "bmc-n3", f"password=secret-file:{password}", "--wait")
         self.assertIn(f"secret-file:{password}", self.rota("stonith", "config"))
         password.chmod(0o644)

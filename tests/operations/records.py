@@ -82,7 +82,8 @@ class Records(ClusterTest):
         self.rota("compat", "attrd_updater", "-n", "load", "-U", "1")
         self.rota("compat", "crm_resource", "-r", "web", "--refresh")
         result("crm_resource")
-        self.assertEqual([it["line"] for it in commands()][-2:], ["rota resource meta web priority=8", "crm_resource -r web --refresh"])
+        latest = [it["line"] for it in commands()][-2:]
+        self.assertEqual(latest, ["rota resource meta web priority=8", "crm_resource -r web --refresh"])
 
     def client_address(self):
         host, port = self.address().rsplit(":", 1)

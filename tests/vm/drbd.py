@@ -172,7 +172,7 @@ class Drbd:
         return self.writer.verify(began)
 
     def primary_lost_while_peer_is_outdated(self) -> str:
-        """Cuts the replication link, prunes with an unchanged file, and cuts the primary's power. Nothing takes over."""
+        """Cuts replication, prunes with an unchanged file, and cuts the primary's power. Nothing takes over."""
         primary = self.node_in_role("Primary")
         secondary = self.cluster.peer_of(primary)
         began = time.monotonic()
