@@ -180,8 +180,7 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     let stalled: BTreeSet<NodeName> = stalled.map(|node| node.name.clone()).collect();
     let votes =
         Votes { nodes: &report.nodes, stalled: &stalled, tie_breaker: report.tie_breaker.as_ref() };
-    let can_commit =
-        report.quorum && (stalled.is_empty() || votes.after_shutdown(|_| false).is_none());
+    let can_commit = report.quorum && (stalled.is_empty() || has_writable_majority(&votes));
     if report.quorum && !args.has_option("--force") {
         let up = report.nodes.iter().filter(|node| is_member(node.state));
         let names: Vec<&str> =
@@ -222,6 +221,13 @@ pub fn stop(args: &CommandArgs<'_>) -> Result<(), Error> {
     check_none_fenced(&report, &others)?;
     report_daemon_exits(&targets.other_hosts, &others);
     Ok(())
+}
+
+/// Whether most voters can write their Raft log. One of two nodes cannot commit while its stalled peer is a member.
+fn has_writable_majority(votes: &Votes<'_>) -> bool {
+    let voters = || votes.nodes.iter().filter(|node| node.votes);
+    let writable = voters().filter(|it| is_member(it.state) && !votes.stalled.contains(&it.name));
+    writable.count() * 2 > voters().count()
 }
 
 /// Names the services that no other node will take over.
