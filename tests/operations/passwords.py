@@ -134,6 +134,9 @@ class Passwords(ClusterTest):
         with tarfile.open(self.directory.parent / "report.tar.gz") as report:
             files = {it.name: report.extractfile(it).read().decode() for it in report if it.isfile()}
         self.assertIn("no login with", json.loads(files["./status.json"])["failures"][0]["reason"])
+        debug = self.attempt("exec", "n1", "resource", "debug-start", "db", "--force")
+        found["debug-start"] = debug.stdout + debug.stderr
+        self.assertIn("no login with ********", debug.stdout)
 
         leaks = {place: re.findall(f".{{0,40}}{MARK}\\w*", text)[:3] for place, text in (found | files).items()}
         self.assertEqual({place: it for place, it in leaks.items() if it}, {})

@@ -228,10 +228,8 @@ fn execute_agent(
         params,
         meta: BTreeMap::new(),
     };
-    if let Err(error) = rota_runner::internal::resolve_secrets(&mut request) {
-        eprintln!("{error}");
-        return Err(unknown());
-    }
+    let secrets = rota_runner::internal::resolve_secrets(&mut request)
+        .map_err(|error| Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: {error}")))?;
     let config = daemon_runner_config(settings.as_ref());
     let path = config.ocf_root.join("resource.d").join(&target.provider).join(&target.agent);
     let mut command = Command::new(path);
@@ -240,7 +238,7 @@ fn execute_agent(
         // These variables enable debug output and tracing in the OCF shell library.
         command.env("HA_debug", "1").env("OCF_TRACE_RA", "1");
     }
-    foreground::run_agent(command, timeout, echo).map_err(|_| unknown())
+    foreground::run_agent(command, timeout, echo, &secrets).map_err(|_| unknown())
 }
 
 /// The environment that the daemon gives agents, so that a manual run fails in the same way.

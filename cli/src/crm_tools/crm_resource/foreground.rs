@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
+use rota_cib::internal::Secrets;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -40,7 +41,7 @@ impl<R: AsyncRead + Unpin> OutputPipe<R> {
     }
 
     /// Reads the next chunk and prints complete lines. Never completes once the pipe is closed.
-    async fn read_chunk(&mut self, echo: bool) {
+    async fn read_chunk(&mut self, echo: bool, secrets: &Secrets) {
         let Some(pipe) = &mut self.pipe else { return std::future::pending().await };
         if !matches!(pipe.read_buf(&mut self.buffer).await, Ok(length) if length > 0) {
             self.pipe = None;
@@ -51,29 +52,36 @@ impl<R: AsyncRead + Unpin> OutputPipe<R> {
             None => new.len(),
         };
         if echo && end > 0 {
-            out_part!("{}", String::from_utf8_lossy(&new[..end]));
+            out_part!("{}", secrets.redact(&String::from_utf8_lossy(&new[..end])));
         }
         self.printed_bytes += end;
     }
 
-    fn into_text(self) -> String {
-        String::from_utf8_lossy(&self.buffer).into_owned()
+    fn into_text(self, secrets: &Secrets) -> String {
+        secrets.redact(&String::from_utf8_lossy(&self.buffer))
     }
 }
 
-/// Runs an agent until it exits, `timeout` expires or Ctrl-C is pressed. `echo` streams its output.
+/// Runs an agent until it exits, `timeout` expires or Ctrl-C is pressed. `echo` streams its output, which never
+/// contains the `secrets`.
 ///
 /// # Errors
 /// When the agent process cannot be started.
-pub fn run_agent(command: Command, timeout: Duration, echo: bool) -> std::io::Result<AgentOutput> {
+pub fn run_agent(
+    command: Command,
+    timeout: Duration,
+    echo: bool,
+    secrets: &Secrets,
+) -> std::io::Result<AgentOutput> {
     let runtime = crate::host::runtime::current_thread_runtime()?;
-    runtime.block_on(supervise_agent(command, timeout, echo))
+    runtime.block_on(supervise_agent(command, timeout, echo, secrets))
 }
 
 async fn supervise_agent(
     command: Command,
     timeout: Duration,
     echo: bool,
+    secrets: &Secrets,
 ) -> std::io::Result<AgentOutput> {
     let mut command = tokio::process::Command::from(command);
     // Give the agent its own process group, so that its children can be killed with it.
@@ -88,8 +96,8 @@ async fn supervise_agent(
     let status = loop {
         tokio::select! {
             status = child.wait() => break status?,
-            () = out.read_chunk(echo) => continue,
-            () = err.read_chunk(echo) => continue,
+            () = out.read_chunk(echo, secrets) => continue,
+            () = err.read_chunk(echo, secrets) => continue,
             () = sleep_until(deadline) => {}
             _ = tokio::signal::ctrl_c() => {}
         }
@@ -104,16 +112,21 @@ async fn supervise_agent(
     let drain_deadline = Instant::now() + DRAIN_TIMEOUT;
     let _ = timeout_at(drain_deadline, async {
         while out.pipe.is_some() {
-            out.read_chunk(echo).await
+            out.read_chunk(echo, secrets).await
         }
     })
     .await;
     let _ = timeout_at(drain_deadline, async {
         while err.pipe.is_some() {
-            err.read_chunk(echo).await
+            err.read_chunk(echo, secrets).await
         }
     })
     .await;
     let exit_code = status.code().filter(|_| !was_killed).and_then(|code| u8::try_from(code).ok());
-    Ok(AgentOutput { exit_code, was_killed, stdout: out.into_text(), stderr: err.into_text() })
+    Ok(AgentOutput {
+        exit_code,
+        was_killed,
+        stdout: out.into_text(secrets),
+        stderr: err.into_text(secrets),
+    })
 }
