@@ -143,6 +143,20 @@ fn slow_a_rolling_maintenance_has_one_runner_and_its_commands_never_overlap() {
     let history = cluster.run_ok_on("n2", "history --limit=9999");
     assert_eq!(history.matches("ran 'rota cluster rolling start").count(), 1, "{history}");
     assert!(cluster.run_ok_on("n2", "status nodes").contains("Online: n1 n2 n3"));
+
+    // An abort does not end the maintenance before its command.
+    ["go", "calls"].iter().for_each(|file| fs::remove_file(cluster.path(file)).unwrap());
+    std::thread::scope(|scope| {
+        let run = scope.spawn(|| cluster.run_on("n1", "cluster rolling start n2 --command ./job"));
+        cluster.wait_for_output("n3", "cluster rolling", |_| calls() == "begin\n");
+        let abort = scope.spawn(|| cluster.run_ok_on("n3", "cluster rolling abort"));
+        cluster.wait_for_output("n3", "cluster rolling", |it| it.contains("was aborted"));
+        let next = cluster.run_on("n1", "cluster rolling start n1 --command true");
+        fs::write(cluster.path("go"), "").unwrap();
+        assert!(next.0 == 1 && next.1.contains("unfinished"), "{next:?}");
+        assert!(abort.join().unwrap().contains("n2 stays in standby"));
+        assert_ne!(run.join().unwrap().0, 0);
+    });
 }
 
 #[test]

@@ -9,22 +9,18 @@ use rota_status::internal::Status;
 
 use super::super::ssh::HostShell;
 use super::gates::{Gates, boot_id, not_installed};
+use super::host;
 use super::lease::Lease;
 use super::progress::{self, InstanceCounts, Phase, Progress};
 use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
-use crate::output::quote;
 
 /// Long enough for a server's boot, or for the state transfer of a database.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// ssh's exit code for a lost connection.
 const SSH_DISCONNECTED: i32 = 255;
-
-/// The start of a script that runs its arguments under the host's lock. A command can outlive the runner that started
-/// it, and must not overlap with its repetition. Only the lock file's owner can open it.
-const WITH_HOST_LOCK: &str = r#"lock="${ROTA_SOCKET:-/run/rota}-rolling.lock"; (umask 077; : >>"$lock") || exit; flock -n "$lock" true || echo '  waiting: an earlier run of the command has not ended'; exec flock -o "$lock""#;
 
 pub(super) struct Maintenance<'a> {
     command: Option<&'a str>,
@@ -144,7 +140,7 @@ impl<'a> Maintenance<'a> {
     }
 
     fn shell(&self, node: &str) -> Result<HostShell, Error> {
-        if node == self.local_node() { Ok(HostShell::Local) } else { HostShell::connect(node) }
+        host::shell(node, self.local_node())
     }
 
     /// Checks that the host is reachable, and would rejoin after a reboot.
@@ -255,18 +251,11 @@ impl<'a> Maintenance<'a> {
             // Detects an abort where there is no job.
             progress::replace(&self.progress, &self.progress)?;
             out!("  running the command");
-            let result = shell.run(&format!(
-                "{WITH_HOST_LOCK} env ROTA_NODE={} sh -c {}",
-                quote(node),
-                quote(command)
-            ))?;
-            if !result.success() {
-                return Err(Error::Unsettled(format!("the command failed on {node} ({result})")));
-            }
+            host::run_command(&shell, node, command)?;
             status = self.gates.wait_until_drained(node)?;
         } else if is_resumed {
             // An earlier runner may have had a command.
-            shell.run(&format!("{WITH_HOST_LOCK} true"))?;
+            host::wait_for_command(&shell)?;
         }
         if !self.reboot {
             return self.end_standby(node, counts);

@@ -1,6 +1,7 @@
 //! `rota cluster rolling`: drains, maintains and restores one node after another.
 
 mod gates;
+mod host;
 mod lease;
 mod maintenance;
 mod progress;
@@ -62,12 +63,20 @@ fn show_progress(_: &CommandArgs<'_>) -> Result<ExitCode, Error> {
 fn abort(_: &CommandArgs<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     client.catch_up()?;
+    let local = client.status()?.via;
     if !progress::read()?.is_empty() {
         // This comes first, so that the owner takes no further step.
-        let runner = lease::runner(client.status()?.via);
+        let runner = lease::runner(local.clone());
         client.update_rolling_job(&RollingUpdate::Abort(runner))?;
     }
     let progress = progress::read()?;
+    // A node counts as being maintained for as long as its command runs.
+    for (node, _) in progress.iter().filter(|(_, phase)| matches!(phase, Phase::Draining(_))) {
+        let waited = host::shell(node, local.as_str()).and_then(|it| host::wait_for_command(&it));
+        if let Err(error) = waited {
+            eprintln!("Warning: the command may still be running on {node}: {error}");
+        }
+    }
     progress::replace(&progress, &Progress::new())?;
     for (node, phase) in progress {
         if matches!(phase, Phase::Draining(_) | Phase::Rebooting(..)) {
