@@ -123,12 +123,42 @@ fn a_pruned_resource_takes_its_bans_along_but_no_foreign_member() {
     let site = Site::shop();
     site.run("resource create extra ocf:test:x --group shop", 0);
     site.run("resource ban web n2", 0);
-    site.converge("rota resource create new ocf:test:x", "--prune");
+    site.converge("rota resource create new ocf:test:x", "--prune --force");
     let cib = site.cib();
     assert!(
         cib.contains("\"extra\"") && !cib.contains("\"disk\"") && !cib.contains("cli-ban"),
         "{cib}"
     );
+}
+
+#[test]
+fn a_rename_ends_no_intervention() {
+    for (intervention, old, new) in [
+        ("resource disable web", " web ", " site "),
+        ("resource ban web n1", " web ", " site "),
+        ("constraint order shop then web", " web ", " site "),
+        ("resource disable shop", "group shop", "group store"),
+    ] {
+        let site = Site::shop();
+        site.run(intervention, 0);
+        let file = SHOP.replace(old, new);
+        site.assert_no_change(&file, "--prune", 1, "seems to rename");
+        assert!(!site.converge(&file, "--prune --force").contains("and kept"));
+    }
+    let site = Site::shop();
+    site.run("resource ban web n1", 0);
+    let (without_web, _) = SHOP.split_once("rota resource create web").unwrap();
+    assert!(!site.converge(without_web, "--prune").contains("and kept"));
+}
+
+#[test]
+fn an_element_of_two_files_is_pruned_by_the_last_that_drops_it() {
+    let site = Site::shop();
+    site.assert_no_change(SHOP, "--owner renamed", 0, "No change");
+    let (without_web, _) = SHOP.split_once("rota resource create web").unwrap();
+    site.assert_no_change(without_web, "--owner renamed --prune", 0, "left to 'want': web");
+    site.converge(without_web, "--prune");
+    assert!(!site.cib().contains("\"web\""));
 }
 
 #[test]

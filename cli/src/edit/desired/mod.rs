@@ -7,6 +7,7 @@ mod ownership;
 mod preliminary_stop;
 mod reconcile;
 mod record;
+mod renames;
 mod replay;
 mod runtime_state;
 mod script;
@@ -106,7 +107,9 @@ pub(crate) fn plan_change(
         reconcile::reconcile([&current, &baseline, &desired], &tree, &mut ownership, prune)?;
     session.config = merged.config;
     let deleted = deleted_resources(&current, &session.config);
-    remove_references(&mut session.config, &current, &ownership)?;
+    let lost = renames::lost_interventions(&current, &session.config, &ownership);
+    let removed = remove_references(&mut session.config, &current, &ownership)?;
+    lost.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))?;
     let mut merged_tree = config_to_element(&session.config);
     let conflicts = ownership.conflicts(&tree, &merged_tree);
     let record = ownership.into_record(&mut merged_tree, !conflicts.is_empty());
@@ -124,7 +127,8 @@ pub(crate) fn plan_change(
     } else {
         record.add_to(&mut session.config);
     }
-    session.outcome.messages.extend(merged.kept);
+    let kept = merged.kept.into_iter().filter(|(id, _)| !removed.contains(id));
+    session.outcome.messages.extend(kept.map(|(_, note)| note));
     session.outcome.deleted = deleted.into_iter().collect();
     let goal = changed_resources_goal(&current, &session.config);
     let mut outcome = session.finish()?;
@@ -157,23 +161,24 @@ fn notes_on(differences: &[Difference], source: &SourceMap) -> Vec<String> {
 }
 
 /// Removes the references to pruned resources, as `rota resource delete` does. Such a reference may be a ban.
+/// Returns the ids of the removed elements.
 fn remove_references(
     merged: &mut Config,
     current: &Config,
     ownership: &Ownership,
-) -> Result<(), UserError> {
+) -> Result<BTreeSet<String>, UserError> {
     let before = merged.clone();
     let remaining = all_in_use(&before);
     let named = current.resources.iter().flat_map(Resource::ids);
     let named = named.chain(current.tags.iter().map(|tag| tag.id.as_str()));
     let gone: BTreeSet<Text> = named.filter(|id| !remaining.contains(id)).map(Text::from).collect();
     if gone.is_empty() {
-        return Ok(());
+        return Ok(BTreeSet::new());
     }
     references::remove_with_references(merged, &gone);
     let after = all_in_use(merged);
     match remaining.difference(&after).find(|id| ownership.declares(id)) {
-        None => Ok(()),
+        None => Ok(remaining.difference(&after).map(ToString::to_string).collect()),
         Some(id) => Err(UserError::refused(
             format!("'{id}' refers to a resource that --prune would delete"),
             "declare that resource in the file, or remove the reference",

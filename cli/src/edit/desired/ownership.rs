@@ -110,6 +110,18 @@ impl Ownership {
         }
     }
 
+    /// The other owner of an element that this file has declared too.
+    pub fn other_owner(&self, element: &Element, owner: &str) -> Option<&Text> {
+        self.other_file(self.key(element, owner).filter(|key| self.was_declared(*key))?)
+    }
+
+    /// The interventions that no file has declared.
+    pub fn interventions(&self) -> impl Iterator<Item = &Place> {
+        let values = self.runtime.values().map(|(value, _)| value);
+        let found = values.filter(|it| it.writer == Some(Writer::Intervention));
+        found.filter(|it| !self.was_declared(it.key())).map(|it| &it.place)
+    }
+
     /// Records that the file declares this element of the merged configuration.
     pub fn claim(&mut self, element: &Element, owner: &str) {
         // The declared value is already recorded, and may differ from this one.
@@ -183,10 +195,13 @@ impl Ownership {
                 file.filter(|_| !after.get(&key).is_some_and(|it| is_same(it, element)))
             {
                 let name = element.get("name").unwrap_or(id_of(element));
-                conflicts.push(format!(
-                    "{name} in {owner} belongs to the file '{file}'. If this is a new version of that file, give \
-                     --owner {file}. To take its elements over instead"
-                ));
+                conflicts.push(match self.was_declared(key) {
+                    true => format!("{name} in {owner} belongs to the file '{file}' too, which would lose it"),
+                    false => format!(
+                        "{name} in {owner} belongs to the file '{file}', which would lose it (for a new version of \
+                         that file, give --owner {file})"
+                    ),
+                });
             }
             after.contains_key(&key)
         });
@@ -213,9 +228,13 @@ impl Ownership {
         for keys in record.files.values_mut().filter(|_| takes_over) {
             keys.retain(|key| present.contains(key) && !declared.contains(key));
         }
-        let own = record.files.entry(file).or_default();
-        own.retain(|key| present.contains(key));
+        let mut own = record.files.remove(&file).unwrap_or_default();
+        // What the file no longer declares is left to its other owner, which can then prune it.
+        own.retain(|key| {
+            present.contains(key) && record.files.values().all(|it| !it.contains(key))
+        });
         own.extend(declared);
+        record.files.insert(file, own);
         record.files.retain(|_, keys| !keys.is_empty());
         record
     }

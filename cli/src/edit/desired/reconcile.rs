@@ -23,8 +23,8 @@ use crate::error::UserError;
 /// The result of a merge.
 pub(super) struct Merged {
     pub config: Config,
-    /// A sentence about each difference that remains.
-    pub kept: Vec<String>,
+    /// The id of each element that differs from the file but remains, and a sentence about it.
+    pub kept: Vec<(String, String)>,
 }
 
 /// Merges `desired` into `current`, which `tree` holds as XML, and records in `ownership` what the file declares.
@@ -45,7 +45,9 @@ pub(super) fn reconcile(
         .collect();
     let overridden = ownership.defer_to_runtime(&mut desired, &|owner| existing.contains(owner));
     let kept = overridden.iter().map(|place| {
-        format!("differs from the file, and kept as an operator or agent set it: {place}")
+        let note =
+            format!("differs from the file, and kept as an operator or agent set it: {place}");
+        (place.owner.clone(), note)
     });
     let mut merger = Merger {
         pinned: pinned_resources(tree, &desired, ownership, prune),
@@ -146,7 +148,7 @@ struct Merger<'e> {
     prune: bool,
     ids: IdGenerator,
     ownership: &'e mut Ownership,
-    kept: Vec<String>,
+    kept: Vec<(String, String)>,
 }
 
 impl Merger<'_> {
@@ -221,6 +223,7 @@ impl Merger<'_> {
             let membership = format!("the membership of {} in {owner}", id_of(current));
             self.report(
                 if self.prune { Owner::OperatorOrAgent } else { Owner::ThisFile },
+                current,
                 &membership,
             );
             return self.merge_resource(current, desired).map(Some);
@@ -248,7 +251,12 @@ impl Merger<'_> {
             let name = current.get("name").filter(|_| current.name == "nvpair");
             let name = name.or(current.get("id")).unwrap_or(&current.name);
             let whose = if is_pruned { Owner::OperatorOrAgent } else { whose };
-            self.report(whose, &format!("{name} in {owner}"));
+            self.report(whose, current, &format!("{name} in {owner}"));
+            if let Some(file) = self.ownership.other_owner(current, owner) {
+                let note =
+                    format!("no longer in the file, and left to '{file}': {name} in {owner}");
+                self.kept.push((id_of(current).to_owned(), note));
+            }
         }
         Ok(kept)
     }
@@ -279,16 +287,15 @@ impl Merger<'_> {
         Ok((member_count(&kept) > 0 || !is_pruned && !is_emptied).then_some(kept))
     }
 
-    fn report(&mut self, owner: Owner, element: &str) {
-        self.kept.extend(match owner {
-            Owner::ThisFile => {
-                Some(format!("not in the file, and kept without --prune: {element}"))
-            }
+    fn report(&mut self, owner: Owner, element: &Element, name: &str) {
+        let note = match owner {
+            Owner::ThisFile => format!("not in the file, and kept without --prune: {name}"),
             Owner::OperatorOrAgent => {
-                Some(format!("not in the file, and kept for an operator or agent: {element}"))
+                format!("not in the file, and kept for an operator or agent: {name}")
             }
-            Owner::OtherFile => None,
-        });
+            Owner::OtherFile => return,
+        };
+        self.kept.push((id_of(element).to_owned(), note));
     }
 
     /// Handles an element that the current configuration does not have in this place.
