@@ -116,10 +116,10 @@ impl Ownership {
     }
 
     /// The interventions that no file has declared.
-    pub fn interventions(&self) -> impl Iterator<Item = &Place> {
+    pub fn interventions(&self) -> impl Iterator<Item = &Value> {
         let values = self.runtime.values().map(|(value, _)| value);
         let found = values.filter(|it| it.writer == Some(Writer::Intervention));
-        found.filter(|it| !self.was_declared(it.key())).map(|it| &it.place)
+        found.filter(|it| !self.was_declared(it.key()))
     }
 
     /// Records that the file declares this element of the merged configuration.

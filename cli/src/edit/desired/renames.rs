@@ -3,13 +3,19 @@
 //! Pruning a resource removes its bans and its `target-role`. If its service lives on under another id, that would
 //! start it, or let it onto a banned node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::resource::{Primitive, Resource};
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::Primitive;
 use rota_cib::{Config, Text};
 
 use super::ownership::Ownership;
+use super::runtime_state::Value;
+use crate::edit::nvsets::first_value;
 use crate::edit::references::remove_with_references;
+
+/// The meta attributes and the primitives of each resource at any depth, by id.
+type Resources<'c> = BTreeMap<&'c str, (&'c [NvSet], &'c [Primitive])>;
 
 /// Describes each intervention and foreign constraint that would not pass to a pruned resource's successor. `merged`
 /// still has the references to the pruned resources.
@@ -18,15 +24,41 @@ pub(super) fn lost_interventions(
     merged: &Config,
     ownership: &Ownership,
 ) -> Vec<String> {
-    let renamed = possibly_renamed(current, merged);
+    let (before, after) = (resources(current), resources(merged));
+    let added = Vec::from_iter(after.iter().filter(|(id, _)| !before.contains_key(*id)));
+    let has_same_service = |old: &[Primitive], new: &[Primitive]| {
+        let is_successor = |old: &Primitive, new: &Primitive| {
+            old.id == new.id
+                || !before.contains_key(new.id.as_str())
+                    && (&old.provider, &old.agent, &old.template)
+                        == (&new.provider, &new.agent, &new.template)
+        };
+        old.iter().any(|old| new.iter().any(|new| is_successor(old, new)))
+    };
+    let pruned = before.iter().filter(|(id, _)| !after.contains_key(*id));
+    let renamed = pruned.filter(|(_, (_, old))| {
+        old.iter().any(|it| after.contains_key(it.id.as_str()))
+            || added.iter().any(|(_, (_, new))| has_same_service(old, new))
+    });
+    let renamed: BTreeSet<Text> = renamed.map(|(id, _)| Text::from(*id)).collect();
     if renamed.is_empty() {
         return Vec::new();
     }
     let mut rest = merged.clone();
     remove_with_references(&mut rest, &renamed);
     let constraints = merged.constraints.iter().filter(|it| !rest.constraints.contains(it));
-    let values = ownership.interventions().filter(|it| renamed.contains(it.owner.as_str()));
-    let lost = constraints.map(|it| it.id().to_string()).chain(values.map(ToString::to_string));
+    let is_redeclared = |value: &Value| {
+        let old = before.get(value.place.owner.as_str()).map_or(&[][..], |it| it.1);
+        added.iter().any(|(_, (meta, new))| {
+            first_value(meta, &value.place.name).map(Text::as_str) == value.text.as_deref()
+                && has_same_service(old, new)
+        })
+    };
+    let values = ownership.interventions();
+    let values =
+        values.filter(|it| renamed.contains(it.place.owner.as_str()) && !is_redeclared(it));
+    let lost =
+        constraints.map(|it| it.id().to_string()).chain(values.map(|it| it.place.to_string()));
     let describe = |what| {
         format!(
             "--prune would delete {what} together with a resource that the file seems to rename, although the file \
@@ -36,23 +68,14 @@ pub(super) fn lost_interventions(
     lost.map(describe).collect()
 }
 
-/// The pruned resources of which a member remains, or has the agent of a new resource.
-fn possibly_renamed(current: &Config, merged: &Config) -> BTreeSet<Text> {
-    let ids = |config: &Config| -> BTreeSet<Text> {
-        config.resources.iter().flat_map(Resource::ids).map(Text::from).collect()
-    };
-    let agent = |it: &Primitive| (it.provider.clone(), it.agent.clone(), it.template.clone());
-    let (before, after) = (ids(current), ids(merged));
-    let added = merged.all_primitives().filter(|it| !before.contains(&it.id));
-    let new_agents = BTreeSet::from_iter(added.map(agent));
-    let lives_on = |it: &Primitive| after.contains(&it.id) || new_agents.contains(&agent(it));
-    let mut found = BTreeSet::new();
-    for top in &current.resources {
-        let members = Vec::from_iter(top.primitives().iter().filter(|it| lives_on(it)));
-        if !members.is_empty() {
-            found.extend(members.iter().map(|it| it.id.clone()));
-            found.extend([top.id()].into_iter().chain(top.group().map(|it| &it.id)).cloned());
+fn resources(config: &Config) -> Resources<'_> {
+    let mut found = Resources::new();
+    for top in &config.resources {
+        found.insert(top.id(), (top.meta(), top.primitives()));
+        found.extend(top.group().map(|it| (it.id.as_str(), (&it.meta[..], &it.members[..]))));
+        for primitive in top.primitives() {
+            found.insert(&primitive.id, (&primitive.meta, std::slice::from_ref(primitive)));
         }
     }
-    &found - &after
+    found
 }
