@@ -311,8 +311,34 @@ pub(crate) mod error_codes_aliases {
 pub(crate) mod transaction_aliases {
     pub use crate::transaction::{
         MAX_ATTEMPTS as ATTEMPTS, verify as verdict, version_check_change as nothing_since,
-        wait_if_requested as wait_if_asked, wait_timeout as timeout,
+        wait_timeout as timeout,
     };
+    pub use wait_if_requested as wait_if_asked;
+
+    use crate::args::CommandArgs;
+    use crate::client::Client;
+    use crate::edit::{EditRequest, Outcome};
+    use crate::error::Error;
+
+    /// Commits a command. Returns its outcome, and the CIB that it was evaluated on.
+    ///
+    /// # Errors
+    /// When the command is invalid, or the cluster refuses the change.
+    pub fn commit(
+        client: &mut Client,
+        request: &EditRequest,
+    ) -> Result<(Outcome, rota_cib::Cib), Error> {
+        crate::transaction::commit_with_goal(client, request)
+            .map(|(outcome, _, cib)| (outcome, cib))
+    }
+
+    /// Waits until the cluster is idle, if `--wait` was given.
+    ///
+    /// # Errors
+    /// When the time is invalid or has passed.
+    pub fn wait_if_requested(client: &mut Client, args: &CommandArgs<'_>) -> Result<(), Error> {
+        args.wait_timeout()?.map_or(Ok(()), |timeout| client.wait_idle(timeout))
+    }
 }
 
 pub(crate) mod transaction_merge_aliases {
@@ -322,8 +348,47 @@ pub(crate) mod transaction_merge_aliases {
 pub(crate) mod transaction_verify_aliases {
     pub use crate::transaction::verify::{
         StateBeforeCommand as Before, fenced_message as was_fenced, stop_reasons as reasons,
-        verify_and_print as check, verify_result as found,
     };
+    pub use {verify_and_print as check, verify_result as found};
+
+    use crate::client::Client;
+    use crate::edit::{Context, EditRequest};
+    use crate::error::Error;
+
+    /// Prints the result of [`verify_result`].
+    ///
+    /// # Errors
+    /// As [`verify_result`].
+    pub fn verify_and_print(
+        client: &mut Client,
+        command_line: &[String],
+        before: &Before<'_>,
+    ) -> Result<(), Error> {
+        verify_result(client, command_line, before)?.iter().for_each(|line| out!("{line}"));
+        Ok(())
+    }
+
+    /// Describes where the resources of a command run. A command that edits nothing has no result.
+    ///
+    /// # Errors
+    /// When the command has not reached its goal.
+    pub fn verify_result(
+        client: &mut Client,
+        command_line: &[String],
+        before: &Before<'_>,
+    ) -> Result<Vec<String>, Error> {
+        let Ok(request) = EditRequest::parse(command_line) else { return Ok(Vec::new()) };
+        let status = client.brief_status()?;
+        let context = Context {
+            cib: before.cib,
+            agents: &crate::agents::HostAgents::default(),
+            local_node: Some(status.via.as_str()),
+            now: crate::host::clock::now(),
+            restraint: Some(&status.restraint),
+        };
+        let (_, goal) = request.run_with_goal(&context)?;
+        crate::transaction::verify::verify_goal(client, &goal, before)
+    }
 }
 
 /// The released names of renamed methods. Clippy rejects their use in this workspace.

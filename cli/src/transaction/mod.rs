@@ -66,7 +66,7 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     let full_cib = if has_wait && !reads_history { Some(client.cib()?) } else { None };
     // Ignore an invalid `--wait` duration here; it is reported when the command is evaluated.
     client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
-    let (outcome, goal, before) = commit(&mut client, request)?;
+    let (outcome, goal, before) = commit_with_goal(&mut client, request)?;
     let before = full_cib.unwrap_or(before);
     report_and_wait(&mut client, &outcome, &goal, &before)?;
     Ok(outcome)
@@ -76,7 +76,10 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
 ///
 /// # Errors
 /// When the command is invalid, or the cluster refuses the change.
-pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Goal, Cib), Error> {
+pub(crate) fn commit_with_goal(
+    client: &mut Client,
+    request: &EditRequest,
+) -> Result<(Outcome, Goal, Cib), Error> {
     // Catch up with the leader first, because the version check does not detect stale operation history.
     if request.is_change() && request.required_cib_scope() == CibScope::Histories {
         client.catch_up()?;
@@ -203,7 +206,7 @@ fn report_and_wait(
         cib: before,
         fenced: client.brief_status().ok().map(|report| report.fencing_history),
     };
-    let check = |client: &mut Client| verify::verify_and_print(client, goal, &before);
+    let check = |client: &mut Client| verify::print_verdict(client, goal, &before);
     let constraints = &outcome.remove_when_settled;
     match &outcome.restart {
         Some(restart) => return restart.run_to_completion(client, constraints, wait_limit, &check),
@@ -232,7 +235,7 @@ pub fn wait_timeout(outcome: &Outcome) -> Option<Duration> {
 /// # Errors
 /// When the time is invalid, or the daemon does not answer. The result fails if a service that the change should
 /// have started is unavailable.
-pub fn wait_if_requested(
+pub(crate) fn prepare_wait(
     client: &mut Client,
     args: &CommandArgs<'_>,
 ) -> Result<impl FnOnce(&mut Client) -> Result<(), Error> + use<>, Error> {
@@ -243,7 +246,7 @@ pub fn wait_if_requested(
     Ok(move |client: &mut Client| {
         let Some((timeout, cib)) = wait else { return Ok(()) };
         client.wait_idle(timeout)?;
-        verify::verify_and_print(
+        verify::print_verdict(
             client,
             &Goal::Settled,
             &verify::StateBeforeCommand { cib: &cib, fenced: None },

@@ -28,16 +28,16 @@ pub struct StateBeforeCommand<'c> {
     pub fenced: Option<Vec<FencingReport>>,
 }
 
-/// Prints the result of [`verify_result`].
+/// Prints the result of [`verify_goal`].
 ///
 /// # Errors
-/// As [`verify_result`].
-pub fn verify_and_print(
+/// As [`verify_goal`].
+pub(crate) fn print_verdict(
     client: &mut Client,
     goal: &Goal,
     before: &StateBeforeCommand<'_>,
 ) -> Result<(), Error> {
-    verify_result(client, goal, before)?.iter().for_each(|line| out!("{line}"));
+    verify_goal(client, goal, before)?.iter().for_each(|line| out!("{line}"));
     Ok(())
 }
 
@@ -45,7 +45,7 @@ pub fn verify_and_print(
 ///
 /// # Errors
 /// When the goal is not reached.
-pub fn verify_result(
+pub(crate) fn verify_goal(
     client: &mut Client,
     goal: &Goal,
     before: &StateBeforeCommand<'_>,

@@ -157,7 +157,7 @@ pub fn stop_before_delete(
         result => result?,
     };
     let before = verify::StateBeforeCommand { cib, fenced: Some(report.fencing_history.clone()) };
-    let check = |client: &mut Client| verify::verify_and_print(client, goal, &before);
+    let check = |client: &mut Client| verify::print_verdict(client, goal, &before);
     let ended = wait_until_stopped(client, &outcome.deleted, super::wait_timeout(outcome), &check);
     let current = client.status()?;
     if are_all_stopped(client, &current, &outcome.deleted)? {

@@ -162,7 +162,7 @@ pub fn restore(args: &CommandArgs<'_>) -> Result<(), Error> {
         return Ok(());
     }
     let (is_forced, mut client) = (args.has_option("--force"), Client::connect()?);
-    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
+    let wait = crate::transaction::prepare_wait(&mut client, args)?;
     let roster = config_directory(args.value("--config")).roster()?;
     let is_member = |name: &&str| roster.members.iter().any(|member| member.name == *name);
     let names = backup.roster.members.iter().map(|member| member.name.as_str());

@@ -108,7 +108,7 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
     };
     let text = read_xml_file(path)?;
     let mut client = Client::connect()?;
-    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
+    let wait = crate::transaction::prepare_wait(&mut client, args)?;
     match option.and_then(|option| option.split_once('=')) {
         Some(("diff-against", original)) => {
             let (original, edited) =

@@ -86,7 +86,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         _ => Ok(()),
     };
     // Validate, then restore attributes before adding resources: agents read them in the first probe.
-    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
+    let wait = crate::transaction::prepare_wait(&mut client, args)?;
     check(&existing)?;
     remote_nodes::enroll_as_unknown(&mut client, &in_use, |client| {
         state.restore_and(client, |client| {

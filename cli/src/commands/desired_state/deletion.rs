@@ -11,7 +11,7 @@ use crate::edit::Outcome;
 use crate::edit::desired::preliminary_stop;
 use crate::edit::goal::{Goal, Intended};
 use crate::error::Error;
-use crate::transaction::verify::{StateBeforeCommand, verify_result};
+use crate::transaction::verify::{StateBeforeCommand, verify_goal};
 use crate::transaction::{
     check_stoppable, report_fenced_hosts, stop_before_delete, wait_until_stopped,
 };
@@ -52,8 +52,7 @@ impl<'a> Deletion<'a> {
         before: &StateBeforeCommand<'_>,
     ) -> Result<(), Error> {
         let Some(status) = &self.status else { return Ok(()) };
-        let check =
-            |client: &mut Client| verify_result(client, &stopped(self.ids), before).map(drop);
+        let check = |client: &mut Client| verify_goal(client, &stopped(self.ids), before).map(drop);
         wait_until_stopped(client, self.ids, timeout, &check)?;
         report_fenced_hosts(self.ids, status, &client.status()?);
         Ok(())

@@ -20,7 +20,7 @@ use crate::edit::{Context, Outcome};
 use crate::error::Error;
 use crate::host::clock::now;
 use crate::host::input;
-use crate::transaction::verify::{StateBeforeCommand, verify_result};
+use crate::transaction::verify::{StateBeforeCommand, verify_goal};
 use crate::transaction::{CibFile, MAX_ATTEMPTS};
 use deletion::Deletion;
 use file::Declaration;
@@ -165,7 +165,7 @@ impl<'a> DesiredState<'a> {
         deletion.await_stops(client, timeout, &before)?;
         let Some(timeout) = timeout else { return Ok(()) };
         client.wait_idle(timeout)?;
-        let lines = verify_result(client, &plan.goal, &before)?;
+        let lines = verify_goal(client, &plan.goal, &before)?;
         lines.iter().filter(|_| self.format == Format::Text).for_each(|line| out!("{line}"));
         Ok(())
     }

@@ -184,7 +184,7 @@ pub fn undo(args: &CommandArgs<'_>) -> Result<(), Error> {
     if !(args.has_option("--yes") || prompt_confirmation()?) {
         return Err(Error::Refused("cancelled; nothing was changed".to_owned()));
     }
-    let wait = crate::transaction::wait_if_requested(&mut client, args)?;
+    let wait = crate::transaction::prepare_wait(&mut client, args)?;
     let request = Configure {
         base: Some(current.header.version),
         edits: rota_cib::change::diff(&current.config, &config),

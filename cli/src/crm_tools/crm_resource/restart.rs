@@ -62,14 +62,15 @@ fn restart(
 ) -> Result<(), Error> {
     let message = ["resource", "restart", id].into_iter().chain(node);
     let message: Vec<String> = message.map(str::to_owned).collect();
-    let (outcome, goal, before) = transaction::commit(client, &EditRequest::parse(&message)?)?;
+    let (outcome, goal, before) =
+        transaction::commit_with_goal(client, &EditRequest::parse(&message)?)?;
     let Some(restart) = outcome.restart else { return Err(Error::Refused(outcome.text)) };
     out!("Waiting for {id} to stop");
     restart.wait_for_stop(client, &outcome.remove_when_settled, timeout)?;
     out!("Waiting for {id} to start again");
     restart.wait_for_start(client, timeout)?;
     let before = verify::StateBeforeCommand { cib: &before, fenced: None };
-    verify::verify_result(client, &goal, &before).map(drop)
+    verify::verify_goal(client, &goal, &before).map(drop)
 }
 
 /// Whether the resource is active on `node`, or on any node if `node` is `None`.

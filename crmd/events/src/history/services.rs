@@ -103,7 +103,7 @@ impl ServiceRecorder {
         }
     }
 
-    /// Expects the start of every wanted service that is unavailable, after this node has learnt the state anew.
+    /// Expects the start of every wanted service that is unavailable, after this node has resynchronised.
     pub fn await_all_starts(&mut self, now_ms: i64) {
         let demands = std::mem::take(&mut self.demands);
         for (id, demand) in &demands {

@@ -77,7 +77,7 @@ pub enum RollingUpdate {
     Renew(Runner, Option<RollingCheckpoint>),
     /// The owner gives the job up.
     End(Runner, RollingResult),
-    /// Ends the job, whoever owns it.
+    /// Ends the job, even if another runner owns it.
     Abort(Runner),
 }
 

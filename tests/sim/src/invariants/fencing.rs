@@ -85,7 +85,7 @@ impl World {
         self.expect.grace.last_cause_at.insert(host_index, self.now);
     }
 
-    /// Whether a host has been faulty, unreachable or the target of a request since then.
+    /// Whether a host has been faulty, unreachable or the target of a fence request since the given time.
     pub(super) fn had_fence_cause_since(&self, host_index: usize, since: Time) -> bool {
         self.expect.fencing.last_cause_at.get(&host_index).is_some_and(|at| *at >= since)
     }

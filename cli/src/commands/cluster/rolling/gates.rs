@@ -167,7 +167,10 @@ impl Gates {
         }
         let refresh =
             ["resource", "refresh", &format!("node={name}"), "--force"].map(str::to_owned);
-        crate::transaction::commit(&mut Client::connect()?, &EditRequest::parse(&refresh)?)?;
+        crate::transaction::commit_with_goal(
+            &mut Client::connect()?,
+            &EditRequest::parse(&refresh)?,
+        )?;
         self.wait_until(false, |_| Ok(None))?;
         let missing = &not_installed(name)? - missing_before;
         if missing.is_empty() || self.force {

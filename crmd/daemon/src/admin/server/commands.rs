@@ -24,7 +24,7 @@ impl Commands for AdminService {
             request.into_inner();
         let record = run_blocking(move || {
             let command = RedactedCommand::new(&arguments);
-            // Any other process could name somebody else's token.
+            // Any other process could name another user's token.
             let trusted = |text: Option<String>| text.filter(|_| user.is_child_of_daemon());
             Ok(CommandRecord {
                 id,
