@@ -38,8 +38,8 @@ pub fn create_symlinks(
     for name in super::tool_names().chain(extra_name) {
         let link = directory.join(name);
         match std::fs::read_link(&link) {
-            Ok(target) if target == program => {}
-            Ok(target) if is_rota_binary(&target) => missing.push((link, true)),
+            Ok(_) if link.canonicalize().is_ok_and(|target| target == program) => {}
+            Ok(target) if is_rota_link(&link, &target) => missing.push((link, true)),
             Err(error) if error.kind() == ErrorKind::NotFound => missing.push((link, false)),
             Ok(_) | Err(_) => {
                 let message = format!(
@@ -60,7 +60,8 @@ pub fn create_symlinks(
     Ok(missing.len())
 }
 
-/// Whether a symlink target is a `rota` executable, possibly from an earlier installation path.
-fn is_rota_binary(target: &Path) -> bool {
-    target.file_name().is_some_and(|name| name == "rota")
+/// Whether a link leads to a `rota` executable, possibly of an earlier installation that no longer exists.
+fn is_rota_link(link: &Path, target: &Path) -> bool {
+    let resolved = link.canonicalize();
+    resolved.as_deref().unwrap_or(target).file_name().is_some_and(|name| name == "rota")
 }

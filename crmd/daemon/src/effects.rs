@@ -161,7 +161,10 @@ impl EffectDispatcher {
                 heartbeat::set_link_priorities(&self.heartbeat, priorities)
             }
             Output::SetLinkMode(mode) => self.peers.set_mode(mode),
-            Output::SaveClusterName(name) => self.update_settings(|it| it.cluster = name.into()),
+            Output::SaveClusterName(name) => {
+                self.update_settings(|it| it.cluster = name.into());
+                self.update_corosync_conf();
+            }
             Output::SaveRuntimeState(memory) => {
                 runtime::save_executor(&self.settings.run_dir, &memory)
             }
@@ -282,6 +285,16 @@ impl EffectDispatcher {
         self.files.submit(move || {
             if let Err(error) = directory.write_roster(&roster) {
                 tracing::error!(%error, "could not save the list of cluster nodes on disk");
+            }
+        });
+        self.update_corosync_conf();
+    }
+
+    fn update_corosync_conf(&self) {
+        let directory = self.directory.clone();
+        self.files.submit(move || {
+            if let Err(error) = directory.update_corosync_conf() {
+                tracing::warn!(%error, "could not update corosync.conf for Pacemaker's clients");
             }
         });
     }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use rota_atomic_file::AtomicFile;
 use sha2::{Digest as _, Sha256};
 
+use crate::corosync_conf;
 use crate::drop_in::DropIn;
 use crate::identity::{CertificateAuthority, Identity, LinkKey};
 use crate::settings::{Roster, Settings};
@@ -179,6 +180,19 @@ impl ConfigDir {
         self.write_toml("roster.toml", 0o644, roster)
     }
 
+    /// Derives `corosync.conf` from the saved node list and cluster name.
+    ///
+    /// # Errors
+    /// If a file cannot be read or written.
+    #[doc(hidden)]
+    pub fn update_corosync_conf(&self) -> Result<(), Error> {
+        let text = corosync_conf::render(&self.base_settings()?.cluster, &self.roster()?);
+        if self.read(corosync_conf::FILE).is_ok_and(|old| old == text) {
+            return Ok(());
+        }
+        self.write(corosync_conf::FILE, 0o644, text.as_bytes())
+    }
+
     /// Reads the cluster's CA certificate and key.
     ///
     /// # Errors
@@ -342,6 +356,8 @@ impl ConfigDir {
         self.write_keys(authority, identity, link_key)?;
         self.ensure_store_key()?;
         self.write_toml("roster.toml", 0o644, roster)?;
+        let conf = corosync_conf::render(&settings.cluster, roster);
+        self.write(corosync_conf::FILE, 0o644, conf.as_bytes())?;
         self.write_toml("rotad.toml", 0o644, settings)
     }
 

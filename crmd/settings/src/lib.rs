@@ -11,8 +11,10 @@
 //! | `keys.ring` | the keys after a rotation, which override those above | root |
 //! | `web.pem`, `web.key` | the web UI certificate, which an operator may replace | root |
 //! | `roster.toml` | the last known nodes, used if the store is lost | root |
+//! | `corosync.conf` | the cluster's name and nodes, for Pacemaker's clients | everybody |
 
 mod compat;
+mod corosync_conf;
 mod daemon_probe;
 mod drop_in;
 mod files;

@@ -25,7 +25,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )];
 
 /// Rota's files in the settings directory. The settings are removed last, so an interrupted run can be repeated.
-const CONFIG_FILES: [&str; 18] = [
+const CONFIG_FILES: [&str; 19] = [
     rota_settings::formats::FILE,
     "ca.pem",
     "ca.key",
@@ -37,6 +37,7 @@ const CONFIG_FILES: [&str; 18] = [
     "web.pem",
     "web.key",
     "roster.toml",
+    "corosync.conf",
     "cluster-id",
     "log-began",
     "last-boot",
