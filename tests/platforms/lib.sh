@@ -154,6 +154,14 @@ boot_hosts() {
     for host; do await_boot "$host"; done
 }
 
+# Lets root log in from every host to every other. Needs openssh-server and openssh-client.
+enable_ssh() {
+    on node1 "ssh-keygen -q -t ed25519 -N '' -f /shared/key" || setup_failed ssh-keygen
+    on_all 'install -D -m 600 /shared/key ~/.ssh/id_ed25519 && cp /shared/key.pub ~/.ssh/authorized_keys &&
+        printf "StrictHostKeyChecking accept-new\nLogLevel error\n" >~/.ssh/config &&
+        systemctl --quiet enable --now ssh' &>/dev/null || setup_failed "sshd did not start"
+}
+
 nothing_was_fenced() { ! grep . "$LAB/switched"; }
 
 # provide_package NAME: puts that package into /shared, from $ROTA_DEBS or else built from $ROTA_BIN_DIR.
@@ -173,10 +181,12 @@ install_package() {
         setup_failed "could not install $1: $(tail -n 5 "$LAB/apt.log")"
 }
 
-# Steps 1 to 3 of docs/first-cluster.md.
+# create_cluster [COMMAND]: steps 1 to 3 of docs/first-cluster.md. COMMAND runs before the other hosts join.
+# shellcheck disable=SC2120
 create_cluster() {
     local host token
-    on node1 rota cluster init lab --link 10.10.0.11 --link 10.10.1.11 >/dev/null || setup_failed "cluster init"
+    on node1 "rota cluster init lab --link 10.10.0.11 --link 10.10.1.11 && ${1:-true}" >/dev/null ||
+        setup_failed "cluster init"
     for host in "${hosts[@]:1}"; do
         token=$(on node1 rota cluster token | grep -o 'rota1-[^ ]*' | tail -n 1)
         on "$host" "rota cluster join $token --link 10.10.0.1${host#node} --link 10.10.1.1${host#node}" >/dev/null ||

@@ -1,6 +1,7 @@
 //! Help for options. An option has the same meaning in all commands that take it.
 
 const OPTION_HELP: &[(&str, &str)] = &[
+    ("--abort", "Return the services to Pacemaker, with the changes made under Rota"),
     ("--after", "Place the resource after this member of the group or tag"),
     ("--agent-validation", "Have the agent validate the parameters"),
     ("--all", "Apply to all nodes; in listings, include expired items and defaults"),

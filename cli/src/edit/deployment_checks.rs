@@ -39,15 +39,19 @@ pub(crate) fn unusable_settings(config: &Config) -> Vec<String> {
     problems
 }
 
-/// What to do about an imported configuration's bundles and evacuation devices.
+/// The parts of an imported configuration that cannot work, or must restart.
+pub(super) fn import_obstacles(config: &Config) -> Vec<String> {
+    let restarts = bundles_with_resource(config).map(|Bundle { id, .. }| {
+        format!("needs a restart: {id}: containers that Pacemaker started cannot connect to Rota")
+    });
+    unusable_settings(config).iter().map(|it| format!("error: {it}")).chain(restarts).collect()
+}
+
+/// What to check about an imported configuration's bundles and evacuation devices.
 pub(super) fn import_notes(config: &Config) -> Vec<String> {
-    let mut notes =
-        Vec::from_iter(unusable_settings(config).iter().map(|it| format!("error: {it}")));
+    let mut notes = Vec::new();
     for bundle in bundles_with_resource(config) {
         let id = &bundle.id;
-        notes.push(format!(
-            "needs a restart: {id}: containers that Pacemaker started cannot connect to Rota"
-        ));
         let commands = bundle.container.iter().filter(|(name, _)| name == "run-command");
         notes.extend(commands.map(|_| {
             format!(

@@ -3,19 +3,36 @@
 use std::collections::BTreeSet;
 
 use rota_cib::resource::Resource;
+use rota_cib::validate::corosync::dependency_warning;
 use rota_cib::validate::unsupported::{is_remote, unsupported_features};
 use rota_cib::validate::{Problem, Severity, validate};
 use rota_cib::{Cib, Config, Text, remote, zone};
 use rota_ids::WallTime;
 
 use super::agents::AgentMetadata;
-use super::{ignored_options, references, resource};
+use super::{deployment_checks, ignored_options, references, resource};
 
 /// The configuration without its unsupported parts, and a message for each difference in behaviour.
 pub fn adapt_pacemaker_config(
     source: &Config,
     agents: &dyn AgentMetadata,
 ) -> (Config, Vec<String>) {
+    let Adaptation { config, obstacles, notes } = adapt(source, agents);
+    let messages = [obstacles, remote_host_notes(&config), notes].concat();
+    (config, messages)
+}
+
+/// A Pacemaker configuration as Rota would run it.
+pub(crate) struct Adaptation {
+    /// The configuration without its unsupported parts.
+    pub config: Config,
+    /// What would stop working, or restart.
+    pub obstacles: Vec<String>,
+    /// The other differences in behaviour.
+    pub notes: Vec<String>,
+}
+
+pub(crate) fn adapt(source: &Config, agents: &dyn AgentMetadata) -> Adaptation {
     let mut cib = Cib { config: source.clone(), ..Cib::default() };
     rota_cib::unenrolled::remove_invalid_remotes(&mut cib);
     let mut imported = cib.config;
@@ -24,29 +41,30 @@ pub fn adapt_pacemaker_config(
         unsupported_features(&imported).into_iter().map(|found| found.id).collect();
     imported.constraints.retain(|constraint| !unsupported.contains(constraint.id()));
     let removed = &resource_ids(source) - &resource_ids(&imported);
-    let (mut messages, remaining) = (Vec::new(), unsupported_features(&imported));
+    let (mut obstacles, remaining) = (Vec::new(), unsupported_features(&imported));
     for found in unsupported_features(source).iter().filter(|found| !remaining.contains(found)) {
         if let Problem::NotBuilt { what } = &found.problem {
-            messages.push(format!("left out: '{}': {what} is not supported", found.id));
+            obstacles.push(format!("left out: '{}': {what} is not supported", found.id));
         }
     }
-    messages.extend(references::remove_with_references(&mut imported, &removed));
-    let remotes = remote::definitions(&imported, WallTime(0), &zone::UTC).into_iter();
-    let hosts = remotes.filter(|it| !matches!(it.kind, remote::Kind::Replica(_)));
-    messages
-        .extend(hosts.map(|it| {
-            format!("needs rota-remoted: {0}: rota cluster token --remote {0}", it.name)
-        }));
-    messages.extend(validate(&imported).iter().map(|found| match found.severity {
-        Severity::Error => format!("error: {found}"),
-        Severity::Warning => format!("warning: {found}"),
-    }));
-    messages.extend(super::deployment_checks::import_notes(&imported));
-    messages.extend(super::lint::connection_warnings(&imported).map(|it| format!("warning: {it}")));
+    obstacles.extend(references::remove_with_references(&mut imported, &removed));
+    let mut notes = Vec::new();
+    for found in validate(&imported) {
+        match found.severity {
+            Severity::Error => obstacles.push(format!("error: {found}")),
+            Severity::Warning if needs_corosync(&imported, &found.id) => {
+                obstacles.push(format!("warning: {found}"))
+            }
+            Severity::Warning => notes.push(format!("warning: {found}")),
+        }
+    }
+    obstacles.extend(deployment_checks::import_obstacles(&imported));
+    notes.extend(deployment_checks::import_notes(&imported));
+    notes.extend(super::lint::connection_warnings(&imported).map(|it| format!("warning: {it}")));
     for pair in imported.properties.iter().flat_map(|set| &set.pairs) {
         let (name, value) =
             (pair.name.as_deref().unwrap_or_default(), pair.value.as_deref().unwrap_or_default());
-        messages.extend(
+        notes.extend(
             ignored_options::ignored_reason(
                 name,
                 value,
@@ -56,18 +74,33 @@ pub fn adapt_pacemaker_config(
         );
     }
     let used: BTreeSet<_> = imported.all_primitives().filter_map(resource::agent_spec).collect();
-    let missing = used.iter().filter(|agent| agents.describe(agent).is_none());
-    messages.extend(missing.map(|agent| {
+    for agent in used.iter().filter(|agent| agents.describe(agent).is_none()) {
         if agent.class == "stonith" && !agent.agent.starts_with("fence_") {
-            format!(
+            obstacles.push(format!(
                 "cannot fence: {agent} is a cluster-glue plugin, which cannot confirm that a node is off. Replace \
                  it with a fence_* agent or a watchdog before you stop Pacemaker"
-            )
+            ));
         } else {
-            format!("not installed on this host: {agent}")
+            notes.push(format!("not installed on this host: {agent}"));
         }
-    }));
-    (imported, messages)
+    }
+    Adaptation { config: imported, obstacles, notes }
+}
+
+/// The commands that admit the remote and guest nodes.
+pub(crate) fn remote_host_notes(config: &Config) -> Vec<String> {
+    let remotes = remote::definitions(config, WallTime(0), &zone::UTC).into_iter();
+    let hosts = remotes.filter(|it| !matches!(it.kind, remote::Kind::Replica(_)));
+    hosts
+        .map(|it| format!("needs rota-remoted: {0}: rota cluster token --remote {0}", it.name))
+        .collect()
+}
+
+fn needs_corosync(config: &Config, id: &str) -> bool {
+    config.all_primitives().filter(|it| it.id == id).any(|it| {
+        dependency_warning(it.provider.as_deref(), it.agent.as_deref().unwrap_or_default())
+            .is_some()
+    })
 }
 
 fn resource_ids(config: &Config) -> BTreeSet<Text> {

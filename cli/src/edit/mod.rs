@@ -25,7 +25,7 @@ mod full_config;
 pub(crate) mod goal;
 mod guards;
 pub mod ignored_options;
-mod import;
+pub(crate) mod import;
 mod json;
 pub mod lint;
 mod name_value;

@@ -44,7 +44,8 @@ mod tests {
         let members = vec![Member { node_id: NodeId(7), name: "n1".to_owned(), links }];
         let text = render("a\nb {", &Roster { members });
         assert!(text.contains("cluster_name: a_b _\n"), "{text}");
-        let node = "node {\n        ring1_addr: fd00::1\n        name: n1\n        nodeid: 7\n    }";
+        let node =
+            "node {\n        ring1_addr: fd00::1\n        name: n1\n        nodeid: 7\n    }";
         assert!(text.contains(node), "{text}");
     }
 }

@@ -1,7 +1,12 @@
-//! `rota cluster import`: imports a Pacemaker cluster's configuration.
+//! `rota cluster import`: takes over a running Pacemaker cluster, or imports its exported configuration.
 
+mod checks;
 pub mod corosync;
 mod failover_warnings;
+mod hand_back;
+mod hosts;
+mod pacemaker;
+mod takeover;
 mod transient_state;
 
 use std::collections::BTreeSet;
@@ -16,90 +21,129 @@ use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::commands::cib;
-use crate::edit::adapt_pacemaker_config;
+use crate::edit::import::{Adaptation, adapt, remote_host_notes};
 use crate::error::Error;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(
     "cluster import",
-    "--cib FILE [--corosync FILE] [--dry-run] [--force] [--wait[=TIME]]",
-    "Import a Pacemaker cluster's configuration, tickets and node attributes\n\n--dry-run \
-         needs no cluster, and reports everything that would behave differently.",
+    "[--abort | --cib FILE [--corosync FILE]] [--dry-run] [--force] [--wait[=TIME]]",
+    "Take over the Pacemaker cluster that runs on this host, without restarting its services\n\nThe \
+     other hosts are reached over ssh. --dry-run checks them, and reports everything that would \
+     behave differently. With --cib, only import that export into an existing Rota cluster.",
     run,
 )];
 
-/// Reports unsupported settings and imports the rest. `--dry-run` needs no cluster.
+/// Takes over from Pacemaker, returns to it, or imports an exported CIB.
 ///
 /// # Errors
-/// When a file cannot be read, the cluster is already configured, or a resource could be started twice.
+/// When a file cannot be read, the cluster is already configured, or a service could be disturbed.
 pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
-    let Some(path) = args.value("--cib") else {
-        return Err(Error::Usage(
-            "--cib FILE is required; export that file with 'pcs cluster cib FILE'".into(),
-        ));
-    };
-    let source = cib::parse(path, &cib::read_xml_file(path)?)?;
-    let conf =
-        args.value("--corosync").map(|path| corosync::CorosyncConf::read(path, &source.config));
-    let corosync = conf.transpose()?.unwrap_or_default();
-    let state =
-        transient_state::TransientState::from_cib(&source, is_in_maintenance(&source.config));
-    let (config, messages) = adapt_pacemaker_config(&source.config, &HostAgents::default());
-    let (now, zone) = (crate::host::clock::now(), rota_settings::system_zone());
-    let unmatched = rota_fencing::config::unmatched_target_warnings(&config, now, &zone);
-    let unmatched = unmatched.iter().map(|warning| format!("warning: {warning}"));
-    let messages =
-        messages.into_iter().chain(unmatched).chain(failover_warnings::import_warnings(&config));
-    for message in messages
-        .chain(corosync.remarks.iter().cloned())
-        .chain(corosync.ignored_option_warnings())
-        .chain(state.describe())
-    {
-        out!("{message}");
+    if args.has_option("--abort") {
+        let force = args.has_option("--force");
+        args.reject_unused_options()?;
+        return hand_back::run(force);
     }
-    let (resources, constraints) = (config.all_primitives().count(), config.constraints.len());
-    let size = format!("{resources} resources and {constraints} constraints");
+    match (args.value("--cib"), args.value("--corosync")) {
+        (Some(cib), corosync) => import_file(args, cib, corosync),
+        (None, None) => takeover::run(args),
+        (None, Some(_)) => Err(Error::Usage(
+            "--corosync needs --cib FILE; export that file with 'pcs cluster cib FILE'".into(),
+        )),
+    }
+}
+
+/// Reports unsupported settings and imports the rest. `--dry-run` needs no cluster.
+fn import_file(args: &CommandArgs<'_>, path: &str, corosync: Option<&str>) -> Result<(), Error> {
+    let cib = cib::parse(path, &cib::read_xml_file(path)?)?;
+    let conf = corosync.map(|path| corosync::CorosyncConf::read(path, &cib.config));
+    let source = Source::new(cib, conf.transpose()?.unwrap_or_default());
+    let others = [remote_host_notes(&source.config), source.state().describe()].concat();
+    source.obstacles.iter().chain(&source.notes).chain(&others).for_each(|line| out!("{line}"));
     if args.has_option("--dry-run") {
-        corosync.setup_commands().iter().for_each(|line| out!("{line}"));
-        out!("{size} would be imported. Nothing was changed.");
+        source.corosync.setup_commands().iter().for_each(|line| out!("{line}"));
+        out!("{} would be imported. Nothing was changed.", source.size());
         return Ok(());
     }
     let mut client = Client::connect()?;
-    let (existing, _) = client.cib_and_local_node(OpHistory::Omit)?;
-    let remotes = remote_nodes::unenrolled(&config, &existing);
-    let is_new_member =
-        |name: &&str| !has_node(&existing.config, name) && remotes.iter().all(|it| it != name);
-    let named = config.nodes.iter().map(|node| node.uname.as_str()).chain(corosync.node_names());
-    for name in named.filter(is_new_member).collect::<BTreeSet<_>>() {
-        out!(
-            "{name} has not joined, so it is neither waited for nor fenced. Run there: {}",
-            corosync.join_command(name)
-        );
-    }
-    let in_use = nodes_in_use(&source, remotes);
-    let is_tracked = client.cluster_settings()?.level >= REMOTE_LIFECYCLE;
-    let awaited = if is_tracked { in_use.as_slice() } else { &[] };
-    let check = |current: &Cib| match refusal_reason(&source, &config, &current.config, awaited) {
-        Some(reason) if !args.has_option("--force") => {
-            Err(Error::Refused(format!("{reason}. Nothing was changed")))
-        }
-        _ => Ok(()),
-    };
-    // Validate, then restore attributes before adding resources: agents read them in the first probe.
     let wait = crate::transaction::prepare_wait(&mut client, args)?;
-    check(&existing)?;
-    remote_nodes::enroll_as_unknown(&mut client, &in_use, |client| {
-        state.restore_and(client, |client| {
-            cib::push_config(client, args, |current| {
-                check(current).map(|()| (config.clone(), current))
-            })
-            .map(drop)
-        })
-    })?;
-    out!("{size} were imported.");
-    corosync.token_timeout().map_or(Ok(()), |timeout| timeout.carry_over(&mut client))?;
-    print_next_step(&config);
+    source.import(args)?;
+    print_next_step(&source.config);
     wait(&mut client)
+}
+
+/// A Pacemaker cluster, and what becomes of it under Rota.
+struct Source {
+    cib: Cib,
+    corosync: corosync::CorosyncConf,
+    /// The configuration to import.
+    config: Config,
+    /// What would stop working.
+    obstacles: Vec<String>,
+    /// The harmless differences.
+    notes: Vec<String>,
+}
+
+impl Source {
+    fn new(cib: Cib, corosync: corosync::CorosyncConf) -> Self {
+        let Adaptation { config, mut obstacles, mut notes } =
+            adapt(&cib.config, &HostAgents::default());
+        let (now, zone) = (crate::host::clock::now(), rota_settings::system_zone());
+        let unmatched = rota_fencing::config::unmatched_target_warnings(&config, now, &zone);
+        obstacles.extend(failover_warnings::obstacles(&config));
+        notes.extend(unmatched.iter().map(|warning| format!("warning: {warning}")));
+        notes.extend(failover_warnings::notes(&config));
+        notes.extend(corosync.remarks.iter().cloned().chain(corosync.ignored_option_warnings()));
+        Self { cib, corosync, config, obstacles, notes }
+    }
+
+    fn state(&self) -> transient_state::TransientState<'_> {
+        transient_state::TransientState::from_cib(&self.cib, is_in_maintenance(&self.cib.config))
+    }
+
+    fn size(&self) -> String {
+        let (resources, constraints) =
+            (self.config.all_primitives().count(), self.config.constraints.len());
+        format!("{resources} resources and {constraints} constraints")
+    }
+
+    /// Commits the configuration, attributes and tickets to this host's cluster.
+    fn import(&self, args: &CommandArgs<'_>) -> Result<(), Error> {
+        let Self { cib: source, corosync, config, .. } = self;
+        let mut client = Client::connect()?;
+        let (existing, _) = client.cib_and_local_node(OpHistory::Omit)?;
+        let remotes = remote_nodes::unenrolled(config, &existing);
+        let is_new_member =
+            |name: &&str| !has_node(&existing.config, name) && remotes.iter().all(|it| it != name);
+        let named =
+            config.nodes.iter().map(|node| node.uname.as_str()).chain(corosync.node_names());
+        for name in named.filter(is_new_member).collect::<BTreeSet<_>>() {
+            out!(
+                "{name} has not joined, so it is neither waited for nor fenced. Run there: {}",
+                corosync.join_command(name)
+            );
+        }
+        let in_use = nodes_in_use(source, remotes);
+        let is_tracked = client.cluster_settings()?.level >= REMOTE_LIFECYCLE;
+        let awaited = if is_tracked { in_use.as_slice() } else { &[] };
+        let check = |current: &Cib| match refusal_reason(source, config, &current.config, awaited) {
+            Some(reason) if !args.has_option("--force") => {
+                Err(Error::Refused(format!("{reason}. Nothing was changed")))
+            }
+            _ => Ok(()),
+        };
+        // Validate, then restore attributes before adding resources: agents read them in the first probe.
+        check(&existing)?;
+        remote_nodes::enroll_as_unknown(&mut client, &in_use, |client| {
+            self.state().restore_and(client, |client| {
+                cib::push_config(client, args, |current| {
+                    check(current).map(|()| (config.clone(), current))
+                })
+            })
+        })?;
+        out!("{} were imported.", self.size());
+        corosync.token_timeout().map_or(Ok(()), |timeout| timeout.carry_over(&mut client))
+    }
 }
 
 fn print_next_step(config: &Config) {

@@ -79,7 +79,8 @@ pub fn run_on_nodes_with_timeout(
 pub fn run_in_parallel(timeout: Duration, hosts: &[SshHost<'_>], args: &[&str]) -> Vec<HostResult> {
     let run = |host: &SshHost<'_>| HostResult {
         host: host.name.to_owned(),
-        said: run_with_address_fallback(timeout, host, args, "").map_err(|error| error.to_string()),
+        said: run_with_address_fallback(timeout, host, &rota(args), "")
+            .map_err(|error| error.to_string()),
     };
     std::thread::scope(|scope| {
         let threads: Vec<_> = hosts.iter().map(|host| scope.spawn(move || run(host))).collect();
@@ -92,8 +93,28 @@ pub fn run_in_parallel(timeout: Duration, hosts: &[SshHost<'_>], args: &[&str]) 
 /// # Errors
 /// The error output, if the command fails or the host is unreachable.
 pub fn run_on_host(host: &SshHost<'_>, args: &[&str], input: &str) -> Result<String, String> {
-    run_with_address_fallback(connect_timeout(), host, args, input)
+    run_with_address_fallback(connect_timeout(), host, &rota(args), input)
         .map_err(|error| error.to_string())
+}
+
+/// Runs a shell script on a host, or with `None` on this one, and returns its output.
+pub(super) fn run_script(
+    host: Option<&SshHost<'_>>,
+    script: &str,
+    input: &str,
+) -> Result<String, String> {
+    let result = match host {
+        Some(host) => {
+            let script = crate::output::quote(script);
+            run_with_address_fallback(connect_timeout(), host, &["sh", "-c", &script], input)
+        }
+        None => capture(Command::new("sh").args(["-c", script]), input),
+    };
+    result.map_err(|error| error.to_string())
+}
+
+fn rota<'a>(args: &[&'a str]) -> Vec<&'a str> {
+    [&["rota"], args].concat()
 }
 
 /// Why a command on another host failed.
@@ -143,13 +164,12 @@ fn run_ssh(
     args: &[&str],
     input: &str,
 ) -> Result<String, SshError> {
-    let mut child = ssh_command(address, timeout, host)
-        .arg("rota")
-        .args(args)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()?;
+    capture(ssh_command(address, timeout, host).args(args), input)
+}
+
+fn capture(command: &mut Command, input: &str) -> Result<String, SshError> {
+    let mut child =
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     if let Some(mut stdin) = child.stdin.take() {
         // The command may exit without reading its input.
         let _ = stdin.write_all(input.as_bytes());
@@ -203,7 +223,7 @@ impl HostShell {
     /// Checks that another member is reachable, and finds out whether its name resolves.
     pub(super) fn connect(name: &str) -> Result<Self, Error> {
         let probe = |address| {
-            run_ssh(address, connect_timeout(), name, &["--version"], "").map(|_| address)
+            run_ssh(address, connect_timeout(), name, &["rota", "--version"], "").map(|_| address)
         };
         let reached = match probe(None) {
             Err(SshError::Failed { stderr }) if stderr.contains(RESOLVE_ERROR) => {

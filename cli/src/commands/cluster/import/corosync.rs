@@ -195,10 +195,14 @@ impl CorosyncConf {
         self.nodes.iter().filter_map(node_name)
     }
 
+    pub(super) fn cluster_name(&self) -> Option<&str> {
+        let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
+        named.map(|(_, value)| value.as_str())
+    }
+
     /// The commands that create a Rota cluster with the nodes, networks and token timeout of this corosync.conf.
     pub fn setup_commands(&self) -> Vec<String> {
-        let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
-        let cluster = quote(named.map_or("NAME", |(_, value)| value));
+        let cluster = quote(self.cluster_name().unwrap_or("NAME"));
         let line = |(index, name)| match index {
             0 => format!("{name}# rota cluster init {cluster} {}", self.host_options(name)),
             _ => format!("{name}# {}", self.join_command(name)),

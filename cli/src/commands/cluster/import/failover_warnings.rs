@@ -19,8 +19,8 @@ const SBD_WARNING: &str = "to convert SBD: delete the SBD device, disable sbd.se
     model disk device=PATH'";
 const IGNORE_QUORUM_WARNING: &str = "no effect: no-quorum-policy=ignore does not let a partition without quorum start or recover resources";
 
-/// Warnings about failover protection that the import would lose, and settings that would not work.
-pub fn import_warnings(config: &Config) -> Vec<String> {
+/// The failover protection that the import would lose, and the settings that would not work.
+pub fn obstacles(config: &Config) -> Vec<String> {
     const STORAGE_OR_WATCHDOG: [&str; 4] =
         ["fence_scsi", "fence_mpath", "fence_sbd", "fence_watchdog"];
     let devices = config
@@ -41,14 +41,20 @@ pub fn import_warnings(config: &Config) -> Vec<String> {
     if config.all_primitives().filter_map(|primitive| primitive.agent.as_deref()).any(is_sbd) {
         lines.push(SBD_WARNING.to_owned());
     }
-    if config.nodes.len() > 2 && cluster_property(config, "no-quorum-policy") == "ignore" {
-        lines.push(IGNORE_QUORUM_WARNING.to_owned());
-    }
     lines.extend(
         schema::violations(&schema::config_to_element(config))
             .iter()
             .map(|line| format!("error: {line}")),
     );
+    lines
+}
+
+/// The settings that would have no effect.
+pub fn notes(config: &Config) -> Vec<String> {
+    let mut lines = Vec::new();
+    if config.nodes.len() > 2 && cluster_property(config, "no-quorum-policy") == "ignore" {
+        lines.push(IGNORE_QUORUM_WARNING.to_owned());
+    }
     lines.extend(lint::lint_config(config).iter().map(|line| format!("warning: {line}")));
     lines
 }

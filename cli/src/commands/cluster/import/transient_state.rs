@@ -7,6 +7,7 @@ use rota_protocol::ticket::TicketUpdate;
 
 use crate::client::{Client, OpHistory};
 use crate::error::Error;
+use crate::output::quote;
 use crate::status_view::node_id;
 
 /// The tickets, transient node attributes and fail counts in an exported CIB.
@@ -54,10 +55,38 @@ impl<'c> TransientState<'c> {
             .attributes
             .iter()
             .map(|[node, name, _]| format!("{verb}: attribute {name} of {node}"));
+        tickets.chain(attributes).chain(self.omissions()).collect()
+    }
+
+    /// One line per fail count, since those are not imported.
+    pub fn omissions(&self) -> Vec<String> {
         let counts = self.fail_counts.iter().map(|[node, name, value]| {
             format!("left out: {name}={value} of {node}; the resource may move back there")
         });
-        tickets.chain(attributes).chain(counts).collect()
+        counts.collect()
+    }
+
+    /// The shell commands that set the tickets, and the attributes of `members`, in a Pacemaker cluster.
+    pub fn pacemaker_commands(&self, members: &[&str]) -> String {
+        let mut script = String::new();
+        for [node, name, value] in
+            self.attributes.iter().filter(|it| members.contains(&it[0].as_str()))
+        {
+            let [node, name, value] = [node, name, value].map(|it| quote(it));
+            script +=
+                &format!("crm_attribute -l reboot --node={node} --name={name} --update={value}\n");
+        }
+        for ticket in self.tickets {
+            let state = if ticket.granted == Some(true) { "--grant" } else { "--revoke" };
+            let mode = if ticket.standby == Some(true) { "--standby" } else { "--activate" };
+            let others = ticket.other.iter().map(|(name, value)| {
+                format!("--set-attr={} --attr-value={}", quote(name), quote(value))
+            });
+            for options in [state.to_owned(), mode.to_owned()].into_iter().chain(others) {
+                script += &format!("crm_ticket --force --ticket={} {options}\n", quote(&ticket.id));
+            }
+        }
+        script
     }
 
     /// Restores the attributes and tickets, and runs `configure`. Rolls them back if that fails.
