@@ -14,9 +14,9 @@ Summary: Remote node of a Rota high-availability cluster
 Conflicts: rota
 %endif
 License: Apache-2.0
-Conflicts: systemd < 244
-Requires: iproute
-Requires(pre): shadow-utils
+# Red Hat's and SUSE's packages have different names.
+Requires: (iproute or iproute2)
+Requires(pre): /usr/sbin/groupadd, /usr/sbin/useradd
 Recommends: resource-agents, fence-agents-ipmilan
 
 %description
@@ -42,12 +42,19 @@ for tool in /usr/lib/rota/tools/*; do
 done
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
-    systemctl try-restart rota-remoted.service || true
+    # The signal restarts it and keeps its resources running. Before systemd 244, 'systemctl restart' stops them.
+    if systemctl --quiet is-active rota-remoted.service; then
+        systemctl kill --kill-who=main --signal=HUP rota-remoted.service || true
+    fi
     if systemctl --quiet is-active rotad.service && ! systemctl reload rotad.service; then
         echo "rota: reloading rotad failed, so the previous version may still be running." \
             "'journalctl -u rotad' says why. Fix that, then run 'systemctl reload rotad'." >&2
     fi
 fi
+
+%posttrans
+# Last, because the same transaction may install the policy, or remove Rota's other package.
+/usr/lib/rota/selinux-policy install || true
 
 %preun
 # An upgrade leaves the daemon running. A removal moves the resources away first.
@@ -62,6 +69,7 @@ if [ "$1" = 0 ]; then
         link=/usr/sbin/$(basename "$tool")
         case "$(readlink "$link")" in ../lib/rota/tools/*) rm -f "$link" ;; esac
     done
+    /usr/lib/rota/selinux-policy remove || true
 fi
 
 %files
@@ -75,5 +83,6 @@ fi
 /usr/lib/sysusers.d/rota.conf
 /usr/share/bash-completion/completions/rota
 /usr/share/man/man8/*
+/usr/share/selinux/packages/rota.cil
 %doc /usr/share/doc/rota
 %license /usr/share/licenses/%{name}

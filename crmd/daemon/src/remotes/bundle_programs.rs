@@ -12,7 +12,9 @@ const LAUNCHER: &str = include_str!("bundle-launcher.sh");
 const PROGRAMS: [&str; 4] = ["rota-remoted", "rota", "rota-keeper", "rota-agent"];
 
 /// Mounted one by one, so that an upgrade of the host's packages leaves a running container with a matching set.
-const LIBRARIES: [&str; 3] = ["libc.so.6", "libm.so.6", "libgcc_s.so.1"];
+/// Programs that are built for glibc 2.28 also name `libpthread` and `libdl`, which must match the C library.
+const LIBRARIES: [&str; 5] =
+    ["libc.so.6", "libm.so.6", "libpthread.so.0", "libdl.so.2", "libgcc_s.so.1"];
 
 /// A file of the host, and its path in the container.
 pub type Mount = (PathBuf, String);
@@ -69,7 +71,7 @@ impl BundlePrograms {
 impl HostRuntime {
     fn prepare(state_dir: &Path) -> io::Result<Self> {
         let maps = std::fs::read_to_string("/proc/self/maps")?;
-        // The file has such a name from glibc 2.34 on, which also has --argv0 and needs no further libraries.
+        // The file has such a name from glibc 2.34 on, which also has --argv0.
         let is_loader = |word: &&str| ["/ld-linux", "/ld64.so"].iter().any(|it| word.contains(it));
         let loader = maps.split_whitespace().find(is_loader).map(PathBuf::from);
         let loader = loader
