@@ -116,7 +116,7 @@ fn hand_back(hosts: &Hosts, force: bool) -> Result<(), Error> {
         "put Rota into maintenance mode",
         "rota property set maintenance-mode=true && rota wait",
     )?;
-    let script = "systemctl start corosync.service pacemaker.service";
+    let script = "systemctl --quiet unmask pacemaker.service && systemctl start corosync.service pacemaker.service";
     hosts::run_on_all(&hosts.members, "start Pacemaker", script)?;
     await_condition(PACEMAKER_TIMEOUT, || {
         let cib = pacemaker::live_cib(&local)?;

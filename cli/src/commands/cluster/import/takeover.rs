@@ -22,11 +22,13 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the probes of all resources may take.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Rota starts at boot on the hosts where Pacemaker did.
+/// Rota starts at boot on the hosts where Pacemaker did. The mask keeps configuration management from starting a second
+/// manager; it fails only if the administrator has a unit file of that name.
 const STOP_PACEMAKER: &str = "
 if systemctl --quiet is-enabled pacemaker.service; then systemctl --quiet enable rotad.service || exit; fi
 systemctl --quiet disable pacemaker.service corosync.service &&
-systemctl stop pacemaker.service && systemctl stop corosync.service";
+systemctl stop pacemaker.service && systemctl stop corosync.service || exit
+systemctl --quiet mask pacemaker.service || true";
 
 const STOP_PACEMAKER_REMOTE: &str = "systemctl --quiet disable --now pacemaker_remote.service";
 
@@ -150,7 +152,7 @@ fn create_cluster(name: &str, members: &[Host]) -> Result<(), Error> {
     })
 }
 
-/// Stops Pacemaker, and has Rota probe the services in maintenance mode.
+/// Imports the configuration, stops Pacemaker, and has Rota probe the services in maintenance mode.
 fn transfer(args: &CommandArgs<'_>, corosync: CorosyncConf, hosts: &Hosts) -> Result<(), Error> {
     out!("Stopping Pacemaker in maintenance mode; the services run unmonitored for a moment.");
     pacemaker::enter_maintenance(&Host::local())?;
