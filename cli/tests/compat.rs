@@ -105,6 +105,26 @@ fn tool_symlink_installation_is_idempotent_and_keeps_foreign_files() {
 }
 
 #[test]
+fn links_of_the_package_count_as_rotas() {
+    let directory = tempfile::tempdir().unwrap();
+    let (tools, sbin) = (directory.path().join("tools"), directory.path().join("sbin"));
+    let install = |to| Command::new(ROTA).args(["compat", "install"]).arg(to).output().unwrap();
+    assert!(install(&tools).status.success());
+    std::fs::create_dir(&sbin).unwrap();
+    std::os::unix::fs::symlink("../tools/dlm_stonith", sbin.join("dlm_stonith")).unwrap();
+    assert!(install(&sbin).status.success());
+    assert!(sbin.join("crm_attribute").exists());
+    let kept = std::fs::read_link(sbin.join("dlm_stonith")).unwrap();
+    assert_eq!(kept.to_str(), Some("../tools/dlm_stonith"));
+}
+
+#[test]
+fn the_compatibility_package_links_every_tool() {
+    let listed = Command::new(ROTA).args(["compat", "list"]).output().unwrap().stdout;
+    assert_eq!(String::from_utf8(listed).unwrap(), include_str!("../../packaging/compat/tools"));
+}
+
+#[test]
 fn without_a_daemon_every_tool_says_not_connected() {
     for line in ["crm_node -n", "crm_mon -1", "crm_mon -X", "attrd_updater -n x -Q", "cibadmin -Q"]
     {
