@@ -197,6 +197,8 @@ fn database_kinds_match_their_golden_files() {
             .replace("sst = \"mariabackup\"", "")
             .replace("[vips]", "[vips]\ndatabase = \"10.3.1.101\"");
         let plan = generate(Topology::Collapsed, &spec).unwrap();
+        let limits_retransmissions = plan.files.iter().any(|it| it.text.contains("tcp_retries2"));
+        assert_eq!(limits_retransmissions, kind == "replication", "{kind}");
         assert_matches_golden(&format!("database-{kind}.txt"), &render_plan(&only_database(plan)));
     }
 }

@@ -77,6 +77,10 @@ innodb_flush_log_at_trx_commit = 1
 rpl_semi_sync_master_enabled = ON
 rpl_semi_sync_slave_enabled = ON
 rpl_semi_sync_master_wait_point = AFTER_SYNC
+# The primary hangs while a replica that has reconnected still has its old connection.
+tcp_keepalive_time = 2
+tcp_keepalive_interval = 1
+tcp_keepalive_probes = 5
 ",
         host.address.to_bits()
     )

@@ -56,6 +56,10 @@ net.ipv4.tcp_keepalive_intvl = 1
 net.ipv4.tcp_keepalive_probes = 5
 ";
 
+/// The sysctl setting that ends a connection 13 s after unacknowledged data, during which no keepalive is sent. A MariaDB
+/// primary accepts no clients from the moment that a replica reconnects until the replica's old connection has ended.
+const FEW_RETRANSMISSIONS: &str = "net.ipv4.tcp_retries2 = 5\n";
+
 /// Collects the generated files of one host.
 struct HostFiles<'a> {
     placement: &'a Placement<'a>,
@@ -117,7 +121,10 @@ fn generate_for_host(placement: &Placement<'_>, host: &Host) -> Vec<GeneratedFil
     }
     if ServiceTier::ALL.into_iter().any(|tier| files.runs(tier)) {
         let bind = if files.runs(ServiceTier::Balancer) { NONLOCAL_BIND } else { "" };
-        files.add("/etc/sysctl.d/60-rota.conf", &format!("{bind}{KEEPALIVE}"));
+        let replicates = files.runs(ServiceTier::Database)
+            && placement.site.database.kind == DatabaseKind::Replication;
+        let retries = if replicates { FEW_RETRANSMISSIONS } else { "" };
+        files.add("/etc/sysctl.d/60-rota.conf", &format!("{bind}{KEEPALIVE}{retries}"));
     }
     if files.runs(ServiceTier::Database) {
         let path = database::config_path(placement.site.settings.effective_distribution());
