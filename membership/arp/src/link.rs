@@ -5,7 +5,7 @@ use std::io;
 use nix::ifaddrs::getifaddrs;
 use nix::libc;
 use nix::net::if_::InterfaceFlags;
-use nix::sys::socket::LinkAddr;
+use nix::sys::socket::{LinkAddr, SockaddrLike as _};
 
 use crate::frame::Mac;
 
@@ -19,17 +19,53 @@ pub struct Link {
     /// The link-layer address for binding raw sockets.
     pub place: LinkAddr,
     flags: InterfaceFlags,
+    alternative_names: Vec<String>,
 }
 
 impl Link {
-    /// Lists all interfaces.
+    /// Lists the interfaces that have a link-layer address, which excludes tun and WireGuard devices.
     pub fn all() -> io::Result<Vec<Self>> {
         let entries = getifaddrs()?.filter_map(|entry| {
             let place = *entry.address?.as_link_addr()?;
             let index = u32::try_from(place.ifindex()).ok()?;
-            Some(Self { name: entry.interface_name, index, place, flags: entry.flags })
+            let (name, flags) = (entry.interface_name, entry.flags);
+            Some(Self { name, index, place, flags, alternative_names: Vec::new() })
         });
         Ok(entries.collect())
+    }
+
+    /// An interface as rtnetlink(7) describes it. `address` is empty if it has none.
+    #[doc(hidden)]
+    #[expect(unsafe_code, reason = "nix cannot construct a link-layer address")]
+    pub fn from_netlink(
+        (name, alternative_names): (String, Vec<String>),
+        index: u32,
+        flags: u32,
+        (hardware_type, address): (u16, &[u8]),
+    ) -> Option<Self> {
+        let mut raw = libc::sockaddr_ll {
+            sll_family: libc::AF_PACKET as u16,
+            sll_protocol: 0,
+            sll_ifindex: index.cast_signed(),
+            sll_hatype: hardware_type,
+            sll_pkttype: 0,
+            sll_halen: 0,
+            sll_addr: [0; 8],
+        };
+        for (slot, byte) in raw.sll_addr.iter_mut().zip(address) {
+            *slot = *byte;
+            raw.sll_halen += 1;
+        }
+        // SAFETY: the pointer is to an initialised `sockaddr_ll`, which the call copies.
+        let place = unsafe { LinkAddr::from_raw((&raw const raw).cast(), None) }?;
+        let flags = InterfaceFlags::from_bits_truncate(flags.cast_signed());
+        Some(Self { name, index, place, flags, alternative_names })
+    }
+
+    /// Whether this is the interface's name, or one of its alternative names.
+    #[doc(hidden)]
+    pub fn has_name(&self, name: &str) -> bool {
+        self.name == name || self.alternative_names.iter().any(|other| other == name)
     }
 
     /// Why the interface is unusable, if it is.

@@ -152,3 +152,14 @@ fn only_a_lost_link_sets_the_node_attribute() {
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!((guard.call("start", &[]), is_set()), (1, false));
 }
+
+#[test]
+fn the_link_may_be_a_tunnel() {
+    let Some([host]) = create_hosts() else { return };
+    let _tunnel = host.add_tunnel();
+    let guard = Guard(&host, tempfile::tempdir().unwrap());
+    let on_tunnel = [("address_map", "a:10.0.2.1;b:10.0.2.2")];
+    assert_eq!(["start", "monitor"].map(|action| guard.call(action, &on_tunnel)), [0, 0]);
+    host.run_ip("link set tun0 down");
+    assert_eq!(guard.call("monitor", &on_tunnel), 1);
+}

@@ -432,3 +432,56 @@ fn drain_of_a_link_local_address_ignores_other_interfaces() {
         assert!(closed_at.elapsed() < Duration::from_secs(15));
     });
 }
+
+#[test]
+fn an_address_runs_on_an_interface_without_a_link_layer_address() {
+    let Some([host]) = create_hosts() else { return };
+    let tunnel = host.add_tunnel();
+    let (routed, named) = ([("ip", "10.0.2.10")], [("ip", "10.0.2.10"), ("nic", "tun0")]);
+    for parameters in [&routed[..], &named] {
+        let codes = ["start", "monitor", "stop", "monitor", "start"];
+        let codes = codes.map(|action| run_vip(&host, action, parameters));
+        assert_eq!(codes, [SUCCESS, SUCCESS, SUCCESS, STOPPED, SUCCESS], "{parameters:?}");
+    }
+    assert!(host.run_ip("-brief address show tun0").contains(" 10.0.2.10/24"));
+    assert_eq!(run_vip(&host, "stop", &named), SUCCESS);
+    drop(tunnel);
+    assert_eq!(host.run_agent("vip", "start", &named).reason, "there is no interface tun0");
+}
+
+#[test]
+fn every_parameter_accepts_an_alternative_interface_name() {
+    const NAME: &str = "enp1s0f0-longer-than-a-name";
+    let Some([host, neighbour]) = create_hosts() else { return };
+    host.run_ip(&format!("link property add dev eth0 altname first altname {NAME}"));
+    neighbour.run_ip("address add fe80::2/64 dev eth0 nodad");
+    host.run_ip("address add fe80::1/64 dev eth0 nodad");
+    let peer = format!("fe80::2%{NAME}");
+    let parameters = [
+        ("ip", "10.0.0.100 fe80::100/64"),
+        ("nic", NAME),
+        ("iflabel", "web"),
+        ("track_interface", NAME),
+        ("track_peer", &peer),
+    ];
+    for action in ["start", "start", "monitor"] {
+        let outcome = host.run_agent("vip", action, &parameters);
+        assert_eq!(outcome.code, SUCCESS, "{action}: {outcome:?}");
+    }
+    assert!(host.run_ip("address").contains("eth0:web"));
+    assert_eq!(run_vip(&host, "stop", &parameters), SUCCESS);
+    assert!(!has_address(&host, V4) && !has_address(&host, "fe80::100"));
+}
+
+#[test]
+fn an_interface_name_that_is_not_utf8_fails_no_action() {
+    let Some([host]) = create_hosts() else { return };
+    let script = r#"ip link add "$(printf 'a\377')" type veth peer name far
+        ip link property add dev far altname "$(printf 'b\377')""#;
+    let added =
+        host.in_namespace(|| std::process::Command::new("sh").args(["-ec", script]).status());
+    assert!(added.unwrap().success());
+    for action in ["start", "monitor", "stop"] {
+        assert_eq!(run_vip(&host, action, &[("ip", V4)]), SUCCESS, "{action}");
+    }
+}

@@ -26,7 +26,7 @@ pub struct Host {
 impl Host {
     /// Reads the interfaces.
     pub fn read_interfaces() -> Result<Self, Failure> {
-        let links = Link::all();
+        let links = netlink::list_links();
         let links = links
             .map_err(|e| Failure::generic(format!("could not list the network interfaces: {e}")))?;
         Ok(Self { links, claimer: RefCell::default() })
@@ -45,7 +45,7 @@ impl Host {
         })?;
         let is_ours = |assigned: &AssignedAddress| {
             let link = self.links.iter().find(|link| link.index == assigned.link_index);
-            let is_named = link.is_some_and(|link| nic == Some(&link.name));
+            let is_named = link.zip(nic).is_some_and(|(link, nic)| link.has_name(nic));
             let is_scoped =
                 link.is_some_and(Link::is_loopback) || (nic.is_some() && assigned.is_link_local());
             ips.contains(&assigned.ip) && (is_named || !is_scoped)
@@ -66,7 +66,7 @@ impl Host {
         let (mut here, mut misplaced) = (Vec::new(), Vec::new());
         for assigned in self.assigned_addresses(&ips, nic)? {
             let is_here =
-                nic.is_none_or(|nic| self.link(assigned.link_index).is_ok_and(|l| l.name == nic));
+                nic.is_none_or(|nic| self.link(assigned.link_index).is_ok_and(|l| l.has_name(nic)));
             if is_here { here.push(assigned) } else { misplaced.push(assigned) }
         }
         misplaced.iter().try_for_each(|assigned| self.remove(assigned))?;
@@ -100,7 +100,7 @@ impl Host {
         prefix: Option<u8>,
     ) -> Result<NewAddress, Failure> {
         let named = settings.nic.as_ref().map(|nic| {
-            let found = self.links.iter().find(|link| link.name == *nic);
+            let found = self.links.iter().find(|link| link.has_name(nic));
             found.ok_or_else(|| Failure::generic(format!("there is no interface {nic}")))
         });
         let named = named.transpose()?.map(|link| link.index);

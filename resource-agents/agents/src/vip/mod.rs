@@ -65,7 +65,7 @@ impl Agent for Vip {
         }
         for assigned in &assigned {
             let link = host.link(assigned.link_index)?;
-            if let Some(nic) = settings.nic.as_ref().filter(|nic| **nic != link.name) {
+            if let Some(nic) = settings.nic.as_ref().filter(|nic| !link.has_name(nic)) {
                 return Err(Failure::generic(format!(
                     "the virtual IP {} is on interface {}, not on {nic}",
                     assigned.ip, link.name

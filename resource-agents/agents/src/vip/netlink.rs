@@ -1,4 +1,4 @@
-//! Reads and changes addresses and routes in the current network namespace through rtnetlink(7).
+//! Reads interfaces and routes, and changes addresses, in the current network namespace through rtnetlink(7).
 
 use std::io::{self, Read as _};
 use std::net::{IpAddr, Ipv4Addr};
@@ -9,10 +9,12 @@ use netlink_packet_core::{
     NetlinkDeserializable, NetlinkHeader, NetlinkMessage, NetlinkPayload, NlasIterator,
 };
 use netlink_packet_route::address::{AddressAttribute, AddressFlags, AddressMessage, CacheInfo};
+use netlink_packet_route::link::{LinkAttribute, LinkMessage, Prop};
 use netlink_packet_route::route::{RouteAttribute, RouteFlags, RouteMessage, RouteType};
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage as Message};
 use nix::errno::Errno;
 use nix::libc;
+use rota_arp::Link;
 use socket2::{Domain, Protocol, Socket, Type};
 
 /// The timeout for a netlink reply. The kernel normally answers at once.
@@ -66,23 +68,27 @@ pub struct Route {
     pub is_link_up: bool,
 }
 
+/// All interfaces of this host.
+pub fn list_links() -> io::Result<Vec<Link>> {
+    let answers = dump(&Message::GetLink(LinkMessage::default()))?;
+    Ok(answers.into_iter().filter_map(link_from_message).collect())
+}
+
 /// All addresses of this host.
 pub fn list_addresses() -> io::Result<Vec<AssignedAddress>> {
+    let answers = dump(&Message::GetAddress(AddressMessage::default()))?;
+    Ok(answers.into_iter().filter_map(AssignedAddress::from_message).collect())
+}
+
+/// Reads a consistent copy of one of the kernel's tables.
+fn dump(query: &Message) -> io::Result<Vec<Message>> {
     for _ in 0..DUMP_ATTEMPTS_MAX {
-        let query = Message::GetAddress(AddressMessage::default());
-        match send_request(query, NLM_F_DUMP) {
+        match send_request(query.clone(), NLM_F_DUMP) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            answers => {
-                return Ok(answers?
-                    .into_iter()
-                    .filter_map(AssignedAddress::from_message)
-                    .collect());
-            }
+            answers => return answers,
         }
     }
-    Err(io::Error::other(
-        "could not read the host's IP addresses: another process changed them during every attempt",
-    ))
+    Err(io::Error::other("another process changed them during every attempt"))
 }
 
 /// Adds an address, succeeding if it already exists.
@@ -174,8 +180,9 @@ impl NetlinkDeserializable for FilteredMessage {
     fn deserialize(header: &NetlinkHeader, payload: &[u8]) -> Result<Self, DecodeError> {
         // The libc crate has this only for glibc.
         const RTA_VIA: u16 = 18;
-        // The attributes follow a `struct ifaddrmsg` or a `struct rtmsg`.
+        // The attributes follow a `struct ifinfomsg`, `struct ifaddrmsg` or `struct rtmsg`.
         let (offset, used): (usize, &[u16]) = match header.message_type {
+            libc::RTM_NEWLINK => (16, &[libc::IFLA_ADDRESS]),
             libc::RTM_NEWADDR => (8, &[libc::IFA_ADDRESS, libc::IFA_LOCAL]),
             libc::RTM_NEWROUTE => {
                 (12, &[libc::RTA_OIF, libc::RTA_GATEWAY, RTA_VIA, libc::RTA_MULTIPATH])
@@ -191,8 +198,48 @@ impl NetlinkDeserializable for FilteredMessage {
                 filtered.extend(attribute.into_inner().iter().take(length));
             }
         }
-        Message::deserialize(header, &filtered).map(Self)
+        let mut message = Message::deserialize(header, &filtered)?;
+        if let Message::NewLink(link) = &mut message {
+            link.attributes.extend(parse_link_names(attributes));
+        }
+        Ok(Self(message))
     }
+}
+
+/// An interface's name attributes. Unlike the library's parser, this accepts names that are not UTF-8.
+fn parse_link_names(attributes: &[u8]) -> Vec<LinkAttribute> {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end_matches('\0').to_owned();
+    let names = NlasIterator::new(attributes).flatten().filter_map(|it| match it.kind() {
+        libc::IFLA_IFNAME => Some(LinkAttribute::IfName(text(it.value()))),
+        libc::IFLA_PROP_LIST => {
+            let properties = NlasIterator::new(it.value()).flatten();
+            let names = properties.filter(|it| it.kind() == libc::IFLA_ALT_IFNAME);
+            let names = names.map(|it| Prop::AltIfName(text(it.value())));
+            Some(LinkAttribute::PropList(names.collect()))
+        }
+        _ => None,
+    });
+    names.collect()
+}
+
+fn link_from_message(message: Message) -> Option<Link> {
+    let Message::NewLink(LinkMessage { header, attributes, .. }) = message else { return None };
+    let (mut name, mut alternatives, mut address) = (None, Vec::new(), Vec::new());
+    for attribute in attributes {
+        match attribute {
+            LinkAttribute::IfName(text) => name = Some(text),
+            LinkAttribute::Address(bytes) => address = bytes,
+            LinkAttribute::PropList(properties) => {
+                alternatives.extend(properties.into_iter().filter_map(|it| match it {
+                    Prop::AltIfName(text) => Some(text),
+                    _ => None,
+                }));
+            }
+            _ => {}
+        }
+    }
+    let hardware = (header.link_layer_type.into(), address.as_slice());
+    Link::from_netlink((name?, alternatives), header.index, header.flags.bits(), hardware)
 }
 
 /// How many bits an address of this kind has.

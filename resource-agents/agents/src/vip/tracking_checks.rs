@@ -35,7 +35,7 @@ pub fn run_checks(call: &AgentCall, links: &[Link]) -> Result<Vec<FailedCheck>, 
         faults.extend(message.map(|message| FailedCheck { check, message, weight_factor }));
     };
     for name in split_list(call.param("track_interface").unwrap_or_default()) {
-        let link = links.iter().find(|link| link.name == name);
+        let link = links.iter().find(|link| link.has_name(name));
         record(
             format!("track_interface={name}"),
             link.map_or(Some(format!("there is no interface {name}")), Link::down_reason),
@@ -51,7 +51,7 @@ pub fn run_checks(call: &AgentCall, links: &[Link]) -> Result<Vec<FailedCheck>, 
     let requests = ping::PING_COUNT.saturating_mul(peers.len().try_into().unwrap_or(u32::MAX));
     let wait = wait.min(call.time_left() / 2 / requests.max(1));
     for target in peers {
-        record(format!("track_peer={target}"), peer_fault(target, wait)?, 1);
+        record(format!("track_peer={target}"), peer_fault(target, wait, links)?, 1);
     }
     for path in split_list(call.param("track_file").unwrap_or_default()) {
         // A missing file counts as 0.
@@ -99,8 +99,11 @@ pub fn validate_params(call: &AgentCall, virtual_ips: &[IpAddr]) -> Result<(), F
     Ok(())
 }
 
-fn peer_fault(target: &str, wait: Duration) -> Result<Option<String>, Failure> {
+fn peer_fault(target: &str, wait: Duration, links: &[Link]) -> Result<Option<String>, Failure> {
     let (ip, nic) = ping::parse_peer(target)?;
+    // An alternative name may be too long to bind a socket to.
+    let link = nic.and_then(|nic| links.iter().find(|link| link.has_name(nic)));
+    let nic = link.map(|link| link.name.as_str()).or(nic);
     Ok(match ping::responds_to_ping(ip, nic, wait) {
         Ok(true) => None,
         Ok(false) => Some(format!(

@@ -8,6 +8,7 @@ use std::thread;
 
 use rota_test_programs::skip;
 
+use nix::libc;
 use nix::sched::{CloneFlags, setns, unshare};
 
 /// A network namespace.
@@ -51,6 +52,22 @@ impl Host {
             String::from_utf8_lossy(&captured.stderr)
         );
         String::from_utf8_lossy(&captured.stdout).into_owned()
+    }
+
+    /// Adds the tun device `tun0` with the address 10.0.2.1. It has a carrier while the returned file is open.
+    #[expect(unsafe_code, reason = "nix has no wrapper for TUNSETIFF")]
+    pub fn add_tunnel(&self) -> File {
+        let device = self.in_namespace(|| File::open("/dev/net/tun")).expect("the tun driver");
+        // A `struct ifreq`: the name, then the flags.
+        let mut request = [0; size_of::<libc::ifreq>()];
+        request[..4].copy_from_slice(b"tun0");
+        request[libc::IFNAMSIZ..][..2].copy_from_slice(&(libc::IFF_TUN as u16).to_ne_bytes());
+        // SAFETY: the buffer has the size that the call reads and writes.
+        let code = unsafe { libc::ioctl(device.as_raw_fd(), libc::TUNSETIFF, &raw mut request) };
+        assert_eq!(code, 0, "{}", std::io::Error::last_os_error());
+        self.run_ip("link set tun0 up");
+        self.run_ip("address add 10.0.2.1/24 dev tun0");
+        device
     }
 
     /// Calls an agent with these parameters, as a cluster manager does.
