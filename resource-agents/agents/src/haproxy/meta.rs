@@ -20,7 +20,8 @@ pub const META: AgentMetadata = AgentMetadata {
             name: "config",
             default: Some("/etc/haproxy/haproxy.cfg"),
             short: "Configuration files or directories",
-            long: "Files, or directories of files that end in .cfg, separated by spaces.",
+            long: "Files, or directories of files that end in .cfg, separated by spaces. If unset, \
+               /etc/haproxy/conf.d is loaded too where the distribution's systemd unit does so.",
             ..Parameter::TEXT
         },
         Parameter {

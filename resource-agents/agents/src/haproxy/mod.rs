@@ -30,6 +30,10 @@ const SIGTERM_TIMEOUT: Duration = Duration::from_secs(1);
 const SIGKILL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of HAProxy alerts included in an exit reason.
 const ALERTS_MAX: usize = 3;
+/// The distribution's systemd unit, relative to the root directory.
+const PACKAGED_UNIT: &str = "usr/lib/systemd/system/haproxy.service";
+/// The directory of additional configuration files on some distributions.
+const CONFIG_DIRECTORY: &str = "/etc/haproxy/conf.d";
 
 /// The `ocf:rota:haproxy` resource agent.
 pub struct Haproxy;
@@ -167,10 +171,25 @@ impl RuntimeFiles {
     }
 }
 
+/// The configuration files and directories. By default, these include [`CONFIG_DIRECTORY`] if the packaged unit under
+/// `root` loads it, as on RHEL. Otherwise, proxies that are defined there would silently be missing.
+fn config_paths<'a>(call: &'a AgentCall, root: &Path) -> Result<Vec<&'a str>, Failure> {
+    let mut paths: Vec<&str> = call.required_param("config")?.split_whitespace().collect();
+    let unit = fs::read_to_string(root.join(PACKAGED_UNIT)).unwrap_or_default();
+    let mut settings = unit.lines().filter(|line| !line.trim_start().starts_with(['#', ';']));
+    if call.env_var("OCF_RESKEY_config").is_none()
+        && settings.any(|line| line.contains(CONFIG_DIRECTORY))
+        && root.join(CONFIG_DIRECTORY.trim_start_matches('/')).is_dir()
+    {
+        paths.push(CONFIG_DIRECTORY);
+    }
+    Ok(paths)
+}
+
 /// Builds the HAProxy command with its configuration files and options.
 fn haproxy_command(call: &AgentCall) -> Result<Command, Failure> {
     let mut command = Command::new(call.required_param("binary")?);
-    for path in call.required_param("config")?.split_whitespace() {
+    for path in config_paths(call, Path::new("/"))? {
         command.args(["-f", path]);
     }
     command.args(call.param("options").unwrap_or_default().split_whitespace());
@@ -243,4 +262,28 @@ fn await_worker(socket: &Path, old_pid: Option<u32>, timeout: Duration) -> Resul
         sleep(POLL_INTERVAL);
     }
     Err(Failure::generic("no new HAProxy worker responded, so the configuration may not be loaded"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn conf_d_is_loaded_by_default_where_the_packaged_unit_loads_it() {
+        const MAIN: &str = "/etc/haproxy/haproxy.cfg";
+        let root = tempfile::tempdir().unwrap();
+        let unit = root.path().join(PACKAGED_UNIT);
+        let paths = |config: &str| {
+            let call = AgentCall::new(&meta::META, [("OCF_RESKEY_config".into(), config.into())]);
+            config_paths(&call, root.path()).unwrap().join(" ")
+        };
+        fs::create_dir_all(unit.parent().unwrap()).unwrap();
+        fs::write(&unit, "Environment=CFGDIR=/etc/haproxy/conf.d\n").unwrap();
+        assert_eq!(paths(""), MAIN, "HAProxy fails if a directory is missing");
+        fs::create_dir_all(root.path().join("etc/haproxy/conf.d")).unwrap();
+        assert_eq!(paths(""), format!("{MAIN} {CONFIG_DIRECTORY}"));
+        assert_eq!(paths(MAIN), MAIN);
+        fs::write(&unit, "# Environment=CFGDIR=/etc/haproxy/conf.d\n").unwrap();
+        assert_eq!(paths(""), MAIN);
+    }
 }
