@@ -11,6 +11,7 @@ use std::os::fd::OwnedFd;
 use std::process::Stdio;
 use std::sync::Arc;
 
+use nix::libc;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use tokio::net::unix::pipe::Receiver;
@@ -83,9 +84,24 @@ fn spawn(invocation: &Invocation, stdin: Stdio) -> io::Result<ChildWithPipes> {
         .stdin(stdin)
         .stdout(stdout_writer)
         .stderr(stderr_writer);
+    reset_priority_on_fork();
     let child = command.spawn()?;
     let receiver = |reader: io::PipeReader| Receiver::from_owned_fd(OwnedFd::from(reader));
     Ok((child, receiver(stdout)?, receiver(stderr)?))
+}
+
+/// Keeps this thread's children from inheriting a real-time policy or a negative nice value. Agents and their services
+/// would otherwise outrank the heartbeats. A failure must not prevent the action.
+#[expect(unsafe_code, reason = "nix wraps none of these calls")]
+fn reset_priority_on_fork() {
+    let mut param = libc::sched_param { sched_priority: 0 };
+    // SAFETY: `param` outlives the calls. On Linux, 0 is the calling thread.
+    unsafe {
+        let policy = libc::sched_getscheduler(0);
+        if policy >= 0 && libc::sched_getparam(0, &raw mut param) == 0 {
+            libc::sched_setscheduler(0, policy | libc::SCHED_RESET_ON_FORK, &raw const param);
+        }
+    }
 }
 
 /// Kills the process if its spawn completes after the action has ended.

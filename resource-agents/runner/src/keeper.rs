@@ -13,6 +13,7 @@ use std::path::Path;
 use std::process::Command;
 
 use nix::sys::signal::{SigSet, Signal, killpg};
+use nix::sys::stat::{Mode, umask};
 use nix::unistd::{Pid, getpgrp, getpid};
 
 use crate::child::ExitKind;
@@ -21,6 +22,9 @@ use rota_agent_process::is_transient;
 
 /// What the keeper exits with when it could not start the agent.
 const NOT_STARTED: u8 = 127;
+
+/// The umask that agents have under Pacemaker, so that other users cannot read the files that they create.
+const AGENT_UMASK: Mode = Mode::from_bits_truncate(0o026);
 
 /// The prefix of the process group ID, which the result file holds until there is a result.
 const GROUP_PREFIX: &str = "group";
@@ -40,6 +44,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
     // Record the process group, so that a new daemon can find the agent even if this process is killed.
     let _ = write_line(Path::new(&result), &format!("{GROUP_PREFIX} {}", std::process::id()));
     let _pipes = [File::open("/proc/self/fd/1"), File::open("/proc/self/fd/2")];
+    umask(AGENT_UMASK);
     let mut command = Command::new(program);
     command.args(args).env_remove(KEEPER_LABEL_VAR);
     let agent = loop {

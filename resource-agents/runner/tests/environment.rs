@@ -114,3 +114,28 @@ fn request_from_env(action: Action, env: &BTreeMap<String, String>) -> Request {
     }
     req
 }
+
+#[tokio::test]
+async fn agent_has_pacemakers_umask() {
+    let fixture = RunnerFixture::new();
+    fixture.install_agent("umask", "umask");
+    let result = fixture.runner().run(request("ocf:test:umask", "r", Action::Start)).await;
+    assert_eq!(result.stdout.trim(), "0026");
+}
+
+#[test]
+fn agent_inherits_neither_a_real_time_policy_nor_a_negative_nice_value() {
+    let fixture = RunnerFixture::new();
+    // The nice value, real-time priority and policy; see proc_pid_stat(5).
+    fixture.install_agent("priority", "cut -d ' ' -f 19,40,41 /proc/$$/stat");
+    // The runtime's threads inherit this thread's priority.
+    let thread = nix::unistd::gettid();
+    let raise = format!("renice -n -15 -p {thread} && chrt --rr -p 20 {thread}");
+    if !std::process::Command::new("sh").args(["-c", &raise]).output().unwrap().status.success() {
+        return skip::unsupported("this process may not use a real-time policy");
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let start = request("ocf:test:priority", "r", Action::Start);
+    let result = runtime.block_on(async { fixture.runner().run(start).await });
+    assert_eq!(result.stdout.trim(), "0 0 0");
+}

@@ -166,7 +166,8 @@ impl Database {
     }
 
     fn write(&self, name: &str, text: &str) -> io::Result<()> {
-        AtomicFile::new(&self.0.join(name)).replace_durably(text.as_bytes())
+        // The broker's user must be able to read the file, whatever the umask is.
+        AtomicFile::new(&self.0.join(name)).mode(0o644).replace_durably(text.as_bytes())
     }
 }
 
