@@ -2,11 +2,13 @@
 
 use std::fs::{File, TryLockError};
 use std::io;
+use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use nix::fcntl::{FallocateFlags, OFlag, PosixFadviseAdvice, fallocate, posix_fadvise};
+use nix::libc;
 use nix::sys::statvfs::fstatvfs;
 use nix::unistd::geteuid;
 
@@ -38,8 +40,25 @@ pub fn open_reserved(path: &Path) -> io::Result<File> {
     if file.metadata()?.len() > 0 {
         file.set_len(0)?;
     }
+    disable_copy_on_write(&file);
     reserve(&file);
     Ok(file)
+}
+
+/// Makes btrfs overwrite an empty file's future blocks in place. With copy-on-write, each overwrite needs space outside
+/// the reservation. Other file systems refuse or ignore the flag.
+#[expect(unsafe_code, reason = "nix has no wrapper for the inode flags")]
+fn disable_copy_on_write(file: &File) {
+    /// See ioctl_iflags(2).
+    const FS_NOCOW_FL: libc::c_int = 0x0080_0000;
+    let (fd, mut flags): (_, libc::c_int) = (file.as_raw_fd(), 0);
+    // SAFETY: both calls take a pointer to an `int`, which outlives them.
+    unsafe {
+        if libc::ioctl(fd, libc::FS_IOC_GETFLAGS, &raw mut flags) == 0 && flags & FS_NOCOW_FL == 0 {
+            flags |= FS_NOCOW_FL;
+            libc::ioctl(fd, libc::FS_IOC_SETFLAGS, &raw const flags);
+        }
+    }
 }
 
 /// Preallocates disk space for the file, as far as possible. Without it, writes fail once the disk is full.

@@ -57,7 +57,8 @@ fn await_sync(log: &BackgroundLog) {
 struct ThinDisk(tempfile::TempDir);
 
 impl ThinDisk {
-    fn new() -> Option<Self> {
+    /// A directory in a new mount namespace, with nothing mounted yet.
+    fn unmounted() -> Option<Self> {
         if unshare(CloneFlags::CLONE_NEWNS).is_err() {
             skip::missing("needs root");
             return None;
@@ -66,7 +67,11 @@ impl ThinDisk {
             skip::unsupported("needs loop devices");
             return None;
         }
-        let disk = Self(tempfile::tempdir().unwrap());
+        Some(Self(tempfile::tempdir().unwrap()))
+    }
+
+    fn new() -> Option<Self> {
+        let disk = Self::unmounted()?;
         // Trimming deallocates only the free blocks, so that metadata stays writable.
         disk.sh("mount --make-rprivate /; mkdir pool fs; mount -t tmpfs -o size=80m none pool
                  truncate -s 64M pool/device
@@ -178,6 +183,25 @@ fn reserved_disk_space_survives_restarts_on_a_full_file_system() {
             log.sync().unwrap();
         }
         disk.assert_durable(&log);
+    }
+}
+
+#[test]
+fn the_log_continues_in_its_reserve_on_a_full_btrfs() {
+    let Some(disk) = ThinDisk::unmounted() else { return };
+    if !disk.try_sh("command -v mkfs.btrfs") {
+        return skip::missing("needs btrfs-progs");
+    }
+    disk.sh("mount --make-rprivate /; mkdir pool fs; mount -t tmpfs none pool
+             truncate -s 320M pool/device; mkfs.btrfs -q pool/device");
+    if !disk.try_sh("mount -o loop pool/device fs") {
+        return skip::unsupported("the kernel has no btrfs");
+    }
+    let mut log = create(&disk.dir(), Some(&key()));
+    disk.sh("for size in 1M 4k 4k; do ! dd if=/dev/zero bs=$size >>fs/filler; sync -f fs; done");
+    for _ in 0..150 {
+        append(&mut log, 2_000);
+        log.sync().unwrap();
     }
 }
 
