@@ -68,6 +68,12 @@ pub(super) fn ignored_reason(name: &str, value: &str, has_watchdog: bool) -> Opt
         ("no-quorum-policy", "fence" | "suicide") if !has_watchdog => {
             return Some("this value acts as 'stop' until stonith-watchdog-timeout is set");
         }
+        ("fence-remote-without-quorum", _) if parse_bool(value) == Some(true) => {
+            return Some("a partition without quorum never fences a remote node");
+        }
+        ("cluster-ipc-limit", _) if !value.is_empty() => {
+            return Some("rotad has no such message queue");
+        }
         ("node-pending-timeout", _) if parse_duration(value).is_none_or(|time| time.is_zero()) => {
             return None;
         }

@@ -171,6 +171,12 @@ pub const CLUSTER: &[OptionSpec] = &[
         "How many lost remote nodes are fenced per minute at most",
     ),
     OptionSpec::new(
+        "fence-remote-without-quorum",
+        Truth,
+        "false",
+        "Accepted for compatibility; a partition without quorum never fences a remote node",
+    ),
+    OptionSpec::new(
         "priority-fencing-delay",
         Duration,
         "0",
@@ -264,6 +270,12 @@ pub const CLUSTER: &[OptionSpec] = &[
          and minimal packs it",
     ),
     OptionSpec::new("enable-acl", Truth, "false", "Whether ACLs are enforced"),
+    OptionSpec::new(
+        "cluster-ipc-limit",
+        Integer,
+        "500",
+        "Accepted for compatibility; has no effect",
+    ),
     OptionSpec::new("cluster-name", Text, "", "The cluster's name, for display and for rules"),
     OptionSpec::new(
         "cluster-recheck-interval",
