@@ -52,16 +52,20 @@ impl CauseTracer<'_, '_> {
     /// Describes the chain of actions that block this one, back to the root cause.
     fn describe_blockers(&self, aid: ActionIdx) -> Text {
         let (mut at, mut steps, mut seen) = (aid, Vec::new(), vec![aid]);
+        let mut previous = self.acts.acts[aid].rid;
         while let Some(other) = self.blocking_action(at).filter(|a| !seen.contains(a)) {
             seen.push(other);
-            let act = &self.acts.acts[other];
-            if let Some(rid) = act.rid
-                && act.rid != self.acts.acts[at].rid
-            {
-                let id = &self.world.rscs[rid].id;
-                steps.push(format_smolstr!("it needs {} of {id} first", act.kind.name()));
-            }
             at = other;
+            let act = &self.acts.acts[other];
+            // These only mark phases of the actions that follow in the chain.
+            if matches!(act.kind, ActionKind::NotifyPseudo | ActionKind::Pseudo) {
+                continue;
+            }
+            if let Some(rid) = act.rid.filter(|_| act.rid != previous) {
+                let (id, action) = (&self.world.rscs[rid].id, act.kind.base_action().name());
+                steps.push(format_smolstr!("it needs {action} of {id} first"));
+            }
+            previous = act.rid;
         }
         steps.dedup();
         let last = self.why_unrunnable(at);
