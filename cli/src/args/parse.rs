@@ -17,6 +17,7 @@ use super::tree::{
     CONFIG_DIR_OPTION, DEBUG_OPTION, FILE_OPTION, POSITIONALS_ID, TIMEOUT_OPTION, build_tree,
     deepest_subcommand,
 };
+use super::usage::sort_named_values;
 use crate::error::UserError;
 
 /// Parses a command line. Returns the index of its command, and the arguments.
@@ -42,7 +43,7 @@ pub fn parse(commands: &[&Syntax], args: &[String]) -> Result<(usize, Arguments)
     let matches = build_tree(&[syntax], &[])
         .try_get_matches_from(line)
         .map_err(|error| convert_clap_error(&error, syntax))?;
-    let arguments = extract_arguments(&matches, &options)?;
+    let mut arguments = extract_arguments(&matches, &options)?;
     if syntax.style == ParseStyle::Raw {
         // Refuse options before the command name: the handler reads only what follows the name.
         arguments
@@ -51,6 +52,8 @@ pub fn parse(commands: &[&Syntax], args: &[String]) -> Result<(usize, Arguments)
             .map_or(Ok(()), |_| Err(UserError::Usage(syntax.usage_lines())))?;
     } else if let Some(extra) = syntax.max_positionals().and_then(|max| arguments.tail.get(max)) {
         return Err(UserError::TooMany { word: extra.clone(), form: syntax.usage_lines() });
+    } else {
+        sort_named_values(syntax.takes, &mut arguments.tail);
     }
     Ok((index, arguments))
 }

@@ -41,6 +41,15 @@ fn positional_tokens(usage: &'static str) -> Vec<UsageToken> {
 }
 
 impl UsageToken {
+    fn is_literal(self) -> bool {
+        self.text.starts_with(|c: char| c.is_ascii_lowercase())
+    }
+
+    /// Whether the token is a `name=VALUE` with a fixed name.
+    fn is_named_value(self) -> bool {
+        self.is_literal() && self.text.contains('=')
+    }
+
     /// Whether an argument matches the token. A placeholder matches anything.
     fn matches(self, arg: &str) -> bool {
         self.text.split('|').any(|alternative| match alternative.split_once('=') {
@@ -78,9 +87,66 @@ pub(super) fn next_tokens(usage: &'static str, args: &[&str]) -> Vec<&'static st
     texts
 }
 
+/// A usage line's `name=VALUE` tokens whose position has no meaning, and the keywords that end their section.
+fn movable_values(usage: &'static str) -> Option<(Vec<UsageToken>, Vec<UsageToken>)> {
+    let tokens = positional_tokens(usage);
+    let (before, rest) = tokens.split_at(tokens.iter().position(|it| it.is_named_value())?);
+    let (values, after) = rest.split_at(rest.iter().take_while(|it| it.is_named_value()).count());
+    // A repeated value belongs to the argument before it, and a free-form pair may have the same name.
+    let is_bound = values.iter().any(|it| it.repeated)
+        || before.iter().any(|it| it.text.contains('='))
+        || after.first().is_some_and(|it| !it.is_literal());
+    let keywords = after.iter().copied().filter(|it| it.is_literal() && !it.is_named_value());
+    (!is_bound).then(|| (values.to_vec(), keywords.collect()))
+}
+
+/// Moves the `name=value` arguments that every usage line declares to where those lines have them.
+pub(super) fn sort_named_values(usage: &'static str, args: &mut [String]) {
+    if !args.windows(2).any(|pair| pair[0].contains('=') && !pair[1].contains('=')) {
+        return;
+    }
+    let mut lines = usage.lines().map(movable_values);
+    let first = lines.next().flatten();
+    let is_common = lines.all(|other| other == first);
+    let Some((values, keywords)) = first.filter(|_| is_common) else { return };
+    let is_one_of = |tokens: &[UsageToken], arg: &str| tokens.iter().any(|it| it.matches(arg));
+    let end = args.iter().position(|arg| is_one_of(&keywords, arg)).unwrap_or(args.len());
+    args[..end].sort_by_key(|arg| is_one_of(&values, arg));
+}
+
 #[cfg(test)]
 mod tests {
-    use super::next_tokens;
+    use super::{next_tokens, sort_named_values};
+
+    #[test]
+    fn named_values_move_only_where_their_position_has_no_meaning() {
+        for (usage, given, sorted) in [
+            ("FILE [diff-against=FILE | scope=SCOPE | --config]", "scope=tags f", "f scope=tags"),
+            ("[ID] [node=NODE] [operation=ACTION [interval=TIME]]", "node=n a", "a node=n"),
+            (
+                "ID [path=PATH] [meta NAME=VALUE…]",
+                "path=p a meta path=q b=c",
+                "a path=p meta path=q b=c",
+            ),
+            ("FILE [scope=SCOPE]", "a=b.xml c", "a=b.xml c"),
+            ("[HOST [addr=ADDRESS]…]…", "a addr=1 b addr=2", "a addr=1 b addr=2"),
+            (
+                "ID rule [score=SCORE] EXPRESSION…",
+                "a rule score=1 defined x",
+                "a rule score=1 defined x",
+            ),
+            (
+                "ID… [NAME=VALUE…] setoptions id=ID",
+                "a id=b setoptions c=d",
+                "a id=b setoptions c=d",
+            ),
+            ("ID [id=ID]\nID prefers NODE[=SCORE]…", "a prefers id=1 n", "a prefers id=1 n"),
+        ] {
+            let mut args: Vec<String> = given.split(' ').map(str::to_owned).collect();
+            sort_named_values(usage, &mut args);
+            assert_eq!(args.join(" "), sorted, "{usage}");
+        }
+    }
 
     #[test]
     fn next_tokens_follow_the_usage_line() {

@@ -1,6 +1,7 @@
 //! `rota cluster cib`, `cluster cib-push` and `rota cib query`, `replace`: the configuration as XML.
 
 mod scope;
+mod staleness;
 
 use std::io::Write;
 
@@ -14,6 +15,7 @@ use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
+use crate::commands::cib::staleness::Export;
 use crate::document::{limits, schema};
 use crate::edit::deployment_checks::unusable_settings;
 use crate::edit::{Context, REDACTED, describe_change, disable_fencing_refusal, lint};
@@ -97,7 +99,7 @@ pub fn has_redacted_secrets(text: &[u8]) -> bool {
 /// Replaces the configuration with that of a file. The status section is ignored, because probes determine it.
 ///
 /// # Errors
-/// When the file is not a CIB, the cluster refuses it, or the configuration has changed since the export.
+/// When the file is not a CIB, the cluster refuses it, or it would overwrite another client's change.
 pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
     let usage =
         || Error::Usage("rota cluster cib-push FILE [diff-against=FILE | scope=SCOPE]".into());
@@ -119,25 +121,19 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
         }
         None if option.is_none() && !args.has_option("--config") => {
             let edited = parse(path, &text)?;
-            push_config(&mut client, args, |current| {
-                check_full_replace(path, &edited, current, args.has_option("--force"))
-            })?;
+            let advice = format!(
+                "to push only what you changed, name the file as it was before you edited it: rota cluster \
+                 cib-push {path} diff-against=ORIGINAL"
+            );
+            let export = Export::new(path, Some(version_label(&edited)), advice);
+            push_export(&mut client, args, &export, |_| Ok(edited.config.clone()))?;
         }
         Some(("scope", _)) | None => {
             let scope = Scope::from_args(option, args.has_option("--config"))?.ok_or_else(usage)?;
-            push_config(&mut client, args, |current| {
-                let part = scope.import_section(path, &text, current)?;
-                if !args.has_option("--force") && part.base_version != Some(version_label(current))
-                {
-                    let advice = "export the section again and repeat your change";
-                    return Err(stale_file_error(
-                        path,
-                        part.base_version.as_deref(),
-                        current,
-                        advice,
-                    ));
-                }
-                Ok((part.config, current))
+            let version = scope.import_section(path, &text, &Cib::default())?.base_version;
+            let advice = "export the section again and repeat your change".to_owned();
+            push_export(&mut client, args, &Export::new(path, version, advice), |current| {
+                Ok(scope.import_section(path, &text, current)?.config)
             })?;
         }
         Some(_) => return Err(usage()),
@@ -146,6 +142,22 @@ pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
         return Ok(());
     }
     wait(&mut client)
+}
+
+/// Commits the configuration of an exported file, unless that would overwrite another client's change.
+fn push_export(
+    client: &mut Client,
+    args: &CommandArgs<'_>,
+    export: &Export<'_>,
+    build_config: impl Fn(&Cib) -> Result<Config, Error>,
+) -> Result<(), Error> {
+    push_config_as(client, args, &export.client_name(), |current, local_node| {
+        let config = build_config(current)?;
+        if args.has_option("--force") || is_initial_config(&current.config) {
+            return Ok((config, current));
+        }
+        Ok((export.check(config, current, local_node)?, current))
+    })
 }
 
 /// An XML file's content as UTF-8. `-` is standard input.
@@ -182,12 +194,22 @@ pub fn push_config(
     args: &CommandArgs<'_>,
     build_config: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
 ) -> Result<(), Error> {
+    push_config_as(client, args, "rota", |current, _| build_config(current))
+}
+
+/// Like [`push_config`], with the client name for the history. `build_config` also gets the local node's name.
+fn push_config_as(
+    client: &mut Client,
+    args: &CommandArgs<'_>,
+    client_name: &str,
+    build_config: impl for<'c> Fn(&'c Cib, &str) -> Result<(Config, &'c Cib), Error>,
+) -> Result<(), Error> {
     client.set_write_timeout(args.wait_timeout()?);
     // Catch up with the leader first: the file may have been exported on a node that is ahead of this one.
     client.catch_up()?;
     for attempt in 1..=MAX_ATTEMPTS {
-        let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
-        let (config, base) = build_config(&current)?;
+        let (current, local_node) = client.cib_and_local_node(OpHistory::Omit)?;
+        let (config, base) = build_config(&current, &local_node)?;
         check_replacement(&current, &config, args.has_option("--force"))?;
         let skipped_nodes = unknown_node_names(&config, &current.config);
         let warnings = lint::new_warnings(&config, &current.config);
@@ -195,7 +217,7 @@ pub fn push_config(
             base: Some(base.header.version),
             config: Box::new(config),
             force: args.has_option("--force"),
-            author: Author { client: "rota".into(), ..Author::default() },
+            author: Author { client: client_name.into(), ..Author::default() },
             ..ReplaceConfig::default()
         };
         if args.has_option("--dry-run") {
@@ -314,28 +336,6 @@ pub fn version_label(cib: &Cib) -> String {
     format!("{}.{}{written}", version.admin_epoch, version.epoch)
 }
 
-/// Accepts a whole document unless it is based on an outdated configuration.
-fn check_full_replace<'c>(
-    path: &str,
-    edited: &Cib,
-    current: &'c Cib,
-    force: bool,
-) -> Result<(Config, &'c Cib), Error> {
-    let is_same = edited.config == current.config;
-    if force
-        || is_same
-        || version_label(edited) == version_label(current)
-        || is_initial_config(&current.config)
-    {
-        return Ok((edited.config.clone(), current));
-    }
-    let advice = format!(
-        "to push only what you changed, name the file as it was before you edited it: rota cluster \
-         cib-push {path} diff-against=ORIGINAL"
-    );
-    Err(stale_file_error(path, Some(&version_label(edited)), current, &advice))
-}
-
 /// Whether the configuration is still that of a new cluster, which any document may replace.
 pub fn is_initial_config(config: &Config) -> bool {
     let has_only_defaults =
@@ -364,18 +364,6 @@ fn is_bootstrap_default(pair: &NvPair) -> bool {
         Some("resource-stickiness") => pair.value.as_deref() == Some("1"),
         _ => false,
     }
-}
-
-fn stale_file_error(path: &str, base_version: Option<&str>, current: &Cib, advice: &str) -> Error {
-    let base_version = base_version.map_or_else(
-        || "an unknown version".to_owned(),
-        |base_version| format!("version {base_version}"),
-    );
-    Error::Stale(format!(
-        "file {path} is out of date: it is based on {base_version} of the configuration, but the cluster has version {}: \
-         newer changes would be lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
-        version_label(current)
-    ))
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 pub mod availability;
 mod linked_commits;
+pub(super) mod past_config;
 mod past_members;
 pub mod undo;
 

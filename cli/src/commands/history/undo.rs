@@ -31,10 +31,10 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )];
 
 /// A configuration change, with the full configuration before and after it.
-struct ChangeSnapshot {
+pub(super) struct ChangeSnapshot {
     change: ConfigChange,
-    before: Config,
-    after: Config,
+    pub before: Config,
+    pub after: Config,
 }
 
 /// The configuration as it was after a record.
@@ -69,7 +69,7 @@ fn read_config_changes(
 
 /// Reverts `changes` on a copy of the configuration. Returns the result, and snapshots of the changes that
 /// `is_selected` accepts, newest first.
-fn rewind_config(
+pub(super) fn rewind_config(
     current: &Cib,
     changes: &[(RecordPosition, ConfigChange)],
     is_selected: impl Fn(&ConfigChange) -> bool,
