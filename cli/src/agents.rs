@@ -19,11 +19,13 @@ pub struct HostAgents {
     /// The OCF `resource.d` directory. Resolved lazily, because most commands need no agent.
     ocf_dir: OnceCell<PathBuf>,
     fs_root: PathBuf,
+    /// The directories in which the running systemd finds units. Resolved lazily, because that starts a process.
+    live_unit_path: OnceCell<Vec<PathBuf>>,
 }
 
 impl Default for HostAgents {
     fn default() -> Self {
-        Self { ocf_dir: OnceCell::new(), fs_root: "/".into() }
+        Self { ocf_dir: OnceCell::new(), fs_root: "/".into(), live_unit_path: OnceCell::new() }
     }
 }
 
@@ -31,6 +33,27 @@ impl HostAgents {
     fn ocf_dir(&self) -> &Path {
         self.ocf_dir.get_or_init(|| ocf_root().join("resource.d"))
     }
+
+    /// The standard unit directories, which also serve a host or an image without a running systemd.
+    fn standard_unit_path(&self) -> impl Iterator<Item = PathBuf> {
+        UNIT_DIRECTORIES.iter().map(|directory| self.fs_root.join(directory))
+    }
+
+    /// All unit directories. The running systemd also names those of generated and transient units.
+    fn unit_path(&self) -> impl Iterator<Item = PathBuf> {
+        let live = std::iter::once_with(|| self.live_unit_path.get_or_init(query_unit_path));
+        self.standard_unit_path().chain(live.flatten().cloned())
+    }
+}
+
+/// Asks systemd for its unit directories; empty if it is not running.
+fn query_unit_path() -> Vec<PathBuf> {
+    let mut command = Command::new("systemctl");
+    command.args(["show", "--property=UnitPath", "--value"]).stdin(Stdio::null());
+    let output = command.output().ok().filter(|output| output.status.success());
+    let text = output.map(|output| output.stdout).unwrap_or_default();
+    let directories = String::from_utf8_lossy(&text).into_owned();
+    directories.split_whitespace().map(PathBuf::from).filter(|it| it.is_absolute()).collect()
 }
 
 /// The OCF root: `OCF_ROOT`, else the daemon's setting, else the default.
@@ -63,9 +86,9 @@ impl AgentMetadata for HostAgents {
                 .into_iter()
                 .map(|agent| spec(None, agent))
                 .collect(),
-            "systemd" => UNIT_DIRECTORIES
-                .iter()
-                .flat_map(|directory| list_entries(&self.fs_root.join(directory)))
+            "systemd" => self
+                .unit_path()
+                .flat_map(|directory| list_entries(&directory))
                 .filter_map(|unit| Some(unit.strip_suffix(".service")?.to_owned()))
                 // A template unit cannot be started, only its instances.
                 .filter(|unit| !unit.ends_with('@'))
@@ -176,9 +199,12 @@ const UNIT_DIRECTORIES: [&str; 5] = [
     "lib/systemd/system",
 ];
 
-/// The file name of a systemd unit. A name without a suffix gets `.service`.
+/// The file name of a systemd unit. A name without a unit type, such as `php8.2-fpm`, gets `.service`.
 fn unit_file(name: &str) -> String {
-    if name.contains('.') { name.to_owned() } else { format!("{name}.service") }
+    const TYPES: [&str; 8] =
+        ["service", "socket", "mount", "timer", "path", "target", "slice", "device"];
+    let has_type = name.rsplit_once('.').is_some_and(|(_, suffix)| TYPES.contains(&suffix));
+    if has_type { name.to_owned() } else { format!("{name}.service") }
 }
 
 impl HostAgents {
@@ -197,7 +223,12 @@ impl HostAgents {
         let file = unit_file(name);
         let is_enabled =
             self.has_link("etc/systemd/system", &[".wants", ".requires"], |link| link == file);
-        is_enabled.then(|| format!("systemctl disable {file}"))
+        if is_enabled {
+            return Some(format!("systemctl disable {file}"));
+        }
+        // A unit that is generated from an init script starts at boot if the script does.
+        let is_generated = !self.standard_unit_path().any(|it| it.join(&file).exists());
+        self.script_disable_command(file.strip_suffix(".service")?).filter(|_| is_generated)
     }
 
     /// The command that disables an init script, if it has a start link (`S`, two digits and its name).
@@ -216,12 +247,11 @@ impl HostAgents {
         });
         let is_bare = file.rsplit_once('.').is_some_and(|(name, _)| name.ends_with('@'));
         let is_safe = !name.is_empty() && !name.contains('/') && !is_bare;
-        let has_file = |directory: &&str| {
-            let directory = self.fs_root.join(directory);
+        let has_file = |directory: PathBuf| {
             let files = [Some(&file), template.as_ref()].into_iter().flatten();
             files.map(|file| directory.join(file)).any(|path| path.exists())
         };
-        is_safe && UNIT_DIRECTORIES.iter().any(has_file)
+        is_safe && self.unit_path().any(has_file)
     }
 
     fn has_script(&self, name: &str) -> bool {
@@ -391,22 +421,30 @@ fn load_fence_metadata(name: &str) -> Option<AgentInfo> {
 mod tests {
     use super::*;
 
+    fn agents_below(root: &Path) -> HostAgents {
+        let live_unit_path = vec![root.join("run/systemd/generator")].into();
+        HostAgents { ocf_dir: root.to_owned().into(), fs_root: root.into(), live_unit_path }
+    }
+
     #[test]
     fn units_and_scripts_are_found_by_file_and_typos_are_not() {
         use std::os::unix::fs::PermissionsExt as _;
         let root = tempfile::tempdir().expect("a directory");
         let (units, scripts) =
             (root.path().join("usr/lib/systemd/system"), root.path().join("etc/init.d"));
-        for (directory, file) in
-            [(&units, "web.service"), (&units, "db@.service"), (&scripts, "haproxy")]
-        {
+        let generated = root.path().join("run/systemd/generator");
+        for (directory, file) in [
+            (&units, "web.service"),
+            (&units, "db@.service"),
+            (&generated, "php8.2-fpm.service"),
+            (&scripts, "haproxy"),
+        ] {
             std::fs::create_dir_all(directory).expect("a directory");
             std::fs::write(directory.join(file), "").expect("a file");
         }
         let run = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(scripts.join("haproxy"), run).expect("a program");
-        let agents =
-            HostAgents { ocf_dir: root.path().to_owned().into(), fs_root: root.path().into() };
+        let agents = agents_below(root.path());
         let start = |class: &str, agent: &str| {
             let (class, agent) = (class.to_owned(), agent.to_owned());
             let known = agents.describe(&AgentSpec { class, provider: None, agent })?;
@@ -415,6 +453,7 @@ mod tests {
         assert_eq!(start("systemd", "web").as_deref(), Some("100s"));
         assert_eq!(start("systemd", "web.service").as_deref(), Some("100s"));
         assert_eq!(start("systemd", "db@main").as_deref(), Some("100s"));
+        assert_eq!(start("systemd", "php8.2-fpm").as_deref(), Some("100s"));
         assert_eq!(start("lsb", "haproxy").as_deref(), Some("15s"));
         assert_eq!(start("service", "web").as_deref(), Some("100s"));
         assert_eq!(start("service", "haproxy").as_deref(), Some("15s"));
@@ -430,7 +469,7 @@ mod tests {
         }
         // Templates are not listed.
         let offered: Vec<_> = agents.all("systemd").into_iter().map(|spec| spec.agent).collect();
-        assert_eq!(offered, ["web"]);
+        assert_eq!(offered, ["php8.2-fpm", "web"]);
     }
 
     #[test]
@@ -445,8 +484,7 @@ mod tests {
         symlink("/lib/systemd/system/web.service", wants.join("web.service")).expect("a link");
         symlink("../init.d/haproxy", level.join("S01haproxy")).expect("a link");
         symlink("../init.d/redis", level.join("K01redis")).expect("a link");
-        let agents =
-            HostAgents { ocf_dir: root.path().to_owned().into(), fs_root: root.path().into() };
+        let agents = agents_below(root.path());
         assert_eq!(
             agents.unit_disable_command("web").as_deref(),
             Some("systemctl disable web.service")
@@ -454,6 +492,7 @@ mod tests {
         assert_eq!(agents.unit_disable_command("db@main"), None);
         let script = agents.script_disable_command("haproxy");
         assert_eq!(script.as_deref(), Some("update-rc.d haproxy disable"));
+        assert_eq!(agents.unit_disable_command("haproxy"), script);
         assert_eq!(agents.script_disable_command("redis"), None);
     }
 }

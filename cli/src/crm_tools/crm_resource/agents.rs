@@ -7,6 +7,8 @@ use rota_xml::element;
 use super::super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, Failure, ToolResult};
 use super::super::stonith_admin::devices;
 use super::super::xml_output;
+use crate::agents::HostAgents;
+use crate::edit::AgentMetadata as _;
 
 pub use crate::agents::ocf_root;
 
@@ -86,9 +88,7 @@ pub fn list_agents(spec: &str) -> ToolResult {
 }
 
 fn systemd_services() -> Vec<String> {
-    let directories = ["/lib/systemd/system", "/etc/systemd/system"];
-    let all = directories.iter().flat_map(|directory| directory_entries(Path::new(directory)));
-    all.filter_map(|name| name.strip_suffix(".service").map(str::to_owned)).collect()
+    HostAgents::default().all("systemd").into_iter().map(|spec| spec.agent).collect()
 }
 
 /// The names in a directory, sorted, without hidden ones; none if it cannot be read.
