@@ -16,13 +16,14 @@ pub(crate) fn render(cluster: &str, roster: &Roster) -> String {
 }
 
 fn node_section(member: &Member) -> String {
+    // Ansible's pcs modules take the node names from `ring0_addr`, where pcs puts them by default.
     // A removed link keeps its number, with an unspecified address.
-    let links = member.links.iter().enumerate().filter(|(_, it)| !it.ip().is_unspecified());
+    let links = member.links.iter().enumerate().skip(1).filter(|(_, it)| !it.ip().is_unspecified());
     let rings = links.map(|(number, it)| format!("        ring{number}_addr: {}\n", it.ip()));
+    let name = value(&member.name);
     format!(
-        "    node {{\n{}        name: {}\n        nodeid: {}\n    }}\n",
+        "    node {{\n        ring0_addr: {name}\n{}        name: {name}\n        nodeid: {}\n    }}\n",
         String::from_iter(rings),
-        value(&member.name),
         member.node_id.0
     )
 }
@@ -44,8 +45,7 @@ mod tests {
         let members = vec![Member { node_id: NodeId(7), name: "n1".to_owned(), links }];
         let text = render("a\nb {", &Roster { members });
         assert!(text.contains("cluster_name: a_b _\n"), "{text}");
-        let node =
-            "node {\n        ring1_addr: fd00::1\n        name: n1\n        nodeid: 7\n    }";
+        let node = "node {\n        ring0_addr: n1\n        ring1_addr: fd00::1\n        name: n1\n        nodeid: 7\n    }";
         assert!(text.contains(node), "{text}");
     }
 }

@@ -186,11 +186,20 @@ impl ConfigDir {
     /// If a file cannot be read or written.
     #[doc(hidden)]
     pub fn update_corosync_conf(&self) -> Result<(), Error> {
-        let text = corosync_conf::render(&self.base_settings()?.cluster, &self.roster()?);
+        let text = self.generated_corosync_conf()?;
         if self.read(corosync_conf::FILE).is_ok_and(|old| old == text) {
             return Ok(());
         }
         self.write(corosync_conf::FILE, 0o644, text.as_bytes())
+    }
+
+    /// The text that [`Self::update_corosync_conf`] writes.
+    ///
+    /// # Errors
+    /// If a file cannot be read.
+    #[doc(hidden)]
+    pub fn generated_corosync_conf(&self) -> Result<String, Error> {
+        Ok(corosync_conf::render(&self.base_settings()?.cluster, &self.roster()?))
     }
 
     /// Reads the cluster's CA certificate and key.
