@@ -2,6 +2,7 @@
 
 mod file_edits;
 mod manual_agent_runs;
+mod pacemaker_3;
 mod tool_output;
 mod transcripts;
 

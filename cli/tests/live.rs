@@ -12,8 +12,10 @@ mod history;
 mod import;
 mod locked_memory;
 mod node_names;
+mod push;
 mod thread_priority;
 mod tickets;
+mod tool_options;
 mod waits;
 mod watchdog;
 

@@ -46,6 +46,7 @@ const GROUPS: &GroupDescriptions = &[
     ("alert", "Manage alert agents"),
     ("alert recipient", "Manage alert recipients"),
     ("cib", "Export or replace the CIB as XML"),
+    ("cib element", "Manage single elements of the CIB"),
 ];
 
 pub(super) const COMMANDS: &[Command] =

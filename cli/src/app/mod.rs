@@ -72,11 +72,14 @@ pub fn main() -> ExitCode {
     };
     let mut message = String::new();
     let code = run().and_then(check_output).unwrap_or_else(|error| {
+        let args: Vec<_> = std::env::args_os().collect();
+        if let Some(code) = commands::health::report_plugin_error(&args, &error) {
+            return code;
+        }
         let code = error.code();
         message = error.to_string();
         eprintln!("rota: [{}] {error}", code.name);
-        let is_pcs =
-            std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(PCS_PROGRAM));
+        let is_pcs = args.first().is_some_and(|path| Path::new(&path).ends_with(PCS_PROGRAM));
         // pcs has no separate exit code for usage errors.
         if is_pcs && code.exit == codes::USAGE.exit {
             ExitCode::FAILURE

@@ -1,5 +1,6 @@
 //! `rota health`, which follows the conventions of a Nagios plugin.
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -15,7 +16,7 @@ use crate::error::Error;
 
 pub(super) const COMMANDS: &[Command] = &[Command::with_exit_code(
     "health",
-    "[--check-devices] [--no-forecast] [--timeout TIME] [--output-format FORMAT]",
+    "[--check-devices] [--no-forecast] [--timeout TIME] [--output-format FORMAT] [--nagios]",
     "Check that all services are available and would survive the loss of any node\n\nThe exit code is 0 for OK, 1 \
      for WARNING, 2 for CRITICAL and 3 for UNKNOWN.",
     run,
@@ -23,6 +24,21 @@ pub(super) const COMMANDS: &[Command] = &[Command::with_exit_code(
 
 /// How long to continue an unfinished forecast. Nagios stops a plugin after 60 s by default.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Reports an error of `rota health --nagios` as UNKNOWN. Returns `None` for other command lines.
+///
+/// It reads the raw arguments, because the error may be that they could not be parsed.
+pub(crate) fn report_plugin_error(args: &[OsString], error: &Error) -> Option<ExitCode> {
+    let has = |word: &str| args.iter().any(|arg| arg == word);
+    (has("health") && has("--nagios")).then(|| {
+        print_unknown(error);
+        ExitCode::from(HealthLevel::Unknown.code())
+    })
+}
+
+fn print_unknown(error: &Error) {
+    out!("ROTA UNKNOWN - {}", plugin_text(&error.to_string()));
+}
 
 /// Checks the cluster's health, and continues the forecast until it is complete or `timeout` has passed.
 pub(crate) fn check(client: &Client, timeout: Duration) -> Result<HealthReport, Error> {
@@ -46,7 +62,7 @@ fn run(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
         (Err(error), true) => {
             out!("{:#}", json!({ "status": HealthLevel::Unknown, "summary": error.to_string() }))
         }
-        (Err(error), false) => out!("ROTA UNKNOWN - {}", plugin_text(&error.to_string())),
+        (Err(error), false) => print_unknown(error),
     }
     Ok(ExitCode::from(result.map_or(HealthLevel::Unknown, |report| report.status).code()))
 }

@@ -6,7 +6,7 @@ use rota_wire::admin::add_quorum_device_request::Store;
 use super::stonith::{DEFAULT_FENCE_TIMEOUT, confirm};
 use crate::args::{Command, CommandArgs};
 use crate::client::Client;
-use crate::error::Error;
+use crate::error::{Error, UserError};
 
 /// The commands of this module.
 pub(super) const COMMANDS: &[Command] = &[
@@ -30,7 +30,34 @@ pub(super) const COMMANDS: &[Command] = &[
          running, this can corrupt data.",
         unblock,
     ),
+    Command::new(
+        "quorum expected-votes",
+        "VOTES",
+        "Succeed if the cluster expects this number of votes, which cannot be overridden",
+        check_expected_votes,
+    )
+    .hidden(),
 ];
+
+const EXPECTED_VOTES_ADVICE: &str = "the number of votes cannot be overridden. One of two nodes continues with 'rota \
+         quorum unblock'. Otherwise start the missing nodes, or run 'rota cluster recover' if they are permanently lost";
+
+/// Set-up scripts set the number that the cluster has anyway.
+fn check_expected_votes(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let report = Client::connect().and_then(|mut client| client.status());
+    let expected = report.map(|report| crate::crm_tools::expected_votes(&report));
+    match (args.positionals(), expected) {
+        ([votes], Ok(expected)) if votes.parse() == Ok(expected) => {
+            out!("Nothing to do: the cluster expects that number of votes.");
+            Ok(())
+        }
+        _ => {
+            let (name, advice) =
+                ("quorum expected-votes".to_owned(), EXPECTED_VOTES_ADVICE.to_owned());
+            Err(UserError::NotHere { name, advice }.into())
+        }
+    }
+}
 
 fn add_device(args: &CommandArgs<'_>) -> Result<(), Error> {
     Client::connect()?.set_quorum_device(Some(parse_store(args.positionals())?))?;

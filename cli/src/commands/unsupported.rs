@@ -14,8 +14,6 @@ const QDEVICE_ADVICE: &str = "Rota has its own arbiter in place of qnetd: run 's
          then 'rota arbiter token ADDRESS'";
 const DEVICE_UPDATE_ADVICE: &str = "a tie-breaker has no options or heuristics. To replace it, run 'rota quorum device \
          remove', then 'rota quorum device add'";
-const EXPECTED_VOTES_ADVICE: &str = "the number of votes cannot be overridden. One of two nodes continues with 'rota \
-         quorum unblock'. Otherwise start the missing nodes, or run 'rota cluster recover' if they are permanently lost";
 const RENAME_ADVICE: &str = "rename the node in one step: rota cluster node rename OLD NEW";
 const PCSD_ADVICE: &str =
     "Rota has no pcsd and no accounts; 'rota cluster token' prints a join token";
@@ -145,7 +143,11 @@ pub(super) const PCS_COMMANDS: &[Command] = &[
     Command::unsupported("cluster node rename-corosync", RENAME_ADVICE),
     Command::unsupported("quorum device update", DEVICE_UPDATE_ADVICE),
     Command::unsupported("quorum device heuristics", DEVICE_UPDATE_ADVICE),
-    Command::unsupported("quorum expected-votes", EXPECTED_VOTES_ADVICE),
+    Command::unsupported("cluster config uuid", "a cluster gets its identity when it is created"),
+    Command::unsupported(
+        "stonith update-scsi-devices",
+        "write: rota stonith update ID devices=PATH,…",
+    ),
     Command::unsupported("qdevice", QDEVICE_ADVICE),
     Command::unsupported("booth", MULTI_SITE_ADVICE),
     Command::unsupported("dr", MULTI_SITE_ADVICE),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::{AttributeKind, Lifetime, NewValue};
+use rota_cib::pattern::Pattern;
 use rota_cib::value::parse_duration;
 use rota_cib::{Cib, Text};
 use rota_wire::admin::PrivateReply;
@@ -32,6 +33,9 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("all", "A", &["all"], Flag),
     ("lifetime", "lS", &["lifetime", "section"], Value),
     ("private", "p", &["private"], Flag),
+    ("pattern", "P", &["pattern"], Value),
+    ("utilization", "z", &["utilization"], Flag),
+    ("wait", "W", &["wait"], Value),
     ("quiet", "q", &["quiet"], Flag),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
@@ -53,29 +57,56 @@ pub fn run(argv: &[String]) -> ToolResult {
             return Err(Failure::new(EXIT_USAGE, argv));
         }
     }
-    let command = args.last_of(COMMANDS);
-    if let Some(("refresh", _)) = command {
-        return warn_about_dampened();
+    attribute::check_wait_option(TOOL_NAME, &args)?;
+    let usage = |problem| Err(Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: {problem}")));
+    let command = args.last_of(COMMANDS).map_or("query", |(command, _)| command);
+    match (command, args.has("name"), args.has("pattern")) {
+        ("refresh", ..) => return warn_about_dampened(),
+        (_, true, true) => return usage("give --name or --pattern, not both"),
+        ("query", false, _) | (_, false, false) => {
+            return usage("Command requires --name argument");
+        }
+        _ => args.reject_empty_values(TOOL_NAME, &["pattern"])?,
     }
-    let name: Text = args.value("name").map(Into::into).ok_or_else(|| {
-        Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: Command requires --name argument"))
-    })?;
+    if args.has("utilization") && (args.has("delay") || args.has("private")) {
+        return usage("a utilization attribute cannot be dampened or private");
+    }
     // Always use the daemon, even if `CIB_file` is set.
     let mut source = CibSource::connect()?;
     source.prefetch_attributes()?;
     let cib = source.cib_without_history()?;
     // An empty name means the local node.
     let given = args.value("node").filter(|name| !name.is_empty());
-    let value = match command {
+    let node = canonical_node_name(&cib, &source.node_or_local(given)?);
+    let Some(pattern) = args.value("pattern") else {
+        let name = args.value("name").unwrap_or_default();
+        return run_command(&mut source, &cib, (node, name.into()), &args);
+    };
+    let pattern = Pattern::new(pattern)
+        .map_err(|error| Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: --pattern: {error}")))?;
+    let in_daemon = daemon_attributes(&mut source)?;
+    let names = attribute_names(&cib, &in_daemon);
+    for name in names.into_iter().filter(|name| pattern.find(name).is_some()) {
+        run_command(&mut source, &cib, (node.clone(), name.into()), &args)?;
+    }
+    Ok(())
+}
+
+/// Runs the command for one attribute of one node.
+fn run_command(
+    source: &mut CibSource,
+    cib: &Cib,
+    (node, name): (Text, Text),
+    args: &Args,
+) -> ToolResult {
+    let value = match args.last_of(COMMANDS) {
         Some(("query", _)) | None => {
-            let node = canonical_node_name(&cib, &source.node_or_local(given)?);
-            let private =
-                source.client().map(Client::private_attributes).transpose()?.unwrap_or_default();
-            return query(&cib, &private, &name, (!args.has("all")).then_some(&node));
+            let in_daemon = daemon_attributes(source)?;
+            return query(cib, &in_daemon, &name, (!args.has("all")).then_some(&node));
         }
         Some(("delete", _)) => NewValue::Unset,
         Some(("update-delay", _)) => {
-            if let Some(delay) = dampening_delay(&args, "Y")?
+            if let Some(delay) = dampening_delay(args, "Y")?
                 && let Some(client) = source.client()
             {
                 client.set_dampened_attribute(&name, delay, true, None)?;
@@ -84,19 +115,32 @@ pub fn run(argv: &[String]) -> ToolResult {
         }
         Some((_, value)) => parse_new_value(&name, value.unwrap_or_default()),
     };
-    let node = canonical_node_name(&cib, &source.node_or_local(given)?);
-    let result = write_attribute(&mut source, &cib, (node, name), &args, &value);
+    let result = write_attribute(source, cib, (node, name), args, &value);
     // Always report a failed private update, because other agents may be waiting for the attribute.
     if args.has("private") { result } else { ignore_no_quorum_for_agents(TOOL_NAME, result) }
 }
 
+/// The private and the still dampened attributes, which are not in the CIB.
+fn daemon_attributes(source: &mut CibSource) -> Result<PrivateReply, Failure> {
+    Ok(source.client().map(Client::private_attributes).transpose()?.unwrap_or_default())
+}
+
+/// The names of the transient attributes that any node has.
+fn attribute_names<'a>(cib: &'a Cib, in_daemon: &'a PrivateReply) -> BTreeSet<&'a str> {
+    let sets = cib.status.nodes.iter().flat_map(|it| it.attributes.iter().chain(&it.utilization));
+    let in_cib = sets.flat_map(|set| &set.pairs).filter_map(|pair| pair.name.as_deref());
+    let dampened = in_daemon.waiting.iter().map(|it| it.name.as_str());
+    in_cib.chain(dampened).chain(in_daemon.attributes.iter().map(|it| it.name.as_str())).collect()
+}
+
+/// Whether a node has a transient utilization attribute of this name.
+fn is_utilization(cib: &Cib, name: &str) -> bool {
+    cib.status.nodes.iter().flat_map(|it| &it.utilization).any(|set| set.get(name).is_some())
+}
+
 /// Implements `--refresh`, which only warns about pending dampened values: all others are already in the CIB.
 fn warn_about_dampened() -> ToolResult {
-    let daemon_attributes = CibSource::connect()?
-        .client()
-        .map(Client::private_attributes)
-        .transpose()?
-        .unwrap_or_default();
+    let daemon_attributes = daemon_attributes(&mut CibSource::connect()?)?;
     for name in
         daemon_attributes.waiting.iter().map(|dampened| &dampened.name).collect::<BTreeSet<_>>()
     {
@@ -137,7 +181,13 @@ fn write_attribute(
         client.set_dampened_attribute(&name, delay, sets_delay, Some((&node, value)))?;
         return Ok(());
     }
-    let scope = transient_scope(node);
+    // An existing attribute keeps its kind.
+    let is_new = || !attribute_names(cib, &PrivateReply::default()).contains(name.as_str());
+    let kind = match is_utilization(cib, &name) || args.has("utilization") && is_new() {
+        true => AttributeKind::Utilization,
+        false => AttributeKind::Plain,
+    };
+    let scope = AttributeScope::Node { node, lifetime: Lifetime::UntilReboot, kind };
     let filter = AttributeFilter {
         set_id: args.value("set").map(Into::into),
         ..AttributeFilter::named(name)
@@ -157,11 +207,6 @@ fn dampening_delay(args: &Args, command: &str) -> Result<Option<Duration>, Failu
     delay.map(Some).ok_or_else(invalid)
 }
 
-/// The scope that selects a node's transient attributes.
-pub fn transient_scope(node: Text) -> AttributeScope {
-    AttributeScope::Node { node, lifetime: Lifetime::UntilReboot, kind: AttributeKind::Plain }
-}
-
 fn query(
     cib: &Cib,
     daemon_attributes: &PrivateReply,
@@ -170,8 +215,8 @@ fn query(
 ) -> ToolResult {
     let mut known: BTreeMap<&str, &str> = BTreeMap::new();
     for state in &cib.status.nodes {
-        let scope = transient_scope(state.uname.clone());
-        for pair in attribute::find_pairs(cib, &scope, &AttributeFilter::named(name.clone())) {
+        let pairs = state.attributes.iter().chain(&state.utilization).flat_map(|set| &set.pairs);
+        for pair in pairs.filter(|pair| pair.name.as_ref() == Some(name)) {
             known.insert(&state.uname, pair.value.as_deref().unwrap_or_default());
         }
     }

@@ -8,8 +8,11 @@ use rota_cib::internal::AGENTS_SET_PREFIX;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Text};
 
+use super::args::Args;
 use super::cib_source::CibSource;
-use super::failure::{EXIT_MULTIPLE, EXIT_NO_QUORUM, EXIT_NOT_FOUND, Failure, ToolResult};
+use super::failure::{
+    EXIT_MULTIPLE, EXIT_NO_QUORUM, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult,
+};
 use crate::edit::desired::is_runtime_attribute;
 use crate::status_view::node_id;
 
@@ -106,6 +109,17 @@ pub(super) fn require_configuration(tool: &str, source: &mut CibSource, cib: &Ci
         return Err(Failure::new(EXIT_NO_QUORUM, message));
     }
     Ok(())
+}
+
+/// Checks the value of `--wait`. All values have the same effect, because every update waits for its commit.
+pub(super) fn check_wait_option(tool: &str, args: &Args) -> ToolResult {
+    match args.value("wait") {
+        None | Some("no" | "local" | "cluster") => Ok(()),
+        Some(other) => Err(Failure::new(
+            EXIT_USAGE,
+            format!("{tool}: --wait {other}: give no, local or cluster"),
+        )),
+    }
 }
 
 /// Turns a no-quorum failure into success when the caller is a resource agent. Without quorum the agent is stopping its

@@ -13,7 +13,7 @@ use super::attribute::{
 };
 use super::cib_source::CibSource;
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
-use super::xml_output;
+use super::{list_options, xml_output};
 use crate::status_view::canonical_node_name;
 use rota_xml::element;
 
@@ -37,6 +37,11 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("output-to", "", &["output-to"], Value),
     ("text-fancy", "", &["text-fancy"], Flag),
     ("pattern", "P", &["pattern"], Value),
+    ("list-options", "L", &["list-options"], Value),
+    ("all", "a", &["all"], Flag),
+    // Increments are always evaluated.
+    ("score", "", &["score"], Flag),
+    ("wait", "W", &["wait"], Value),
 ];
 
 /// The options of `crm_master`.
@@ -77,6 +82,10 @@ struct AttributeRequest<'a> {
 /// Runs `crm_attribute`.
 pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse(TOOL_NAME, argv, OPTION_SPECS)?;
+    if args.has("list-options") {
+        return list_options::run(TOOL_NAME, list_options::CLUSTER_LISTS, &args);
+    }
+    attribute::check_wait_option(TOOL_NAME, &args)?;
     let mut source = CibSource::open()?;
     let is_promotion = args.has("promotion");
     let name = if is_promotion {

@@ -2,10 +2,12 @@
 
 use rota_status::internal::Status;
 use rota_status::{NodeCondition, NodeReport};
+use rota_xml::{Element, element};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
+use super::xml_output;
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[
@@ -18,6 +20,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("remove", "R", &["remove"], Value),
     ("force", "f", &["force"], Flag),
     ("quiet", "Q", &["quiet"], Flag),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
 ];
 
 const COMMANDS: &[&str] = &["id", "list", "name", "partition", "quorum", "name-for-id", "remove"];
@@ -31,6 +35,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     // Take the node name from the agent's environment, which also works on a remote node and during a daemon reload.
     // The MySQL agent loses its replication settings if it gets no answer.
     if command == "name"
+        && !args.wants_xml()
         && let Ok(name) = std::env::var("OCF_RESKEY_CRM_meta_on_node")
     {
         out!("{name}");
@@ -42,21 +47,35 @@ pub fn run(argv: &[String]) -> ToolResult {
     }
     let Some(report) = source.status_report()? else { return Ok(()) };
     match command {
-        "name" => out!("{}", report.via),
-        "id" => out!("{}", local_node(&report)?.id),
+        "name" => {
+            out!("{}", report.via);
+            if args.wants_xml() {
+                push_node_info(local_node(&report)?);
+            }
+        }
+        "id" => {
+            let node = local_node(&report)?;
+            out!("{}", node.id);
+            push_node_info(node);
+        }
         "list" => {
             for node in &report.nodes {
-                let state = if is_member(node) { "member" } else { "lost" };
-                out!("{} {} {state}", node.id, node.name);
+                out!("{} {} {}", node.id, node.name, membership_state(node));
             }
+            push_node_list(report.nodes.iter());
         }
         "partition" => {
             // Agents rely on a space after every name.
             let members = report.nodes.iter().filter(|node| is_member(node));
-            let names: String = members.map(|node| format!("{} ", node.name)).collect();
+            let names: String = members.clone().map(|node| format!("{} ", node.name)).collect();
             out!("{names}");
+            push_node_list(members);
         }
-        "quorum" => out!("{}", u8::from(report.quorum)),
+        "quorum" => {
+            out!("{}", u8::from(report.quorum));
+            let quorum = report.quorum.to_string();
+            xml_output::push_element(element("cluster-info", &[("quorum", &quorum)]));
+        }
         _ => {
             let id = value.unwrap_or_default();
             let node = report.all_nodes().find(|node| node.id.to_string() == id);
@@ -64,9 +83,31 @@ pub fn run(argv: &[String]) -> ToolResult {
                 Failure::new(EXIT_NOT_FOUND, format!("crm_node: no node has the number {id}"))
             })?;
             out!("{}", node.name);
+            push_node_info(node);
         }
     }
     Ok(())
+}
+
+fn membership_state(node: &NodeReport) -> &'static str {
+    if is_member(node) { "member" } else { "lost" }
+}
+
+fn push_node_info(node: &NodeReport) {
+    let id = node.id.to_string();
+    xml_output::push_element(element(
+        "node-info",
+        &[("nodeid", &id), ("uname", node.name.as_str())],
+    ));
+}
+
+fn push_node_list<'a>(nodes: impl Iterator<Item = &'a NodeReport>) {
+    let describe = |node: &NodeReport| {
+        let (id, state) = (node.id.to_string(), membership_state(node));
+        element("node", &[("id", &id), ("name", node.name.as_str()), ("state", state)])
+    };
+    let children = nodes.map(describe).collect();
+    xml_output::push_element(Element { children, ..element("nodes", &[]) });
 }
 
 /// Whether a node is currently a cluster member, including in standby or maintenance.

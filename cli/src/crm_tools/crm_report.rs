@@ -15,6 +15,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("nodes", "n", &["nodes"], Value),
     // `--single-node` has no effect, because a report always covers only this host.
     ("single", "S", &["single-node"], Flag),
+    ("version", "v", &[], Flag),
+    ("features", "", &["features"], Flag),
 ];
 
 const TOOL_NAME: &str = "crm_report";
@@ -23,6 +25,9 @@ const TOOL_NAME: &str = "crm_report";
 pub fn run(argv: &[String]) -> ToolResult {
     let args = Args::parse(TOOL_NAME, argv, OPTION_SPECS)?;
     let usage = |problem: &str| Err(Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: {problem}")));
+    if args.has("features") {
+        return super::pacemakerd::run(&["--features".to_owned()]);
+    }
     if args.has("nodes") {
         return usage("a report covers one host; omit --nodes, or use 'rota cluster report'");
     }

@@ -10,9 +10,10 @@ use super::args::{
 use super::cib_source::{CibSource, active_shadow_name, shadow_file};
 use super::cibadmin::{commit, empty_cib, load_document};
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
+use super::xml_output::{push_element, text_element};
 use crate::document::patchset::{VersionInfo, apply, create_patch};
 use crate::host::files::write_private;
-use rota_xml::Element;
+use rota_xml::{Element, element};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[
@@ -36,6 +37,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
         Unsupported("the CIB's status section comes from probes and cannot be uploaded"),
     ),
     ("validate-with", "v", &["validate-with"], Value),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
 ];
 
 const COMMANDS: &[&str] = &[
@@ -75,10 +78,19 @@ pub fn run(argv: &[String]) -> ToolResult {
 /// Runs a command that applies to the active shadow CIB.
 fn run_on_active_shadow(command: &str, active: &str) -> ToolResult {
     let path = shadow_file(active);
+    let mut shadow = element("shadow", &[("instance", active)]);
+    let mut result = Ok(());
     match command {
         "which" => out!("{active}"),
-        "file" => out!("{}", path.display()),
-        "display" => out!("{}", read_shadow(&path, active)?.text().trim_end()),
+        "file" => {
+            out!("{}", path.display());
+            shadow.set("file", &path.to_string_lossy());
+        }
+        "display" => {
+            let text = read_shadow(&path, active)?.text();
+            out!("{}", text.trim_end());
+            shadow.children.push(text_element("content", &text));
+        }
         "edit" => {
             let editor = std::env::var("EDITOR").unwrap_or_else(|_| "vi".to_owned());
             let result = Command::new(&editor).arg(&path).status();
@@ -92,11 +104,13 @@ fn run_on_active_shadow(command: &str, active: &str) -> ToolResult {
                 create_patch(&cluster, &read_shadow(&path, active)?, VersionInfo::Include)
             {
                 out!("{}", diff.text().trim_end());
-                return Err(Failure::silent(EXIT_ERROR));
+                shadow.children.push(text_element("xml-patchset", &diff.text()));
+                result = Err(Failure::silent(EXIT_ERROR));
             }
         }
     }
-    Ok(())
+    push_element(shadow);
+    result
 }
 
 fn run_on_named_shadow(command: &str, name: &str, args: &Args) -> ToolResult {
@@ -189,9 +203,10 @@ fn write_shadow(path: &Path, text: &str) -> ToolResult {
 /// Starts a shell with `CIB_shadow` set. In batch mode or without a terminal, prints instructions instead.
 fn enter_shadow_shell(name: &str, args: &Args, title: &str) -> ToolResult {
     out!("Setting up shadow instance");
-    if args.has("batch") || !std::io::stdin().is_terminal() {
+    if args.has("batch") || args.wants_xml() || !std::io::stdin().is_terminal() {
         out!("{title} paste the following into your shell:");
         out!("  CIB_shadow={name} ; export CIB_shadow");
+        push_element(text_element("instruction", &format!("export CIB_shadow={name}")));
         return Ok(());
     }
     out!("Type Ctrl-D to exit the crm_shadow shell");

@@ -1,5 +1,7 @@
 //! `crm_ticket`: tickets of a site.
 
+use std::collections::BTreeSet;
+
 use rota_cib::change::{Change, TicketAction};
 use rota_cib::constraint::Constraint;
 use rota_cib::status::TicketState;
@@ -12,9 +14,10 @@ use super::cib_source::CibSource;
 use super::cibadmin::load_document;
 use super::crm_mon::text;
 use super::failure::{EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
+use super::xml_output;
 use crate::client::OpHistory;
 use crate::host::clock::ctime;
-use rota_xml::Element;
+use rota_xml::{Element, element};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[
@@ -39,6 +42,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     // `--set-name` and `--nvpair` are ignored, as in Pacemaker: ticket attributes are not stored in sets.
     ("set-name", "n", &["set-name"], Value),
     ("nvpair", "i", &["nvpair"], Value),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
 ];
 
 /// The query options, which take precedence over changes.
@@ -109,8 +114,8 @@ fn run_query(command: &str, attribute: &str, args: &Args) -> ToolResult {
     match (command, ticket_id) {
         ("constraints", _) => print_constraints(&mut source, ticket_id)?,
         ("get", None) => return Err(missing_id_failure()),
-        ("get", Some(_)) => {
-            print_attribute(known.first().copied(), attribute, args.value("default"))?
+        ("get", Some(id)) => {
+            print_attribute(id, known.first().copied(), attribute, args.value("default"))?
         }
         ("xml", _) => print_state_xml(&known, ticket_id.is_some())?,
         (_, Some(id)) if all.is_empty() => return Err(unknown_ticket_failure(id)),
@@ -118,7 +123,47 @@ fn run_query(command: &str, attribute: &str, args: &Args) -> ToolResult {
         ("details", _) => all.iter().for_each(|one| out!("{}", render_details(one))),
         (_, _) => all.iter().for_each(|one| out!("{}", one.id)),
     }
+    if matches!(command, "info" | "details" | "raw") {
+        push_tickets(all.iter().map(summary_element).collect());
+    }
     Ok(())
+}
+
+fn push_tickets(children: Vec<Element>) {
+    xml_output::push_element(Element { children, ..element("tickets", &[]) });
+}
+
+/// A ticket's id and stored attributes, as an element of the given name.
+fn state_element(name: &str, ticket: &TicketState) -> Element {
+    let mut state = element(name, &[("id", &ticket.id)]);
+    ticket_attributes(ticket).iter().for_each(|(name, value)| state.set(name, value));
+    state
+}
+
+fn summary_element(ticket: &TicketState) -> Element {
+    let mut summary = state_element("ticket", ticket);
+    summary.set("status", if ticket.granted == Some(true) { "granted" } else { "revoked" });
+    summary.set("standby", &(ticket.standby == Some(true)).to_string());
+    if let Some(at) = ticket.last_granted.as_ref().and_then(|at| at.parse().ok()) {
+        summary.set("last-granted", &ctime(at));
+    }
+    summary
+}
+
+/// Adds ticket constraints, grouped by ticket, and their resources to the XML output.
+fn push_constraints(constraints: &[&Element]) {
+    let values = |name| BTreeSet::from_iter(constraints.iter().filter_map(|it| it.get(name)));
+    let ticket = |id| {
+        let own = constraints.iter().filter(|it| it.get("ticket") == Some(id));
+        let list = Element {
+            children: own.map(|it| (*it).clone()).collect(),
+            ..element("constraints", &[])
+        };
+        Element { children: vec![list], ..element("ticket", &[("id", id)]) }
+    };
+    push_tickets(values("ticket").into_iter().map(ticket).collect());
+    let children = values("rsc").into_iter().map(|id| element("resource", &[("id", id)])).collect();
+    xml_output::push_element(Element { children, ..element("resources", &[]) });
 }
 
 fn missing_id_failure() -> Failure {
@@ -142,6 +187,7 @@ fn print_constraints(source: &mut CibSource, ticket_id: Option<&str>) -> ToolRes
         let message = "crm_ticket: Could not show ticket constraints: No such device or address";
         return Err(Failure::new(EXIT_NOT_FOUND, message));
     }
+    push_constraints(&found);
     let mut text = String::new();
     found.iter().for_each(|one| one.write(&mut text, usize::from(found.len() > 1)));
     if found.len() > 1 {
@@ -221,7 +267,12 @@ fn force_required_failure(command: &str, id: &str) -> Failure {
     Failure::new(4, "crm_ticket: Ticket modification not allowed")
 }
 
-fn print_attribute(ticket: Option<&TicketState>, name: &str, default: Option<&str>) -> ToolResult {
+fn print_attribute(
+    id: &str,
+    ticket: Option<&TicketState>,
+    name: &str,
+    default: Option<&str>,
+) -> ToolResult {
     let value = ticket.and_then(|ticket| {
         let found = ticket_attributes(ticket).into_iter().find(|(known, _)| *known == name);
         found.map(|(_, value)| value)
@@ -229,6 +280,8 @@ fn print_attribute(ticket: Option<&TicketState>, name: &str, default: Option<&st
     match value.or_else(|| default.map(Into::into)) {
         Some(value) => {
             crate::output::print_value(&value);
+            let children = vec![element("attribute", &[("name", name), ("value", &value)])];
+            push_tickets(vec![Element { children, ..element("ticket", &[("id", id)]) }]);
             Ok(())
         }
         None => Err(Failure::silent(EXIT_NOT_FOUND)),
@@ -265,13 +318,9 @@ fn print_state_xml(tickets: &[&TicketState], is_single: bool) -> ToolResult {
     out!("State XML:\n");
     let mut text = String::new();
     for ticket in tickets {
-        let mut element = rota_xml::element("ticket_state", &[]);
-        element.set("id", &ticket.id);
-        for (name, value) in ticket_attributes(ticket) {
-            element.set(&name, &value);
-        }
-        element.write(&mut text, usize::from(!is_single));
+        state_element("ticket_state", ticket).write(&mut text, usize::from(!is_single));
     }
+    push_tickets(tickets.iter().map(|ticket| state_element("ticket", ticket)).collect());
     if is_single {
         out!("{}", text.trim_end());
     } else {

@@ -75,20 +75,25 @@ fn print_metadata(
         let argv = format!("{daemon}: give 'metadata'; the cluster is started by 'rota cluster'");
         return Err(Failure::new(EXIT_USAGE, argv));
     }
-    let mut root = element("resource-agent", &[("name", daemon), ("version", PACEMAKER_VERSION)]);
-    let mut parameters = element("parameters", &[]);
-    parameters.children = options.map(parameter_element).collect();
-    root.children = vec![
-        Element { text: "1.1".to_owned(), ..element("version", &[]) },
-        text_element("longdesc", title),
-        text_element("shortdesc", title),
-        parameters,
-    ];
+    let root = metadata_element(daemon, title, options.map(parameter_element).collect());
     out!("<?xml version=\"1.0\"?>\n{}", root.text().trim_end());
     Ok(())
 }
 
-fn parameter_element(option: &OptionSpec) -> Element {
+/// The `resource-agent` element that describes a list of options.
+pub(super) fn metadata_element(name: &str, title: &str, parameters: Vec<Element>) -> Element {
+    let children = vec![
+        Element { text: "1.1".to_owned(), ..element("version", &[]) },
+        text_element("longdesc", title),
+        text_element("shortdesc", title),
+        Element { children: parameters, ..element("parameters", &[]) },
+    ];
+    let root = element("resource-agent", &[("name", name), ("version", PACEMAKER_VERSION)]);
+    Element { children, ..root }
+}
+
+/// The `parameter` element that describes one option.
+pub(super) fn parameter_element(option: &OptionSpec) -> Element {
     let (kind, choices): (_, &[&str]) = match option.kind {
         OptionType::Truth => ("boolean", &[]),
         OptionType::Integer | OptionType::Score => ("integer", &[]),

@@ -9,7 +9,7 @@ const INEFFECTIVE_OPTIONS: [(&str, &str, &str); 16] = [
     ("", "text-fancy fancy", "there is only one text layout"),
     ("cibadmin", "local node", "the local replica answers"),
     ("cibadmin", "sync-call", "every change waits for its commit"),
-    ("corosync-cfgtool", "reload", "changed settings apply at once"),
+    ("corosync-cfgtool", "reload", "Rota does not read corosync.conf"),
     ("corosync-cmapctl", "binary", "there are no binary values"),
     ("corosync-quorumtool", "names address", "nodes are shown by name"),
     ("crm_diff", "stdin", "name '-' as a file to read standard input"),

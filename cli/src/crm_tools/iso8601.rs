@@ -1,9 +1,11 @@
 //! `iso8601`: parses and formats dates, durations and periods.
 
 use rota_cib::date;
+use rota_xml::{Element, element};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::failure::{EXIT_ERROR, Failure, ToolResult};
+use super::xml_output::{push_element, text_element};
 use crate::host::clock::now;
 
 /// The tool's options.
@@ -18,6 +20,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("seconds", "s", &["seconds"], Flag),
     ("ordinal", "O", &["ordinal"], Flag),
     ("week", "W", &["week"], Flag),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
 ];
 
 /// The exit code for invalid input.
@@ -44,9 +48,10 @@ pub fn run(argv: &[String]) -> ToolResult {
         Failure::new(EXIT_INVALID, format!("iso8601: Invalid {kind} specified: {text}"))
     };
     let mut last = None;
-    let mut print = |title: &str, moment: OffsetDateTime, is_local: bool| {
+    let mut print = |title: &str, tag: &str, moment: OffsetDateTime, is_local: bool| {
         let shown = format_date_time(moment, is_local, &args);
         out!("{title}: {shown}");
+        push_element(text_element(tag, &shown));
         last = Some(shown);
     };
     let is_local = args.has("local");
@@ -55,7 +60,8 @@ pub fn run(argv: &[String]) -> ToolResult {
         Some(text) => {
             let first = text.split('/').next().unwrap_or_default();
             let moment = parse_date_time(first).ok_or_else(|| invalid("date/time", text))?;
-            print(if first == "now" { "Current date/time" } else { "Date" }, moment, is_local);
+            let title = if first == "now" { "Current date/time" } else { "Date" };
+            print(title, "date", moment, is_local);
             Some(moment)
         }
         None => None,
@@ -63,17 +69,17 @@ pub fn run(argv: &[String]) -> ToolResult {
     if let Some(text) = args.value("duration") {
         let parts = parse_duration_parts(text).ok_or_else(|| invalid("duration", text))?;
         out!("Duration: {}", format_duration(&parts));
+        push_element(text_element("duration", &format_duration(&parts)));
         if let Some(end) = begin.and_then(|begin| begin.add_duration(&parts)) {
-            print("Duration ends at", end, true);
+            print("Duration ends at", "duration_ends", end, true);
         }
     }
     if let Some(text) = args.value("period") {
         let (begin, end) = parse_period(text).ok_or_else(|| invalid("interval", text))?;
-        out!(
-            "Period: {} to {}",
-            format_date_time(begin, is_local, &args),
-            format_date_time(end, is_local, &args)
-        );
+        let [begin, end] = [begin, end].map(|moment| format_date_time(moment, is_local, &args));
+        out!("Period: {begin} to {end}");
+        let children = vec![text_element("start", &begin), text_element("end", &end)];
+        push_element(Element { children, ..element("period", &[]) });
     }
     match args.value("expected") {
         Some(expected) if last.is_some_and(|last| last != expected) => {

@@ -28,6 +28,7 @@ mod failure;
 mod ineffective_options;
 mod install;
 mod iso8601;
+mod list_options;
 mod pacemakerd;
 
 mod cib_source;
@@ -40,6 +41,7 @@ use crate::args::Command;
 use crate::emulated_versions::{FEATURE_SET, PACEMAKER_BUILD, PACEMAKER_VERSION, PCS_PROGRAM};
 use crate::error::Error;
 use crate::status_view::StatusView;
+pub(crate) use corosync::expected_votes;
 pub use crm_mon::StatusFilter;
 pub use crm_simulate::prepare_input as prepare_simulation_input;
 use failure::ToolResult;

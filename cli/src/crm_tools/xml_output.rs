@@ -84,7 +84,12 @@ pub fn print_names<S: AsRef<str>>(mut list: Element, item: &Element, names: &[S]
 /// Outputs an agent's metadata, as text or inside the XML envelope.
 pub fn print_metadata(text: &str) {
     out!("{}", text.trim_end());
-    push_element(Element { text: text.to_owned(), ..element("metadata", &[]) });
+    push_element(text_element("metadata", text));
+}
+
+/// An element that holds only text.
+pub fn text_element(name: &str, text: &str) -> Element {
+    Element { text: text.to_owned(), ..element(name, &[]) }
 }
 
 /// Prints the pending XML output, if any, including the message of a failed `outcome`.

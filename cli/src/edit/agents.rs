@@ -144,6 +144,11 @@ pub(super) fn parse_agent_spec(
                 found = agents.all("ocf");
                 found.retain(|known| known.agent.eq_ignore_ascii_case(text));
             }
+            // Installing Rota must not change what a short name means.
+            let is_foreign = |known: &AgentSpec| known.provider.as_deref() != Some("rota");
+            if found.iter().any(is_foreign) {
+                found.retain(is_foreign);
+            }
             return single_match(text, found);
         }
     };

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::command::CibCommand;
 use super::nvsets::{new_set, set_values};
 use super::resource::check_new_id;
-use super::session::{EditSession, OutputFormat};
+use super::session::EditSession;
 use super::show::display_value;
 use super::{json, name_value};
 use crate::error::UserError;
@@ -291,10 +291,11 @@ fn delete_recipients(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), 
 pub(super) fn show_alerts(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
     let alerts = session.config.alerts.clone();
     // JSON output always includes passwords.
-    session.accept_options(&["--show-secrets"]);
-    if session.output_format(&[OutputFormat::Text, OutputFormat::Json])? == OutputFormat::Json {
-        let all: Vec<Value> = alerts.iter().map(alert_json).collect();
-        session.write_json(&json!({ "alerts": all }));
+    let show_secrets = session.has_option("--show-secrets");
+    if session.write_json_or_commands(
+        |_| json!({ "alerts": Vec::from_iter(alerts.iter().map(alert_json)) }),
+        |config| super::export::export_alerts(config, show_secrets),
+    )? {
         return Ok(());
     }
     if alerts.is_empty() {

@@ -5,6 +5,7 @@ mod alerts_and_acls;
 mod cluster_config;
 mod statements;
 
+pub(super) use alerts_and_acls::export_alerts;
 pub(super) use cluster_config::{
     export_config, export_defaults, export_fencing_levels, export_nodes, export_properties,
     export_tags,
@@ -106,7 +107,8 @@ fn not_exported_comment(id: &str, part: &str) -> String {
 }
 
 fn description_comment(id: &str, text: &Option<Text>) -> Option<String> {
-    text.as_ref().map(|_| not_exported_comment(id, "its description"))
+    let advice = "copy it with 'rota resource description'";
+    text.as_ref().map(|_| format!("# not exported: {id}: its description; {advice}"))
 }
 
 /// Whether a set has neither a rule nor a reference.

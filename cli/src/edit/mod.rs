@@ -14,6 +14,7 @@ mod command;
 mod complete;
 mod constraint;
 pub(crate) mod deployment_checks;
+mod description;
 pub(crate) mod desired;
 mod duplicates;
 mod effective_meta;
@@ -97,6 +98,7 @@ pub fn cib_commands() -> impl Iterator<Item = &'static CibCommand> + Clone {
         tag::CIB_COMMANDS,
         acl::CIB_COMMANDS,
         alert::CIB_COMMANDS,
+        description::CIB_COMMANDS,
     ];
     rows.into_iter().flatten()
 }

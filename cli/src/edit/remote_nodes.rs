@@ -22,7 +22,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     .with_implied_flags(&["--skip-offline"]),
     CibCommand::edit(
         "cluster node remove-remote|delete-remote",
-        "NODE",
+        "NODE [--no-stop] [--future]",
         "Move the resources off a remote node, remove it and revoke its certificate",
         remove_remote,
     )

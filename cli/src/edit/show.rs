@@ -136,7 +136,7 @@ pub(super) fn show_node_attributes(
     session: &mut EditSession<'_>,
     node: Option<&str>,
 ) -> Result<(), UserError> {
-    show_node_sets(session, node, "Node Attributes:", |node| &node.attributes)
+    show_node_sets(session, node, NodeSets::Attributes)
 }
 
 /// Shows the utilization of one node or of all nodes.
@@ -144,14 +144,29 @@ pub(super) fn show_node_utilization(
     session: &mut EditSession<'_>,
     node: Option<&str>,
 ) -> Result<(), UserError> {
-    show_node_sets(session, node, "Node Utilization:", |node| &node.utilization)
+    show_node_sets(session, node, NodeSets::Utilization)
+}
+
+/// Which values of the nodes a command shows.
+#[derive(Clone, Copy)]
+enum NodeSets {
+    Attributes,
+    Utilization,
+}
+
+impl NodeSets {
+    fn hidden_sets(self, node: &mut rota_cib::node::Node) -> &mut Vec<NvSet> {
+        match self {
+            Self::Attributes => &mut node.utilization,
+            Self::Utilization => &mut node.attributes,
+        }
+    }
 }
 
 fn show_node_sets(
     session: &mut EditSession<'_>,
     only_id: Option<&str>,
-    heading: &str,
-    sets: impl Fn(&rota_cib::node::Node) -> &Vec<NvSet>,
+    kind: NodeSets,
 ) -> Result<(), UserError> {
     let known = session.config.nodes.iter().map(|node| node.uname.as_str());
     if let Some(name) = only_id
@@ -167,15 +182,20 @@ fn show_node_sets(
             set.pairs.retain(|pair| name.is_none_or(|name| pair.name.as_deref() == Some(name)));
         }
     }
+    let mut only_shown = selected.clone();
+    only_shown.nodes.iter_mut().for_each(|node| kind.hidden_sets(node).clear());
     if session.write_json_or_commands(
         |_| json::nodes_json(&selected),
-        |_| export::export_nodes(&selected),
+        |_| export::export_nodes(&only_shown),
     )? {
         return Ok(());
     }
-    session.write_line(heading);
-    for node in &selected.nodes {
-        let sets = sets(node);
+    session.write_line(match kind {
+        NodeSets::Attributes => "Node Attributes:",
+        NodeSets::Utilization => "Node Utilization:",
+    });
+    for node in &only_shown.nodes {
+        let sets = &[node.attributes.as_slice(), &node.utilization].concat();
         if sets.iter().any(|set| !set.pairs.is_empty()) {
             session.write_line(format!(" {}:{}", node.uname, render_pairs(sets)));
         }

@@ -45,6 +45,8 @@ impl AgentMetadata for MockAgents {
     fn find(&self, agent: &str) -> Vec<AgentSpec> {
         match agent {
             "IPaddr2" => vec![spec("ocf", Some("heartbeat"), agent)],
+            "galera" => ["rota", "heartbeat"].map(|it| spec("ocf", Some(it), agent)).to_vec(),
+            "vip" => vec![spec("ocf", Some("rota"), agent)],
             "Dummy" => {
                 vec![spec("ocf", Some("pacemaker"), agent), spec("ocf", Some("heartbeat"), agent)]
             }

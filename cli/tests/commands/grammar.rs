@@ -69,17 +69,6 @@ fn cluster_commands_refuse_a_cib_file() {
 }
 
 #[test]
-fn quorum_expected_votes_suggests_alternatives() {
-    let cib = Cib::default();
-    let context = super::file_context(&cib);
-    let message = run(&split_args("quorum expected-votes 1"), &context)
-        .expect_err("it is no command of ours");
-    for way in ["cluster recover", "quorum unblock"] {
-        assert!(message.to_string().contains(way), "{message}");
-    }
-}
-
-#[test]
 fn options_are_parsed_per_command() {
     let args = split_args("cluster cib F --config");
     let words = |args: &[String]| -> Result<usize, UserError> {

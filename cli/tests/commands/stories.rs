@@ -187,7 +187,9 @@ fn unexpected_argument_is_refused() {
             let is_good = !run_and_render(&mut cib, line).starts_with("error: ");
             // `--force` and help accept arbitrary arguments.
             let asks_help = args.iter().any(|word| word == "help" || word == "--help");
-            if is_good && !asks_help && !line.contains("--force") {
+            // A further argument is the new description.
+            let takes_text = args.iter().rev().nth(2).is_some_and(|word| word == "description");
+            if is_good && !asks_help && !takes_text && !line.contains("--force") {
                 tried += 1;
                 let context = Context {
                     cib: &before,

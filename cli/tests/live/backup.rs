@@ -54,7 +54,7 @@ fn unsupported_features_are_refused_with_advice() {
     for (line, way) in [
         ("quorum update two_node=1", "auto_tie_breaker"),
         ("quorum update wait_for_all=0 last_man_standing=1", "dc-deadtime"),
-        ("quorum expected-votes 1", "cluster recover"),
+        ("quorum expected-votes 2", "cluster recover"),
         ("quorum device add model net host=q algorithm=ffsplit", "rota-arbiter"),
         ("qdevice setup model net --enable --start", "rota-arbiter"),
         ("quorum unblock --force", "it has quorum"),

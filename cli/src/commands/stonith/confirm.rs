@@ -36,7 +36,7 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
             )));
         }
         check_not_powered_on(&mut client, &report, node)?;
-        if !args.has_option(VERIFIED_OFF_FLAG) {
+        if !args.has_option(VERIFIED_OFF_FLAG) && !args.has_option("--yes") {
             let loss = if report.awaited_nodes.contains(&node.into()) {
                 " Changes that it made without this node will be set aside."
             } else {

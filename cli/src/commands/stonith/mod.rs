@@ -33,7 +33,7 @@ pub const COMMANDS: &[Command] = &[
     ),
     Command::new(
         "stonith confirm",
-        "NODE [--i-verified-it-is-off] [--force]",
+        "NODE [--i-verified-it-is-off | --yes] [--force]",
         "Confirm manually that a node is powered off\n\nIf the node is still running, this can \
          corrupt data.",
         confirm_fencing,

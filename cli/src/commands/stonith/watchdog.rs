@@ -16,21 +16,21 @@ use crate::host::{config_directory, watchdogs};
 const LIST_HELP: &str = "List this host's watchdog devices";
 const TEST_HELP: &str = "Test a watchdog device by letting it reset this host\n\nThe default device is the one that \
                     rotad uses. The test is refused while resources run here or rotad has armed its watchdog. \
-                    --force only skips the confirmation.";
+                    --yes and --force only skip the confirmation.";
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
     Command::new("stonith watchdog list", "", LIST_HELP, list_watchdogs),
     Command::with_exit_code(
         "stonith watchdog test",
-        "[DEVICE] [--force]",
+        "[DEVICE] [--yes | --force]",
         TEST_HELP,
         test_watchdog,
     ),
     Command::new("stonith sbd watchdog list", "", LIST_HELP, list_watchdogs).hidden(),
     Command::with_exit_code(
         "stonith sbd watchdog test",
-        "[DEVICE] [--force]",
+        "[DEVICE] [--yes | --force]",
         TEST_HELP,
         test_watchdog,
     )
@@ -70,7 +70,7 @@ fn test_watchdog(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
     })?;
     let check = || settings.as_ref().map_or(Ok(()), refuse_if_in_use);
     check()?;
-    if !args.has_option("--force") {
+    if !args.has_option("--force") && !args.has_option("--yes") {
         confirm_reset(&device)?;
         // Resources may have started while the prompt was open.
         check()?;

@@ -6,7 +6,8 @@ mod edit;
 pub use commit::commit;
 
 use super::args::{
-    Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,
+    Args, FlagSpec, OptionValue::Flag, OptionValue::OptionalValue, OptionValue::Unsupported,
+    OptionValue::Value,
 };
 use super::cib_source::{CibSource, parse_cib};
 use super::failure::{
@@ -31,7 +32,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("upgrade", "u", &["upgrade"], Flag),
     ("erase", "E", &["erase"], Flag),
     ("bump", "B", &["bump"], Flag),
-    ("empty", "a", &["empty"], Flag),
+    ("empty", "a", &["empty"], OptionalValue),
     ("scope", "o", &["scope", "obj_type"], Value),
     ("xml-text", "X", &["xml-text"], Value),
     ("xml-file", "x", &["xml-file"], Value),
@@ -42,6 +43,8 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("local", "l", &["local"], Flag),
     ("force", "f", &["force"], Flag),
     ("allow-create", "c", &["allow-create"], Flag),
+    // Increments are always evaluated.
+    ("score", "", &["score"], Flag),
     ("sync-call", "s", &["sync-call"], Flag),
     ("timeout", "t", &["timeout"], Value),
     ("node", "N", &["node"], Value),
@@ -101,7 +104,8 @@ pub fn run(argv: &[String]) -> ToolResult {
     // `--upgrade` and `--erase` override other commands, regardless of their position.
     let command = ["upgrade", "erase"].into_iter().find(|command| args.has(command));
     let command = command.or_else(|| args.last_of(COMMANDS).map(|(command, _)| command));
-    if let Some(word) = args.positionals.get(usize::from(command == Some("empty"))) {
+    let takes_schema = command == Some("empty") && args.value("empty").is_none();
+    if let Some(word) = args.positionals.get(usize::from(takes_schema)) {
         return Err(Failure::new(EXIT_USAGE, format!("cibadmin: unexpected argument '{word}'")));
     }
     if let Some(user) = args.value("user") {
@@ -110,7 +114,8 @@ pub fn run(argv: &[String]) -> ToolResult {
     match command {
         None => Err(Failure::new(EXIT_USAGE, "cibadmin: give one of -Q -C -M -R -D -u -B -a")),
         Some("empty") => {
-            out!("{}", empty_cib(args.positionals.first().map(String::as_str))?.trim_end());
+            let schema = args.value("empty").or(args.positionals.first().map(String::as_str));
+            out!("{}", empty_cib(schema)?.trim_end());
             Ok(())
         }
         Some("upgrade" | "erase" | "delete-all") if !args.has("force") => {

@@ -63,19 +63,35 @@ pub fn cmapctl(argv: &[String]) -> ToolResult {
 
 /// Prints a `corosync.conf` for clients that read the node list from that file (`rota compat corosync.conf`).
 pub fn print_corosync_conf() -> ToolResult {
-    let report = fetch_status()?;
-    out!("# Written by 'rota compat corosync.conf' for programs that read it; Rota does not.");
-    out!(
-        "totem {{\n    version: 2\n    cluster_name: {}\n    transport: knet\n}}\n",
-        report.cluster
-    );
-    out!("nodelist {{");
-    for node in &report.nodes {
-        let (name, id) = (&node.name, node.id);
-        out!(
-            "    node {{\n        ring0_addr: {name}\n        name: {name}\n        nodeid: {id}\n    }}"
-        );
-    }
-    out!("}}\n\nquorum {{\n    provider: corosync_votequorum\n}}");
+    out_part!("{}", render_corosync_conf(&fetch_status()?));
     Ok(())
+}
+
+fn render_corosync_conf(report: &Status) -> String {
+    let nodes = report.nodes.iter().map(|node| {
+        let (name, id) = (&node.name, node.id);
+        format!("    node {{\n        ring0_addr: {name}\n        name: {name}\n        nodeid: {id}\n    }}\n")
+    });
+    format!(
+        "# Written by 'rota compat corosync.conf' for programs that read it; Rota does not.\n\
+         totem {{\n    version: 2\n    cluster_name: {}\n    transport: knet\n}}\n\n\
+         nodelist {{\n{}}}\n\nquorum {{\n    provider: corosync_votequorum\n}}\n",
+        report.cluster,
+        String::from_iter(nodes)
+    )
+}
+
+/// Refuses a reload of a `corosync.conf` that Rota has not generated, because its settings would not take effect.
+pub(super) fn check_corosync_conf_unedited() -> ToolResult {
+    const PATH: &str = "/etc/corosync/corosync.conf";
+    let Ok(text) = std::fs::read_to_string(PATH) else { return Ok(()) };
+    let maintained = crate::host::config_directory(None).generated_corosync_conf();
+    if maintained.is_ok_and(|it| it == text) || text == render_corosync_conf(&fetch_status()?) {
+        return Ok(());
+    }
+    let message = format!(
+        "corosync-cfgtool: {PATH} differs from the cluster's settings, and Rota does not read it. Use 'rota cluster \
+         timing', 'rota cluster link' or 'rota quorum update'"
+    );
+    Err(Failure::new(EXIT_ERROR, message))
 }

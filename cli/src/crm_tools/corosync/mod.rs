@@ -45,12 +45,15 @@ fn fetch_status() -> Result<Status, Failure> {
 /// Runs `corosync-quorumtool`.
 pub fn quorumtool(argv: &[String]) -> ToolResult {
     let args = Args::parse("corosync-quorumtool", argv, QUORUMTOOL_OPTIONS)?;
-    if args.has("expected") {
+    let report = fetch_status()?;
+    if let Some(votes) = args.value("expected") {
+        if votes.parse() == Ok(expected_votes(&report)) {
+            return Ok(());
+        }
         let argv =
             "expected votes follow the cluster's members; 'rota cluster node remove' takes one out";
         return Err(Failure::new(EXIT_ERROR, argv));
     }
-    let report = fetch_status()?;
     let with_devices = args.has("devices");
     if !args.has("list") {
         print_quorum(&report);
@@ -69,6 +72,11 @@ pub fn quorumtool(argv: &[String]) -> ToolResult {
     if report.quorum || args.has("list") { Ok(()) } else { Err(Failure::silent(EXIT_NOT_QUORATE)) }
 }
 
+/// The number of votes if all nodes are online.
+pub(crate) fn expected_votes(report: &Status) -> usize {
+    report.nodes.iter().filter(|node| node.votes).count()
+}
+
 fn members(report: &Status) -> impl Iterator<Item = &NodeReport> {
     report.nodes.iter().filter(|node| is_member(node))
 }
@@ -78,7 +86,7 @@ fn print_quorum(report: &Status) {
         report.nodes.iter().find(|node| node.name == report.via).map_or(0, |node| node.id);
     let lowest = members(report).map(|node| node.id).min().unwrap_or(local_id);
     let (yes, flag) = if report.quorum { ("Yes", "Quorate ") } else { ("No", "") };
-    let expected = report.nodes.iter().filter(|node| node.votes).count();
+    let expected = expected_votes(report);
     let votes = members(report).filter(|node| node.votes).count();
     let needed = expected / 2 + 1;
     let blocked = if report.quorum { "" } else { "Activity blocked" };
@@ -103,7 +111,7 @@ fn print_quorum(report: &Status) {
 pub fn cfgtool(argv: &[String]) -> ToolResult {
     let args = Args::parse("corosync-cfgtool", argv, CFGTOOL_OPTIONS)?;
     if args.has("reload") {
-        // Only report success, because Rota has no corosync.conf to reload.
+        cmap::check_corosync_conf_unedited()?;
         out!("Reloading corosync.conf...\nDone");
         return Ok(());
     }

@@ -43,6 +43,7 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("attributes", "A", &["show-node-attributes"], Flag),
     ("hide-headers", "D", &["hide-headers"], Flag),
     ("detail", "R", &["show-detail"], Flag),
+    ("description", "", &["show-description"], Flag),
     // `--pending` has no effect, because pending actions are always shown.
     ("pending", "j", &["pending"], Flag),
     ("interval", "i", &["interval"], Value),
@@ -80,6 +81,8 @@ pub struct MonitorOptions {
     pub show_detail: bool,
     /// Whether operations are shown with their times.
     pub show_timing: bool,
+    /// Whether the resource list includes descriptions.
+    pub show_description: bool,
 }
 
 impl MonitorOptions {
@@ -87,7 +90,15 @@ impl MonitorOptions {
     pub fn resources_only() -> Self {
         let sections = Sections::default();
         let (group_by_node, brief, show_detail, show_timing) = (false, false, false, false);
-        Self { sections, show_inactive: true, group_by_node, brief, show_detail, show_timing }
+        Self {
+            sections,
+            show_inactive: true,
+            group_by_node,
+            brief,
+            show_detail,
+            show_timing,
+            show_description: false,
+        }
     }
 
     fn from_args(args: &Args, format: OutputFormat) -> Result<Self, Failure> {
@@ -101,6 +112,7 @@ impl MonitorOptions {
             brief: args.has("brief"),
             show_detail: args.has("detail"),
             show_timing: args.has("timing"),
+            show_description: args.has("description"),
         })
     }
 }

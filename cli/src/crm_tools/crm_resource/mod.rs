@@ -4,6 +4,7 @@ mod agents;
 mod cleanup;
 mod constraint_tree;
 mod digests;
+mod element_attribute;
 mod force_action;
 mod foreground;
 mod inject_failure;
@@ -24,8 +25,8 @@ use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::OptionalValue, OptionValue::Value,
 };
 use super::cib_source::CibSource;
-use super::cibadmin;
 use super::failure::{EXIT_BAD_CONFIG, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
+use super::{cibadmin, list_options};
 use crate::status_view::canonical_node_name;
 use crate::status_view::{StatusView, matching_instances};
 
@@ -42,6 +43,9 @@ pub const OPTION_SPECS: &[FlagSpec] = &[
     ("providers", "", &["list-ocf-providers"], Flag),
     ("agents", "", &["list-agents"], Value),
     ("alternatives", "", &["list-ocf-alternatives"], Value),
+    ("list-options", "", &["list-options"], Value),
+    ("all", "", &["all"], Flag),
+    ("element", "", &["element"], Flag),
     ("get", "g", &["get-parameter"], Value),
     ("locate", "W", &["locate"], Flag),
     ("constraints", "a", &["constraints"], Flag),
@@ -126,6 +130,7 @@ const COMMANDS: &[&str] = &[
     "providers",
     "agents",
     "alternatives",
+    "list-options",
 ];
 
 const TOOL_NAME: &str = "crm_resource";
@@ -161,6 +166,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     }
     match command {
         "metadata" => query::print_metadata(parameter),
+        "list-options" => list_options::run(TOOL_NAME, list_options::RESOURCE_LISTS, &args),
         "standards" => agents::list_standards(),
         "providers" => agents::list_providers(),
         "agents" => agents::list_agents(parameter),

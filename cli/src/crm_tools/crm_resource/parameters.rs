@@ -14,7 +14,9 @@ use super::super::cib_source::CibSource;
 use super::super::failure::{Failure, ToolResult};
 use super::super::xml_output;
 use super::constraint_tree::{ColocationSide, colocated_resources};
-use super::{TOOL_NAME, clone_and_child_ids, find_top_level, invalid_config_failure};
+use super::{
+    TOOL_NAME, clone_and_child_ids, element_attribute, find_top_level, invalid_config_failure,
+};
 use crate::document::limits;
 use crate::host::clock::now;
 use rota_xml::{Element, element};
@@ -169,7 +171,11 @@ fn effective_value(
 /// Prints a resource's parameter, meta attribute or utilization value, for `--get-parameter`.
 pub fn get_parameter(cib: &Cib, id: &str, name: &str, args: &Args, argv: &[String]) -> ToolResult {
     let top_level = find_top_level(cib, id)?;
-    let value = effective_value(cib, top_level, strip_instance_suffix(id), name, args);
+    let value = if args.has("element") {
+        element_attribute::get(&cib.config, strip_instance_suffix(id), name)
+    } else {
+        effective_value(cib, top_level, strip_instance_suffix(id), name, args)
+    };
     // A missing attribute is reported but is not an error.
     let is_cloned = matches!(top_level, Resource::Clone(_)) && top_level.id() != id;
     let shown = if is_cloned { format!("{id}:0") } else { id.to_owned() };
@@ -237,6 +243,9 @@ pub fn change_parameter(
     value: Option<&str>,
     args: &Args,
 ) -> ToolResult {
+    if args.has("element") {
+        return element_attribute::set(source, strip_instance_suffix(id), name, value, args);
+    }
     let (mut config, mut lines) = (cib.config.clone(), Vec::new());
     let ids = if value.is_some() {
         with_dependents(cib, strip_instance_suffix(id), args)

@@ -10,7 +10,7 @@ use super::{
 };
 
 /// The commands that recreate all alerts and their recipients.
-pub(super) fn export_alerts(config: &Config, show_secrets: bool) -> Vec<String> {
+pub(in super::super) fn export_alerts(config: &Config, show_secrets: bool) -> Vec<String> {
     config.alerts.iter().flat_map(|one| export_alert(one, show_secrets)).collect()
 }
 

@@ -240,12 +240,17 @@ fn require_agent_metadata(
     }
     let info = session.context.agents.describe(agent);
     if info.is_none() {
-        let package = match (agent.class.as_str(), agent.provider.as_deref()) {
-            ("ocf", Some("heartbeat")) => " (package resource-agents, on each host)",
-            _ => "",
-        };
         let others = session.context.agents.all(&agent.class);
         let others = others.iter().filter(|one| one.provider == agent.provider && *one != agent);
+        // Other packages also install agents for this provider, so name resource-agents only if it is missing.
+        let has_resource_agents = others.clone().any(|one| one.agent == "IPaddr2");
+        let package = match (agent.provider.as_deref(), agent.agent.as_str()) {
+            (Some("heartbeat"), "pgsqlms") => " (package resource-agents-paf, on each host)",
+            (Some("heartbeat"), _) if !has_resource_agents => {
+                " (package resource-agents, on each host)"
+            }
+            _ => "",
+        };
         let suggestion =
             rota_cib::suggest::closest_match(&agent.agent, others.map(|one| one.agent.as_str()));
         let suggestion = suggestion

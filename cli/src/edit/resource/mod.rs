@@ -62,10 +62,10 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     ),
     CibCommand::edit(
         "resource delete|remove",
-        "ID…",
+        "ID… [--no-stop] [--future]",
         "Stop and delete resources, their members and all references to them",
         delete_resources,
-    ).with_implied_flags(&["--future", "--no-skip"]),
+    ).with_implied_flags(&["--no-skip"]),
     CibCommand::query(
         "resource config|show",
         "[ID…] [--show-secrets] [--output-format FORMAT]",
@@ -264,8 +264,10 @@ pub(super) fn delete_resources(
     }
     let ids: Vec<_> = args.iter().map(|id| rota_cib::Text::from(*id)).collect();
     let removed = references::expand_deletion(&session.config, &ids);
-    session.outcome.stopped_first =
-        if session.is_forced() { None } else { config_with_stopped(&session.config, &removed) };
+    let force_skips_stop = !session.has_option("--future") && session.is_forced();
+    if !session.has_option("--no-stop") && !force_skips_stop {
+        session.outcome.stopped_first = config_with_stopped(&session.config, &removed);
+    }
     for message in references::remove_with_references(&mut session.config, &removed) {
         session.add_message(message);
     }

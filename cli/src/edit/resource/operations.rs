@@ -173,11 +173,23 @@ const OPERATION_NAMES: [&str; 12] = [
     "meta-data",
 ];
 
+/// Actions that many agents have and runbooks configure, although no cluster manager calls them.
+const UNUSED_ACTIONS: [&str; 6] =
+    ["restart", "status", "recover", "methods", "usage", "force-reload"];
+
 fn resolve_operation(
     session: &mut EditSession<'_>,
     requested: &OperationArgs<'_>,
 ) -> Result<ResolvedOperation, UserError> {
-    if !OPERATION_NAMES.contains(&requested.name) {
+    let is_recurring = requested.options.iter().any(|(name, value)| {
+        *name == "interval" && parse_duration(value).is_some_and(|interval| !interval.is_zero())
+    });
+    if UNUSED_ACTIONS.contains(&requested.name) && !is_recurring {
+        session.add_message(format!(
+            "warning: the operation '{}' has no effect, because the cluster never calls that action",
+            requested.name
+        ));
+    } else if !OPERATION_NAMES.contains(&requested.name) {
         let suggestion = rota_cib::suggest::closest_match(requested.name, OPERATION_NAMES);
         let suggestion = suggestion
             .map(|suggestion| format!(" (did you mean '{suggestion}'?)"))

@@ -182,8 +182,12 @@ pub(in super::super) fn check_meta(
                 "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
-            // Custom names are allowed; only likely typos are refused.
+            // Custom names are allowed. Likely typos are refused, except in scripts that were written for pcs.
             None => match suggest(META, name) {
+                Some(suggestion) if session.args.is_pcs() && !session.is_replayed => session
+                    .add_message(format!(
+                        "warning: unknown meta attribute '{name}' (did you mean '{suggestion}'?)"
+                    )),
                 Some(suggestion) => session.fail_unless_forced(format!(
                     "unknown meta attribute '{name}' (did you mean '{suggestion}'?)"
                 ))?,

@@ -62,7 +62,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     ),
     CibCommand::edit(
         "stonith delete|remove",
-        "ID…",
+        "ID… [--no-stop] [--future]",
         "Delete fence devices and all references to them",
         |session, ids| {
             check_devices(session, ids)?;
@@ -242,7 +242,7 @@ fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), Use
 }
 
 /// Checks that every id names a fence device.
-fn check_devices(session: &EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
+pub(super) fn check_devices(session: &EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     for id in &find::expand_tags(&session.config, ids)? {
         let primitive = session.config.all_primitives().find(|primitive| primitive.id == *id);
         let is_device =

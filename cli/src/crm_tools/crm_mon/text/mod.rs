@@ -1,6 +1,7 @@
 //! The text output of `crm_mon`, which monitoring checks parse.
 
 mod brief;
+mod descriptions;
 mod history_sections;
 
 use rota_policy::status_tree::text::{
@@ -261,6 +262,9 @@ pub fn render_resources(
     let shown = view.snapshot.resources.iter().filter(is_shown);
     if display.brief && !display.group_by_node {
         return brief::render_resources(shown, show);
+    }
+    if display.show_description {
+        return shown.map(|shown| descriptions::render(&view.cib.config, shown, show)).collect();
     }
     shown.map(|shown| render_resource(shown, 1, show)).collect()
 }
