@@ -5,6 +5,8 @@ import pathlib
 import subprocess
 import sys
 
+from cluster_state import STATE
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "services"))
 from lab import NODES, Lab, built, wait_until
 
@@ -51,6 +53,4 @@ def tried(lab, line):
 
 def state(lab):
     """The configuration as commands and what runs where, when there is nothing left to do."""
-    # Only the exports of single sections contain interventions, such as a ban.
-    exports = "; ".join(f"rota {part}config --output-format cmd" for part in ("", "resource ", "constraint ", "property "))
-    return tried(lab, f"rota wait 60; {exports}; rota status; rota resource failcount")[1]
+    return tried(lab, STATE)[1]
