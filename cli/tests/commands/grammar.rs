@@ -2,15 +2,13 @@
 
 use std::time::Duration;
 
-use rota_cib::{Cib, xml};
+use rota_cib::xml;
 use rota_cli::app::{self, Invocation, help};
 use rota_cli::args::{Arguments, CommandTarget, ParseStyle};
 use rota_cli::edit::EditRequest;
 use rota_cli::edit::{expand_to_primitives, is_secret, preview_transition};
 use rota_cli::error::UserError;
 use rota_ids::WallTime;
-
-use super::run;
 
 fn split_args(command_line: &str) -> Vec<String> {
     command_line.split_whitespace().map(str::to_owned).collect()

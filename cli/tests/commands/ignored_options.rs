@@ -54,6 +54,8 @@ fn every_option_is_used_or_listed_as_ignored() {
             !is_read(known)
                 && !is_ignored(known.name)
                 && !INFORMATIONAL_OPTIONS.contains(&known.name)
+                && !command_warnings(&format!("property set {}=1 --force", known.name))
+                    .contains("has no effect")
         })
         .map(|known| known.name)
         .collect();
