@@ -162,6 +162,8 @@ class Guest:
 
     def _qemu_command(self, monitor: int) -> list[str]:
         usr = self._image / "qemu/usr"
+        extra = self._image / "kernel-arguments"
+        arguments = [KERNEL_ARGUMENTS, *(extra.read_text().split() if extra.exists() else [])]
         options = [
             ("-L", f"{usr}/share/qemu"),
             ("-L", f"{usr}/share/seabios"),
@@ -171,7 +173,7 @@ class Guest:
             ("-uuid", f"7e57ab00-0000-4000-8000-00000000000{self.number}"),
             ("-kernel", f"{self._image}/vmlinux"),
             ("-initrd", f"{self._image}/initrd.cpio"),
-            ("-append", f"{KERNEL_ARGUMENTS} cryptomgr.notests systemd.hostname={self.name}"),
+            ("-append", f"{' '.join(arguments)} cryptomgr.notests systemd.hostname={self.name}"),
             ("-device", "i6300esb"),
             ("-device", "ipmi-bmc-sim,id=bmc"),
             ("-device", "isa-ipmi-kcs,bmc=bmc"),
