@@ -161,7 +161,8 @@ fn print_history(node: &str, args: &Args, argv: &[String]) -> ToolResult {
     if args.has("cleanup") {
         // Set-up scripts clear the history as a routine step, and nothing depends on it.
         CibSource::connect()?;
-        eprintln!("warning: the fencing history was kept: it is replicated, and old events expire");
+        // pcs shows only standard output.
+        out!("warning: the fencing history was kept: it is replicated, and old events expire");
         return Ok(());
     }
     let Some(report) = CibSource::connect()?.status_report()? else { return Ok(()) };
