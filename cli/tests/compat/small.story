@@ -104,7 +104,7 @@ $ crm_ticket
   err: crm_ticket: Must supply a command
   rc=64
 $ corosync-quorumtool -e 3
-  err: expected votes follow the cluster's members; 'rota cluster node remove' takes one out
+  err: Cannot initialize CMAP service
   rc=1
 cib: shop.xml
 $ cibadmin -C -o constraints -X '<rsc_ticket id="vip-T" rsc="vip" ticket="T" loss-policy="stop"/>'
