@@ -3,6 +3,7 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod address_preference;
 mod corpus;
 mod dense_colocations;
 mod explain;

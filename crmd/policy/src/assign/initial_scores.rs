@@ -269,15 +269,16 @@ fn ban(world: &mut Assignment<'_>, resources: Vec<ResourceIdx>, nodes: &[NodeIdx
 
 /// Applies stickiness. Resources that ticket loss has frozen stay regardless.
 pub(crate) fn apply_stickiness(world: &mut Assignment<'_>) {
+    let yielding = super::address_preference::yielding_resources(world);
     for rid in world.rscs.ids() {
         if world.rscs[rid].is_primitive() {
-            add_stickiness(world, rid);
+            add_stickiness(world, rid, yielding.contains(&rid));
             world.record_scores(rid, ScoreSource::Stickiness);
         }
     }
 }
 
-fn add_stickiness(world: &mut Assignment<'_>, rid: ResourceIdx) {
+fn add_stickiness(world: &mut Assignment<'_>, rid: ResourceIdx, yields: bool) {
     let rsc = &world.rscs[rid];
     let current = match rsc.running_on[..] {
         [] => {
@@ -287,7 +288,8 @@ fn add_stickiness(world: &mut Assignment<'_>, rid: ResourceIdx) {
         _ => world.sole_active_node(rid),
     };
     let is_pinned = world.options.held.contains(&rsc.id);
-    let stickiness = if is_pinned { INF } else { rsc.meta.stickiness };
+    let configured = if yields { 0 } else { rsc.meta.stickiness };
+    let stickiness = if is_pinned { INF } else { configured };
     let Some(nid) = current.filter(|_| rsc.is_managed() && stickiness != 0) else { return };
     if world.placement[rid].scores[nid].is_candidate || world.props.symmetric {
         world.add_score(rid, nid, stickiness);

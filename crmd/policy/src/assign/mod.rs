@@ -1,5 +1,6 @@
 //! Placement: computes scores and assigns nodes and roles.
 
+mod address_preference;
 mod assignment;
 mod bundle;
 mod clone;
