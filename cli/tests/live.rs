@@ -13,6 +13,7 @@ mod import;
 mod locked_memory;
 mod node_names;
 mod push;
+mod rejected_logins;
 mod thread_priority;
 mod tickets;
 mod tool_options;

@@ -15,6 +15,7 @@ mod node_names;
 mod power_on;
 mod power_status;
 mod progress;
+pub(crate) mod rejected_logins;
 mod results;
 mod targets;
 mod two_node;

@@ -2,6 +2,7 @@
 
 pub use crate::event::{Input, Output};
 pub use crate::event_loop::driver::{Driver, run_iteration};
+pub use crate::fencing::rejected_logins::{LOGIN_REJECTED, recorded_rejection};
 pub use crate::peers::{Evidence, Suspicion};
 pub use crate::planner::proposed_change::{may_change_parameters, required_validations};
 pub use crate::protocol::internal::rolling;

@@ -7,6 +7,8 @@ use rota_fencing::Reply;
 pub(crate) enum DeviceFailure {
     /// The device refused. Retrying will not help.
     Refused(String),
+    /// The device rejected the user name or password. Retrying can lock the account.
+    LoginRejected(String),
     /// The device sent no valid response.
     Unreachable(String),
     /// The deadline expired.
@@ -27,7 +29,9 @@ impl DeviceFailure {
 impl From<DeviceFailure> for Reply {
     fn from(failure: DeviceFailure) -> Self {
         match failure {
-            DeviceFailure::Refused(why) => Self::Refused { why: why.into() },
+            DeviceFailure::Refused(why) | DeviceFailure::LoginRejected(why) => {
+                Self::Refused { why: why.into() }
+            }
             DeviceFailure::Unreachable(why) => Self::Unreachable { why: why.into() },
             DeviceFailure::TimedOut(why) => Self::TimedOut { why: why.into() },
         }

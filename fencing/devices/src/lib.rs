@@ -15,9 +15,12 @@ mod failure;
 mod host_check;
 mod host_list;
 mod implied_parameters;
+#[doc(hidden)]
+pub mod internal;
 pub mod ipmi;
 mod limits;
 pub mod metadata;
+mod monitor;
 mod preflight;
 pub mod redfish;
 mod registry;

@@ -68,3 +68,26 @@ async fn external_agent_check_queries_status_and_cipher_suite_0() {
     let report = registry.preflight(&device_call("fence_x", params), LONG_TIMEOUT).await;
     assert!(report.concerns[1].contains("does not know counts as off"), "{:?}", report.concerns);
 }
+
+#[tokio::test]
+async fn monitor_tells_a_rejected_ipmi_login_from_other_failures() {
+    let (_bmc, address) = spawn_bmc(Behaviour::default()).await;
+    for (change, works, is_rejected) in [
+        (("password", "operpass"), true, false),
+        (("password", "typo"), false, true),
+        (("username", "nobody"), false, true),
+        (("privlvl", "administrator"), false, false),
+        (("ipport", "none"), false, false),
+    ] {
+        let params = with_params(login_params(address), &[change]);
+        let call = rota_fencing_devices::DeviceCall {
+            agent: ipmi::NAME.into(),
+            params,
+            target: None,
+            plug: "".into(),
+        };
+        let result = Registry::default().monitor(&call, LONG_TIMEOUT).await;
+        let found = (result.reply == Reply::Works, result.is_login_rejected);
+        assert_eq!(found, (works, is_rejected), "{change:?}: {result:?}");
+    }
+}

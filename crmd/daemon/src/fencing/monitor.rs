@@ -3,9 +3,11 @@
 
 use std::time::Duration;
 
-use rota_fencing::{Action, Device, Reply, Targets};
+use rota_fencing::{Device, Reply, Targets};
+use rota_fencing_devices::internal::MonitorResult;
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_ids::{NodeName, Text};
+use rota_node::internal::LOGIN_REJECTED;
 use rota_node::{AgentOutcome, ExecStatus};
 use rota_transition::ResourceOp;
 
@@ -26,9 +28,9 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
     };
     let timeout = Duration::from_millis(u64::from(op.timeout_ms));
     let elapsed = || now().moment.since(started.moment);
-    let reply = match params {
-        Ok(_) => registry.run(&call, Action::Monitor, timeout).await,
-        Err(reply) => reply,
+    let MonitorResult { reply, is_login_rejected } = match params {
+        Ok(_) => registry.monitor(&call, timeout).await,
+        Err(reply) => reply.into(),
     };
     let succeeded = matches!(reply, Reply::Works | Reply::On | Reply::Off);
     let mut reason = if succeeded { Text::default() } else { reply.to_string().into() };
@@ -54,7 +56,7 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
         }
     }
     AgentOutcome {
-        rc: i32::from(!succeeded),
+        rc: if is_login_rejected { LOGIN_REJECTED } else { i32::from(!succeeded) },
         status: ExecStatus::Done,
         reason,
         started: started.wall,

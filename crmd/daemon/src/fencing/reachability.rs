@@ -13,7 +13,7 @@ use rota_fencing::coverage::{self, CoverageInputs, DeviceCheck, DueChecks, next_
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
-use rota_node::internal::Input;
+use rota_node::internal::{Input, recorded_rejection};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, ObservedPowerStatus, fences};
 use rota_wire::admin::{TryDevicesReply, TryDevicesRequest};
@@ -314,7 +314,10 @@ impl DeviceChecker {
         }
         let node = snapshot.state.name_of(self.me).cloned().unwrap_or_else(|| "".into());
         let mut checks = Vec::new();
-        let resolved = super::secrets::resolve(&device.id.to_string(), device.params.clone()).await;
+        let resolved = match recorded_rejection(&snapshot.state.cib, &device.id) {
+            Some(reply) => Err(reply),
+            None => super::secrets::resolve(&device.id.to_string(), device.params.clone()).await,
+        };
         for (target, plug) in targets {
             let params = resolved.clone().unwrap_or_default();
             let call = DeviceCall { agent: device.agent.clone(), params, target, plug };

@@ -4,6 +4,7 @@ use rota_fencing::{Device, should_keep_session};
 use rota_fencing_devices::{Params, ipmi};
 use rota_ids::NodeId;
 use rota_node::fences;
+use rota_node::internal::recorded_rejection;
 use rota_node::status_snapshot::StatusSnapshot;
 
 use crate::inputs::InputSender;
@@ -34,6 +35,7 @@ fn required_sessions(snapshot: &StatusSnapshot, me: NodeId) -> Vec<Params> {
     let params = |device: &Device| Params::from(device.params.clone());
     let mut devices = fences::devices(&snapshot.state, now().wall, &snapshot.zone);
     devices.retain(|device| device.agent == ipmi::NAME && ipmi::keeps_session(&params(device)));
+    devices.retain(|device| recorded_rejection(&snapshot.state.cib, &device.id).is_none());
     if devices.is_empty() {
         return Vec::new();
     }

@@ -12,6 +12,7 @@ use rota_replica::LogStore;
 
 use super::devices::{DeviceRunner, configured_devices};
 use super::power_status::{PowerStatus, Replies, combine_replies, pause_after};
+use super::rejected_logins::recorded_rejection;
 use super::two_node::TwoNode;
 use super::wrong_target::device_fingerprint;
 use crate::context::Context;
@@ -135,6 +136,7 @@ impl PowerEvidence {
             let devices: Vec<Device> = all
                 .iter()
                 .filter(|it| switches_power_of(it, &target) && !was_on(it, &target, &cx.state))
+                .filter(|it| accepts_login(it, &cx.state))
                 .cloned()
                 .collect();
             let fingerprints: Vec<u64> =
@@ -247,6 +249,10 @@ fn was_on(device: &Device, target: &NodeName, state: &ClusterState) -> bool {
     state.reported_on_with(target, &device.id) == Some(device_fingerprint(target, device))
 }
 
+fn accepts_login(device: &Device, state: &ClusterState) -> bool {
+    recorded_rejection(&state.cib, &device.id).is_none()
+}
+
 fn switches_power_of(device: &Device, target: &NodeName) -> bool {
     device.reports_power_state() && !device.unfences && device.targets.plug(target).is_some()
 }
@@ -259,7 +265,8 @@ fn power_devices(
 ) -> Vec<Device> {
     let mut devices = two_node.trusted_devices(target, cx);
     devices.retain(|it| switches_power_of(it, target));
-    let is_useful = devices.iter().any(|it| was_on(it, target, &cx.state));
+    let is_useful = devices.iter().any(|it| was_on(it, target, &cx.state))
+        && devices.iter().all(|it| accepts_login(it, &cx.state));
     if is_useful { devices } else { Vec::new() }
 }
 

@@ -26,6 +26,7 @@ pub(crate) enum HandshakeError {
     /// The password is correct but the BMC rejected RAKP 3, because a duplicate RAKP 1 replaced its random number.
     DuplicateRakp1,
     Retryable(&'static str),
+    LoginRejected(&'static str),
     Refused(&'static str),
     NoResponse,
     Local(String),
@@ -119,7 +120,9 @@ impl Handshake<'_> {
             };
             self.timer.record_round_trip(sent.get(&answer.tag).copied().unwrap_or(until));
             check_status(answer.status).map_err(|error| match error {
-                HandshakeError::Refused(why) => HandshakeError::SuiteRefused(why),
+                HandshakeError::Refused(why) | HandshakeError::LoginRejected(why) => {
+                    HandshakeError::SuiteRefused(why)
+                }
                 HandshakeError::Retryable(_) => HandshakeError::NoResources,
                 other => other,
             })?;
@@ -223,6 +226,7 @@ fn check_status(code: u8) -> Result<(), HandshakeError> {
             Err(HandshakeError::SuiteRefused("the BMC does not offer the requested cipher suite"))
         }
         Status::Retryable => Err(HandshakeError::Retryable("the BMC has no free session")),
+        Status::LoginRejected(why) => Err(HandshakeError::LoginRejected(why)),
         Status::Refused(why) => Err(HandshakeError::Refused(why)),
     }
 }

@@ -62,6 +62,14 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     }
 }
 
+/// Runs [`Action::Monitor`], and keeps the kind of a failure of the BMC.
+pub(crate) async fn monitor(params: &Params, expires_at: Instant) -> Result<Reply, DeviceFailure> {
+    match resolve_login(params, expires_at).await {
+        Ok(login) => run_action(&login, Action::Monitor, expires_at).await,
+        Err(reply) => Ok(reply),
+    }
+}
+
 /// Resolves the parameters to an address and credentials, or returns the failure reply.
 async fn resolve_login(params: &Params, expires_at: Instant) -> Result<LoginConfig, Reply> {
     let options = Options::from_params(params)

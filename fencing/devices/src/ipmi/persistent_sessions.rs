@@ -14,6 +14,7 @@ use super::options::Options;
 use super::packet::GET_CHASSIS_STATUS;
 use super::session::{LoginConfig, Session};
 use crate::device::Params;
+use crate::failure::DeviceFailure;
 
 /// The interval at which the caller must run [`refresh_sessions`].
 pub const SESSION_REFRESH_INTERVAL: Duration = Duration::from_secs(20);
@@ -48,7 +49,9 @@ pub async fn refresh_sessions(devices: &[Params]) -> Vec<usize> {
         let Ok(login) = super::resolve_login(params, deadline).await else { continue };
         match refresh_or_open(&login, deadline).await {
             Ok(session) => lock_sessions().push((login.clone(), session)),
-            Err(crate::failure::DeviceFailure::Refused(_)) => refusing.push(index),
+            Err(DeviceFailure::Refused(_) | DeviceFailure::LoginRejected(_)) => {
+                refusing.push(index)
+            }
             Err(_) => {}
         }
         wanted.push(login);
@@ -62,10 +65,7 @@ pub async fn refresh_sessions(devices: &[Params]) -> Vec<usize> {
 }
 
 /// Returns a session that has just responded and has enough sequence numbers left for a fencing operation.
-async fn refresh_or_open(
-    login: &LoginConfig,
-    deadline: Instant,
-) -> Result<Session, crate::failure::DeviceFailure> {
+async fn refresh_or_open(login: &LoginConfig, deadline: Instant) -> Result<Session, DeviceFailure> {
     let mut timer = RetransmitTimer::new(login.silence_timeout);
     if let Some(mut session) = take_session(login) {
         let soon = deadline - REFRESH_TIMEOUT / 2;

@@ -201,7 +201,9 @@ pub(crate) enum Status {
     SuiteRefused,
     /// The session is unknown or the BMC is out of resources. Restart the handshake.
     Retryable,
-    /// A permanent failure.
+    /// The user name, password or key is wrong.
+    LoginRejected(&'static str),
+    /// Any other permanent failure.
     Refused(&'static str),
 }
 
@@ -212,9 +214,9 @@ pub(crate) fn classify_status(code: u8) -> Status {
         0x04 | 0x05 | 0x10 | 0x11 => Status::SuiteRefused,
         0x09 | 0x0a => Status::Refused("the user may not have this privilege level"),
         0x0b => Status::Refused("the BMC has no free login for this privilege level"),
-        0x0c | 0x0d => Status::Refused("unknown user name"),
-        0x0e => Status::Refused("the BMC's key (hexadecimal_kg) is wrong"),
-        0x0f => Status::Refused("wrong password"),
+        0x0c | 0x0d => Status::LoginRejected("unknown user name"),
+        0x0e => Status::LoginRejected("the BMC's key (hexadecimal_kg) is wrong"),
+        0x0f => Status::LoginRejected("wrong password"),
         _ => Status::Refused("the BMC refused the login"),
     }
 }

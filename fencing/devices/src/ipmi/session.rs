@@ -77,8 +77,7 @@ impl Session {
         timer: &mut RetransmitTimer,
         deadline: Instant,
     ) -> Result<Self, DeviceFailure> {
-        let mut suites = suites_to_try(login);
-        let mut last = "no answer";
+        let (mut suites, mut last) = (suites_to_try(login), "no answer");
         let (mut mac_mismatches, mut rakp_races) = (0, 0);
         let (mut refusals, mut pause) = (Vec::new(), RETRY_DELAY);
         let mut tuning = RetryTuning::default();
@@ -125,7 +124,7 @@ impl Session {
                     if mac_mismatches >= MAC_MISMATCHES_MAX {
                         let kg =
                             if login.bmc_key.is_some() { " or key (hexadecimal_kg)" } else { "" };
-                        return Err(DeviceFailure::Refused(format!("wrong password{kg}")));
+                        return Err(DeviceFailure::LoginRejected(format!("wrong password{kg}")));
                     }
                 }
                 HandshakeError::DuplicateRakp1 => {
@@ -138,6 +137,9 @@ impl Session {
                              likely cause is delayed or duplicated network packets"
                         )));
                     }
+                }
+                HandshakeError::LoginRejected(why) => {
+                    return Err(DeviceFailure::LoginRejected(why.into()));
                 }
                 HandshakeError::Refused(why) => return Err(DeviceFailure::Refused(why.into())),
                 HandshakeError::Local(why) => return Err(DeviceFailure::Unreachable(why)),

@@ -74,7 +74,7 @@ impl Client {
     /// fencing.
     pub(super) fn authentication_failure(&self, response: &HttpResponse) -> DeviceFailure {
         let why = self.describe_response(response);
-        DeviceFailure::Refused(format!(
+        DeviceFailure::LoginRejected(format!(
             "{why}: wrong user name or password; not tried again, to avoid an account lockout"
         ))
     }

@@ -59,14 +59,24 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     if action == Action::Off && timeout_at(expires_at, sleep(options.delay)).await.is_err() {
         return Reply::TimedOut { why: "the configured delay is longer than the timeout".into() };
     }
-    authenticate_and_run(options, Task::Run(action), expires_at).await.reply
+    let result = authenticate_and_run(options, Task::Run(action), expires_at).await;
+    result.map_or_else(Reply::from, |report| report.reply)
+}
+
+/// Runs [`Action::Monitor`], and keeps the kind of a failure.
+pub(crate) async fn monitor(params: &Params, expires_at: Instant) -> Result<Reply, DeviceFailure> {
+    let options =
+        Options::from_params(params).map_err(|why| DeviceFailure::Refused(why.to_string()))?;
+    Ok(authenticate_and_run(options, Task::Run(Action::Monitor), expires_at).await?.reply)
 }
 
 /// Connects to the BMC as [`run`] would, but sends no power command.
 pub async fn preflight(params: &Params, deadline: Duration) -> PreflightReport {
     let expires_at = Instant::now() + deadline;
     match Options::from_params(params) {
-        Ok(options) => authenticate_and_run(options, Task::Preflight, expires_at).await,
+        Ok(options) => authenticate_and_run(options, Task::Preflight, expires_at)
+            .await
+            .unwrap_or_else(|failure| Reply::from(failure).into()),
         Err(why) => Reply::Refused { why: why.to_string().into() }.into(),
     }
 }
@@ -82,12 +92,11 @@ async fn authenticate_and_run(
     options: Options,
     task: Task,
     expires_at: Instant,
-) -> PreflightReport {
-    let result = match options.auth_method {
+) -> Result<PreflightReport, DeviceFailure> {
+    match options.auth_method {
         AuthMethod::Basic => run_with_basic_auth(options, task, expires_at).await,
         AuthMethod::Session => run_in_session(options, task, expires_at).await,
-    };
-    result.unwrap_or_else(|failure| Reply::from(failure).into())
+    }
 }
 
 async fn run_with_basic_auth(

@@ -91,7 +91,11 @@ impl Client {
         wanted: PowerState,
     ) -> Result<Option<&'a str>, DeviceFailure> {
         match system.select_reset_type(self, resets).await {
-            Err(DeviceFailure::Refused(_)) if system.power == wanted => Ok(None),
+            Err(DeviceFailure::Refused(_) | DeviceFailure::LoginRejected(_))
+                if system.power == wanted =>
+            {
+                Ok(None)
+            }
             found => found.map(Some),
         }
     }
