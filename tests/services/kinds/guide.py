@@ -5,6 +5,8 @@ import shlex
 from pathlib import Path
 
 GUIDES = Path(__file__).resolve().parents[3] / "docs/services"
+# The guides' `$version`.
+POSTGRESQL_VERSION = "15"
 
 # The hosts have no systemd, so the packages' init scripts stand in for it. They start no service at boot, which
 # leaves nothing to disable. A started server must not inherit the pipes that `Lab.run` waits for.
@@ -19,9 +21,13 @@ SYSTEMCTL = """systemctl() {
 """
 
 
+def read_guide(page):
+    return (GUIDES / page).read_text().replace("$version", POSTGRESQL_VERSION)
+
+
 def run_step(lab, host, page, step, **variables):
     """Runs a block on a host. `variables` replace the example values in its `name=value` lines."""
-    blocks = dict(re.findall(r"<!-- step: (\S+) -->\n```bash\n(.*?)```", (GUIDES / page).read_text(), re.DOTALL))
+    blocks = dict(re.findall(r"<!-- step: (\S+) -->\n```bash\n(.*?)```", read_guide(page), re.DOTALL))
     script = blocks[step]
     for name, value in variables.items():
         script, count = re.subn(rf"^{name}=\S+", f"{name}={value}", script, flags=re.MULTILINE)

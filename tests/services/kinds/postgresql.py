@@ -4,13 +4,13 @@ import time
 
 import psycopg2
 
-from kinds.guide import append, run_step
+from kinds.guide import POSTGRESQL_VERSION, append, run_step
 from kinds.plain import NAMES, ask
 from kinds.service import Service
 from lab import NODES, wait_until
 
-CONFIG = "/etc/postgresql/15/main"
-DATA = "/var/lib/postgresql/15/main"
+CONFIG = f"/etc/postgresql/{POSTGRESQL_VERSION}/main"
+DATA = f"/var/lib/postgresql/{POSTGRESQL_VERSION}/main"
 # No standby runs yet that could confirm the write.
 TABLE = "SET synchronous_commit = local; CREATE TABLE w (id bigint PRIMARY KEY)"
 
