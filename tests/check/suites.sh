@@ -20,6 +20,10 @@ http-api          ci,full        API tokens and ACLs, and schemathesis against t
 records           ci,full        the audit trail, availability in every view, the text of incidents, and passwords in any output
 browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
+glibc-floor       ci,full        no program needs more than glibc 2.28 has
+debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut and removal
+platforms         full           Debian 12 and 13: the packages, their upgrade, the migration, clients and service guides
+portable          full           the packages' own build with the C libraries of EL8 and EL9, and under SELinux
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
 packages          full           the Debian package under lintian, and a failover from it and from the RPM
@@ -266,6 +270,54 @@ suite_packages() {
     require_packages lintian:lintian rpm:rpmbuild rpm2cpio:rpm2cpio cpio:cpio
     build_release
     tests/packages
+}
+
+suite_glibc_floor() {
+    require_packages binutils:readelf
+    build
+    tests/platforms/glibc-floor
+}
+
+# The booted hosts of tests/platforms.
+require_platform_lab() {
+    require_root
+    require_packages debootstrap:debootstrap iproute2:ip util-linux:unshare iputils-ping:ping binutils:strip
+    apt_update
+    export ROTA_ROOTS=${ROTA_ROOTS:-$tools/roots}
+}
+
+suite_debian_13() {
+    require_platform_lab
+    build
+    SUITE=trixie tests/platforms/package
+}
+
+suite_platforms() {
+    local clients=clients
+    require_platform_lab
+    build_release
+    ROTA_RELEASES=$(tests/releases/build)
+    export ROTA_RELEASES
+    if [ -z "${PCS_MODULES:-}" ]; then
+        tests/skip unsupported "suite platforms" "Ansible's pcs modules need PCS_MODULES"
+        clients="clients tools services pcs crm"
+    fi
+    run_all "tests/platforms/"{formats,rpm-compat} \
+        "SUITE="{bookworm,trixie}" tests/platforms/"{package,package-upgrade,migration,migration-remote,"$clients",guides}
+}
+
+suite_portable() {
+    local selinux=(tests/platforms/selinux)
+    require_platform_lab
+    require_packages patchelf:patchelf python3-venv
+    command -v micromamba >/dev/null || skip_suite "the old C libraries come from conda-forge, which needs micromamba"
+    ROTA_BIN_DIR=$(packaging/programs)
+    export ROTA_BIN_DIR
+    if [ -z "${POLICY:-}" ]; then
+        tests/skip unsupported "suite portable" "the SELinux guests need POLICY"
+        selinux=()
+    fi
+    run_all "tests/platforms/c-libraries "{2.28,2.34} "${selinux[@]}"
 }
 
 suite_cargo_install() {
