@@ -4,7 +4,9 @@ use rota_ids::WallTime;
 use rota_policy::{Options, plan};
 use rota_transition::Task;
 
-const VIP: &str = "<primitive id='vip' class='ocf' provider='rota' type='vip'/>";
+const VIP: &str = "<primitive id='vip' class='ocf' provider='rota' type='vip'>\
+    <instance_attributes id='p'><nvpair id='w' name='track_weight' value='2'/></instance_attributes>\
+    </primitive>";
 const WEB: &str = "<primitive id='web' class='ocf' provider='heartbeat' type='apache'/>";
 
 /// Three nodes, with `vip` and any `web` on the first, and an unrelated resource on each of the others.
@@ -103,6 +105,8 @@ fn a_higher_stickiness_and_other_agents_keep_their_meaning() {
     let upstream =
         Scenario::new("<primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'/>");
     assert_eq!(upstream.destination([99, 100, 98]), None);
+    let unweighted = Scenario::new("<primitive id='vip' class='ocf' provider='rota' type='vip'/>");
+    assert_eq!(unweighted.destination([99, 100, 98]), None);
 }
 
 #[test]

@@ -11,10 +11,13 @@ use crate::score::INF;
 /// The stickiness that only breaks ties.
 const TIE_BREAK: i32 = 1;
 
+/// The parameters with which the agent publishes scores. Other addresses follow Pacemaker's arithmetic.
+const SCORE_PARAMETERS: [&str; 2] = ["priority", "track_weight"];
+
 /// The resources whose tie-breaking stickiness would keep an address from a node with a higher score.
 pub(super) fn yielding_resources(world: &Assignment<'_>) -> FxHashSet<ResourceIdx> {
     let mut yielding = FxHashSet::default();
-    for address in world.rscs.ids().filter(|&rid| is_single_address(world, rid)) {
+    for address in world.rscs.ids().filter(|&rid| is_weighted_address(world, rid)) {
         let Some(current) = world.sole_active_node(address) else { continue };
         let lead = |nid: NodeIdx| {
             // A group's location constraints do not reach its later members.
@@ -42,9 +45,13 @@ pub(super) fn yielding_resources(world: &Assignment<'_>) -> FxHashSet<ResourceId
     yielding
 }
 
-fn is_single_address(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
+fn is_weighted_address(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
     let is_vip = world.conf(rid).is_some_and(|conf| {
-        conf.agent == "vip" && conf.provider.as_deref() == Some("rota") && conf.class == "ocf"
+        let mut sets = conf.params.iter().flatten();
+        conf.agent == "vip"
+            && conf.provider.as_deref() == Some("rota")
+            && conf.class == "ocf"
+            && sets.any(|set| SCORE_PARAMETERS.iter().any(|name| set.get(name).is_some()))
     });
     is_vip && world.instance_owner(rid).is_none()
 }
