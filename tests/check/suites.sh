@@ -295,6 +295,7 @@ suite_debian_13() {
 suite_platforms() {
     local clients=clients
     require_platform_lab
+    require_packages rpm:rpmbuild
     build_release
     ROTA_RELEASES=$(tests/releases/build)
     export ROTA_RELEASES
@@ -307,17 +308,18 @@ suite_platforms() {
 }
 
 suite_portable() {
-    local selinux=(tests/platforms/selinux)
     require_platform_lab
     require_packages patchelf:patchelf python3-venv
     command -v micromamba >/dev/null || skip_suite "the old C libraries come from conda-forge, which needs micromamba"
     ROTA_BIN_DIR=$(packaging/programs)
     export ROTA_BIN_DIR
-    if [ -z "${POLICY:-}" ]; then
-        tests/skip unsupported "suite portable" "the SELinux guests need POLICY"
-        selinux=()
+    run_all "tests/platforms/c-libraries "{2.28,2.34}
+    if [ -z "${ROTA_SELINUX_POLICY:-}" ]; then
+        tests/skip unsupported "suite portable" "the SELinux guests need ROTA_SELINUX_POLICY"
+        return
     fi
-    run_all "tests/platforms/c-libraries "{2.28,2.34} "${selinux[@]}"
+    require_packages mmdebstrap:mmdebstrap qemu-utils:qemu-img e2fsprogs:mke2fs socat:socat python3-pymysql
+    tests/vm/run "$tools/vm" selinux
 }
 
 suite_cargo_install() {
