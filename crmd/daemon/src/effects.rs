@@ -161,10 +161,7 @@ impl EffectDispatcher {
                 heartbeat::set_link_priorities(&self.heartbeat, priorities)
             }
             Output::SetLinkMode(mode) => self.peers.set_mode(mode),
-            Output::SaveClusterName(name) => {
-                self.update_settings(|it| it.cluster = name.into());
-                self.update_corosync_conf();
-            }
+            Output::SaveClusterName(name) => self.save_cluster_name(name.into()),
             Output::SaveRuntimeState(memory) => {
                 runtime::save_executor(&self.settings.run_dir, &memory)
             }
@@ -287,6 +284,11 @@ impl EffectDispatcher {
                 tracing::error!(%error, "could not save the list of cluster nodes on disk");
             }
         });
+        self.update_corosync_conf();
+    }
+
+    fn save_cluster_name(&self, name: String) {
+        self.update_settings(|it| it.cluster = name);
         self.update_corosync_conf();
     }
 
