@@ -124,7 +124,7 @@ require_linters() {
 install_test_packages() {
     local ocf=/usr/lib/ocf/resource.d
     install_packages \
-        build-essential:cc git:git python3:python3 python3-venv e2fsprogs:mkfs.ext4 \
+        build-essential:cc git:git python3:python3 python3-venv e2fsprogs:mkfs.ext4 btrfs-progs:mkfs.btrfs \
         pacemaker-cli-utils:crm_simulate pcs:pcs crmsh:crm libxml2-utils:xmllint \
         resource-agents:$ocf/heartbeat/IPaddr2 resource-agents-paf:$ocf/heartbeat/pgsqlms \
         pacemaker-resource-agents:$ocf/pacemaker/Stateful \
