@@ -20,7 +20,9 @@ fn positional_tokens(usage: &'static str) -> Vec<UsageToken> {
         let is_wrapped = core.starts_with(['[', '(']) && core.ends_with([']', ')', '…']);
         let text = match opened.cmp(&closed) {
             std::cmp::Ordering::Greater => core.trim_start_matches(['[', '(']),
-            std::cmp::Ordering::Less => core.trim_end_matches([']', ')', '…']),
+            std::cmp::Ordering::Less => {
+                core.trim_start_matches(['[', '(']).trim_end_matches([']', ')', '…'])
+            }
             std::cmp::Ordering::Equal if is_wrapped => core[1..].trim_end_matches([']', ')', '…']),
             std::cmp::Ordering::Equal => core,
         };

@@ -88,7 +88,9 @@ fn print_quorum(report: &Status) {
     let (yes, flag) = if report.quorum { ("Yes", "Quorate ") } else { ("No", "") };
     let expected = expected_votes(report);
     let votes = members(report).filter(|node| node.votes).count();
-    let needed = expected / 2 + 1;
+    // One of two nodes continues alone, as with Corosync's `two_node`. pcs refuses a stop that it takes to cost quorum.
+    let is_pair = expected == 2 && report.quorum;
+    let (needed, pair_flag) = if is_pair { (1, "2Node ") } else { (expected / 2 + 1, "") };
     let blocked = if report.quorum { "" } else { "Activity blocked" };
     out!("Quorum information");
     out!("------------------");
@@ -104,7 +106,7 @@ fn print_quorum(report: &Status) {
     out!("Highest expected: {expected}");
     out!("Total votes:      {votes}");
     out!("Quorum:           {needed} {blocked} ");
-    out!("Flags:            {flag}\n");
+    out!("Flags:            {pair_flag}{flag}\n");
 }
 
 /// Runs `corosync-cfgtool`.

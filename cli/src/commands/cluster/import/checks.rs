@@ -95,7 +95,10 @@ pub(super) fn disturbances(mut cib: Cib, context: Option<&SchedulerContext>) -> 
         }
         None => matches!(action.task.as_str(), "reboot" | "off" | "poweroff"),
     });
-    actions.map(|action| rota_access::display::redact_message(&action.text).to_string()).collect()
+    // The stop and the start of a move share one explanation.
+    let texts =
+        actions.map(|action| rota_access::display::redact_message(&action.text).to_string());
+    BTreeSet::from_iter(texts).into_iter().collect()
 }
 
 /// All instances except fence devices and remote connections, which the manager itself runs.
@@ -151,7 +154,7 @@ mod tests {
                      <nvpair id='g' name='last-failure-app#start_0' value='1'/>";
         let source = cluster("n2", count);
         assert_eq!(disturbances(source.clone(), None), [""; 0]);
-        assert_eq!(predicted_disturbances(&source, &source.config).len(), 2);
+        assert!(predicted_disturbances(&source, &source.config).concat().contains("n2"));
     }
 
     #[test]

@@ -43,7 +43,7 @@ pub(super) fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     if !local.has(Fact::PacemakerInstalled) || !local.has(Fact::PacemakerActive) {
         return Err(Error::Usage(
             "Pacemaker is not running on this host. Run the command on one of its members, or \
-             give an export of its CIB with --cib FILE. To undo an import, use --abort"
+             give an export of its CIB with --cib FILE. If Rota has already taken over, see 'rota status'; --abort undoes that"
                 .to_owned(),
         ));
     }
