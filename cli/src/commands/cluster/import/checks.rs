@@ -123,7 +123,8 @@ mod tests {
         let running = "<lrm id='1'><lrm_resources>
             <lrm_resource id='app' class='ocf' provider='heartbeat' type='Dummy'>
             <lrm_rsc_op id='app_last_0' operation='start' call-id='2' rc-code='0' op-status='0' interval='0'
-              transition-key='1:1:0:x' transition-magic='0:0;1:1:0:x'/></lrm_resource></lrm_resources></lrm>";
+              transition-key='1:1:0:x' transition-magic='0:0;1:1:0:x'
+              op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/></lrm_resource></lrm_resources></lrm>";
         let attributes = format!(
             "<transient_attributes id='2'><instance_attributes id='s2'>{attributes}</instance_attributes>\
              </transient_attributes>"
