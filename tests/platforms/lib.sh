@@ -101,8 +101,10 @@ power_off() {
     echo 0 >"$LAB/$1/power"
 }
 
+# A host with the file $LAB/HOST/unbootable gets power, but stays down.
 power_on() {
     local group=$LAB/cgroup/${LAB##*/}/$1-$RANDOM n=${1#node} link net
+    [ ! -e "$LAB/$1/unbootable" ] || { echo 1 >"$LAB/$1/power"; return; }
     mkdir -p "$group"
     # New interfaces, so that no address outlives a power cut.
     umount "$LAB/$1/net" 2>/dev/null
