@@ -20,3 +20,9 @@ pub mod state_file;
 pub mod vip;
 
 pub use crate::compat::root_aliases::*;
+
+/// What the `rota-agent` program needs beyond the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::galera::recovery::GaleraRecovery;
+}

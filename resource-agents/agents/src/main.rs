@@ -12,6 +12,7 @@ use rota_agents::cinder_volume::CinderVolume;
 use rota_agents::galera::Galera;
 use rota_agents::galera_health::GaleraHealth;
 use rota_agents::haproxy::Haproxy;
+use rota_agents::internal::GaleraRecovery;
 use rota_agents::ocf::{self, Agent, OcfCode};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
@@ -23,6 +24,7 @@ const AGENTS: &[&dyn Agent] = &[
     dlm::AGENT,
     &Galera,
     &GaleraHealth,
+    &GaleraRecovery,
     &Haproxy,
     &RabbitMq,
     &Vip,

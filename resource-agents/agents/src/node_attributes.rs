@@ -106,6 +106,13 @@ pub fn cluster_nodes() -> Result<Vec<String>, Failure> {
         .collect())
 }
 
+/// The names of the cluster nodes that are not members now.
+pub(crate) fn lost_nodes() -> Result<Vec<String>, Failure> {
+    let output = run_checked(Command::new("crm_node").arg("-l"), TOOL_TIMEOUT)?;
+    let lost = output.lines().filter_map(|line| line.strip_suffix(" lost")?.split_once(' '));
+    Ok(lost.map(|(_, name)| name.to_owned()).collect())
+}
+
 /// Sets this instance's promotion score. Higher scores are promoted first.
 ///
 /// # Errors

@@ -12,6 +12,7 @@ mod meta;
 mod node;
 mod position;
 mod provider;
+pub(crate) mod recovery;
 mod server;
 mod state_attribute;
 mod status;

@@ -394,7 +394,7 @@ impl LaunchedServer<'_> {
 }
 
 /// The first error in the server's output. Later errors are only consequences of it.
-fn first_error(output: &str) -> Option<String> {
+pub(super) fn first_error(output: &str) -> Option<String> {
     let (_, error) = output.lines().find_map(|line| line.split_once("[ERROR] "))?;
     Some(error.trim().to_owned())
 }

@@ -1,0 +1,229 @@
+//! Observes the host and the cluster, and applies the decisions.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use nix::time::{ClockId, clock_gettime};
+
+use super::data::Data;
+use super::decision::{
+    self, Cluster, Decision, Effect, Local, ServerState, Settings, UnitState, Wait,
+};
+use super::deployment::Deployment;
+use super::explanation::{Names, explain};
+use super::server::{self, Membership};
+use super::state::{DataVersion, Phase, Report};
+use super::{Attributes, phase_file, settings, unit};
+use crate::galera::state_attribute::WaitingState;
+use crate::node_attributes::{self, log_and_ignore};
+use crate::ocf::{AgentCall, Failure};
+
+/// How long a monitor follows a recovery that is about to progress, instead of leaving that to the next monitor.
+const FOLLOW_TIME: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Bounds a monitor whose effects do not last, as when something keeps starting the unit.
+const ACTIONS_PER_MONITOR: usize = 10;
+
+/// The resource's instance on this node.
+pub(super) struct Instance<'a> {
+    call: &'a AgentCall,
+    settings: Settings,
+    deployment: Deployment<'a>,
+    attributes: Attributes,
+    phase: Phase,
+}
+
+impl<'a> Instance<'a> {
+    pub(super) fn new(call: &'a AgentCall, phase: Phase) -> Result<Self, Failure> {
+        let (settings, deployment) = (settings(call)?, Deployment::from_call(call)?);
+        Ok(Self { call, settings, deployment, attributes: Attributes::of(call), phase })
+    }
+
+    /// Advances the recovery as far as possible, and returns the warning for the cluster's status.
+    pub(super) fn monitor(&mut self) -> Option<String> {
+        if !self.settings.nodes.contains(&self.settings.local_node) {
+            // The node may have been removed from the list during a recovery.
+            log_and_ignore(self.return_unit());
+            return None;
+        }
+        self.advance().unwrap_or_else(|failure| {
+            log_and_ignore(self.publish(&Report::Unknown));
+            Some(format!("Galera recovery is suspended: {failure}"))
+        })
+    }
+
+    /// Ends this node's part in a recovery, and starts the unit if the agent has stopped it.
+    pub(super) fn return_unit(&mut self) -> Result<(), Failure> {
+        if matches!(self.phase, Phase::Observing { .. }) {
+            return Ok(());
+        }
+        let (local, _) = self.observe_host()?;
+        self.apply(decision::decide_stop(&self.phase, &local))
+    }
+
+    fn advance(&mut self) -> Result<Option<String>, Failure> {
+        let started_at = Instant::now();
+        let mut actions = 0;
+        loop {
+            // The host comes last, so that nothing slow lies between its state and an effect.
+            let cluster = self.observe_cluster()?;
+            let (local, membership) = self.observe_host()?;
+            let report = decision::report(&self.phase, &local);
+            let is_published = cluster.reports.get(&self.settings.local_node) == Some(&report);
+            let wait = match decision::decide(&self.settings, &self.phase, &local, &cluster) {
+                Decision::Act(effects) if actions < ACTIONS_PER_MONITOR => {
+                    actions += 1;
+                    self.apply(effects)?;
+                    continue;
+                }
+                Decision::Act(_) => {
+                    return Err(Failure::generic("the unit's state keeps changing"));
+                }
+                Decision::Wait(wait) => wait,
+            };
+            if !is_published {
+                self.publish(&report)?;
+            }
+            if wait == Wait::Healthy && cluster.forced.contains(&self.settings.local_node) {
+                node_attributes::delete_attribute(&self.attributes.force)?;
+            }
+            let time_to_follow = FOLLOW_TIME.min(self.call.time_left());
+            if !matches!(wait, Wait::Positions(_) | Wait::Bootstrap)
+                || started_at.elapsed() >= time_to_follow
+            {
+                return self.warning(&wait, &local, membership.as_ref(), &cluster);
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    fn publish(&self, report: &Report) -> Result<(), Failure> {
+        node_attributes::set_attribute(&self.attributes.report, &report.to_string())
+    }
+
+    fn observe_cluster(&self) -> Result<Cluster, Failure> {
+        let reports = node_attributes::query_all_nodes(&self.attributes.report)?.into_iter();
+        let forced = node_attributes::query_all_nodes(&self.attributes.force)?.into_iter();
+        // A lost node keeps its attributes until it is fenced, which a power failure may prevent.
+        let lost = node_attributes::lost_nodes()?;
+        let reports = reports.filter(|(node, _)| !lost.contains(node));
+        Ok(Cluster {
+            reports: reports.map(|(node, text)| (node, Report::parse(&text))).collect(),
+            forced: forced.filter(|(_, value)| value == "yes").map(|(node, _)| node).collect(),
+        })
+    }
+
+    fn observe_host(&self) -> Result<(Local, Option<Membership>), Failure> {
+        let now = uptime_secs()?;
+        let membership = server::query_membership(&self.deployment);
+        let is_primary = membership.as_ref().is_ok_and(|found| found.is_primary);
+        if is_primary && matches!(self.phase, Phase::Observing { .. }) {
+            // The usual case, in which nothing else affects the decision.
+            let (server, unit) = (ServerState::Primary, UnitState::Active);
+            let local =
+                Local { server, unit, is_owner_busy: false, data_version: DataVersion(0), now };
+            return Ok((local, membership.ok()));
+        }
+        let data = self.data()?;
+        let server = match &membership {
+            Ok(_) if is_primary => ServerState::Primary,
+            Ok(_) => ServerState::NotPrimary,
+            Err(error) => server::state_from_processes(&data.0, error.clone()),
+        };
+        let (unit, data_version) = (unit::state(&self.deployment)?, data.version()?);
+        let is_owner_busy = self.deployment.is_owner_busy()?;
+        Ok((Local { server, unit, is_owner_busy, data_version, now }, membership.ok()))
+    }
+
+    fn data(&self) -> Result<Data, Failure> {
+        self.deployment.datadir().map(Data)
+    }
+
+    fn apply(&mut self, effects: Vec<Effect>) -> Result<(), Failure> {
+        for effect in effects {
+            match effect {
+                Effect::Enter(phase) => self.enter(phase)?,
+                Effect::StopUnit => {
+                    eprintln!("stopping {} for Galera's recovery", self.deployment.unit());
+                    unit::stop(&self.deployment)?;
+                }
+                Effect::StartUnit => {
+                    eprintln!("starting {}", self.deployment.unit());
+                    unit::start(&self.deployment)?;
+                }
+                Effect::DeleteSavedView => self.data()?.delete_saved_view()?,
+                Effect::ReadPosition => self.read_position()?,
+                Effect::BeginNewHistory => {
+                    eprintln!("beginning a new history; all other nodes need a state transfer");
+                    self.data()?.begin_new_history()?;
+                }
+                Effect::SaveOwnView => {
+                    eprintln!("bootstrapping Galera: all reporting nodes have voted for this one");
+                    self.data()?.save_own_view()?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn enter(&mut self, phase: Phase) -> Result<(), Failure> {
+        phase_file(self.call).write(&phase.to_string())?;
+        self.phase = phase;
+        Ok(())
+    }
+
+    fn read_position(&mut self) -> Result<(), Failure> {
+        let data = self.data()?;
+        let phase = match data.position(|| self.deployment.run_recovery()) {
+            Ok(position) => {
+                eprintln!("this node's Galera position is {position}");
+                let candidate = WaitingState::new(position);
+                Phase::Electing { candidate, data_version: data.version()? }
+            }
+            Err(failure) => Phase::Unreadable { failed_at: uptime_secs()?, reason: failure.reason },
+        };
+        self.enter(phase)
+    }
+
+    /// This node's own problem, or else the cluster's.
+    fn warning(
+        &self,
+        wait: &Wait,
+        local: &Local,
+        membership: Option<&Membership>,
+        cluster: &Cluster,
+    ) -> Result<Option<String>, Failure> {
+        let nodes = &self.settings.nodes;
+        if let Phase::Unreadable { reason, .. } = &self.phase {
+            return Ok(Some(format!("could not read this node's Galera position: {reason}")));
+        }
+        if let (ServerState::Unknown(reason), false) = (&local.server, local.is_owner_busy) {
+            return Ok(Some(format!("could not query the Galera server's status: {reason}")));
+        }
+        if let Some(servers) = membership.map(|it| it.servers).filter(|it| *it > nodes.len()) {
+            return Ok(Some(format!(
+                "Galera has {servers} servers, but 'nodes' lists only {}; a recovery could lose \
+                 the transactions of the others",
+                nodes.len()
+            )));
+        }
+        if nodes.iter().any(|node| !cluster.reports.contains_key(node)) {
+            let known = node_attributes::cluster_nodes()?;
+            if let Some(node) = nodes.iter().find(|node| !known.contains(node)) {
+                return Ok(Some(format!(
+                    "'{node}' in 'nodes' is not a node of this cluster, so a recovery would wait \
+                     for it forever"
+                )));
+            }
+        }
+        let names = Names { unit: self.deployment.unit(), force_attribute: &self.attributes.force };
+        Ok(explain(wait, &names))
+    }
+}
+
+fn uptime_secs() -> Result<u64, Failure> {
+    let time = clock_gettime(ClockId::CLOCK_MONOTONIC)
+        .map_err(|error| Failure::generic(format!("could not read the clock: {error}")))?;
+    Ok(Duration::from(time).as_secs())
+}
