@@ -32,6 +32,7 @@ fn member_lists_are_reloadable() {
         ("galera", "wsrep_cluster_address"),
         ("galera", "cluster_host_map"),
         ("galera-health", "address_map"),
+        ("galera-recovery", "nodes"),
         ("rabbitmq", "nodes"),
     ] {
         let mut describe = Command::new(env!("CARGO_BIN_EXE_rota-agent"));

@@ -8,6 +8,7 @@ mod cinder_volume;
 mod connection_guard;
 mod galera;
 mod galera_health;
+mod galera_recovery;
 mod haproxy;
 mod hosts;
 mod rabbitmq;

@@ -27,7 +27,7 @@ pub(super) struct Settings {
 }
 
 /// The state of the local database server.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ServerState {
     /// In a Primary component.
     Primary,
@@ -35,8 +35,8 @@ pub(super) enum ServerState {
     NotPrimary,
     /// There is no process.
     Absent,
-    /// Listening, but the status query failed for this reason.
-    Unknown(String),
+    /// Listening, but the status query failed.
+    Unknown,
 }
 
 /// The state of the server's systemd unit.
@@ -131,7 +131,7 @@ pub(super) fn report(phase: &Phase, local: &Local) -> Report {
     match (&local.server, phase) {
         (ServerState::Primary, _) => Report::Primary,
         _ if local.is_owner_busy || local.runs_outside_unit() => Report::Busy,
-        (ServerState::Unknown(_), _) => Report::Unknown,
+        (ServerState::Unknown, _) => Report::Unknown,
         (_, Phase::Bootstrapping { .. }) => Report::Bootstrapping,
         _ if local.unit == UnitState::Active => Report::Down,
         (_, Phase::Stopping) => Report::Down,

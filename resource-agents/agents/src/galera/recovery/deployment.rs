@@ -157,7 +157,7 @@ impl<'a> Deployment<'a> {
             return Ok(false);
         }
         let mut command = Command::new("journalctl");
-        command.args(["--quiet", "--boot", "--output=cat", "--lines=1"]);
+        command.args(["--quiet", "--boot", "--output=cat"]);
         command.arg(format!("--since={KOLLA_QUIET_PERIOD}")).args(["--grep", KOLLA_TASK_PATTERN]);
         let ProgramOutput { status, said: output } = run(&mut command, self.tool_timeout())?;
         // Without a match, the output is empty and the exit code depends on the version.

@@ -11,8 +11,8 @@ use super::decision::{
 };
 use super::deployment::Deployment;
 use super::explanation::{Names, explain};
-use super::server::{self, Membership};
-use super::state::{DataVersion, Phase, Report};
+use super::server::{self, Membership, Processes};
+use super::state::{Phase, Report};
 use super::{Attributes, phase_file, settings, unit};
 use crate::galera::state_attribute::WaitingState;
 use crate::node_attributes::{self, log_and_ignore};
@@ -68,7 +68,7 @@ impl<'a> Instance<'a> {
         loop {
             // The host comes last, so that nothing slow lies between its state and an effect.
             let cluster = self.observe_cluster()?;
-            let (local, membership) = self.observe_host()?;
+            let (local, problem) = self.observe_host()?;
             let report = decision::report(&self.phase, &local);
             let is_published = cluster.reports.get(&self.settings.local_node) == Some(&report);
             let wait = match decision::decide(&self.settings, &self.phase, &local, &cluster) {
@@ -92,7 +92,7 @@ impl<'a> Instance<'a> {
             if !matches!(wait, Wait::Positions(_) | Wait::Bootstrap)
                 || started_at.elapsed() >= time_to_follow
             {
-                return self.warning(&wait, &local, membership.as_ref(), &cluster);
+                return problem.map_or_else(|| self.warning(&wait, &cluster), |it| Ok(Some(it)));
             }
             thread::sleep(POLL_INTERVAL);
         }
@@ -114,26 +114,51 @@ impl<'a> Instance<'a> {
         })
     }
 
-    fn observe_host(&self) -> Result<(Local, Option<Membership>), Failure> {
-        let now = uptime_secs()?;
-        let membership = server::query_membership(&self.deployment);
-        let is_primary = membership.as_ref().is_ok_and(|found| found.is_primary);
-        if is_primary && matches!(self.phase, Phase::Observing { .. }) {
-            // The usual case, in which nothing else affects the decision.
-            let (server, unit) = (ServerState::Primary, UnitState::Active);
-            let local =
-                Local { server, unit, is_owner_busy: false, data_version: DataVersion(0), now };
-            return Ok((local, membership.ok()));
-        }
-        let data = self.data()?;
-        let server = match &membership {
-            Ok(_) if is_primary => ServerState::Primary,
-            Ok(_) => ServerState::NotPrimary,
-            Err(error) => server::state_from_processes(&data.0, error.clone()),
+    /// The host's state, and a problem that the administrator should fix before it prevents a recovery.
+    fn observe_host(&self) -> Result<(Local, Option<String>), Failure> {
+        let (data, membership) = (self.data()?, server::query_membership(&self.deployment));
+        let (processes, unit) = (Processes::find(&data.0), unit::state(&self.deployment)?);
+        let (server, problem) = match membership {
+            Ok(Membership { is_primary: true, servers }) => {
+                (ServerState::Primary, self.wrong_parameter(servers, unit, &processes, &data))
+            }
+            Ok(_) => (ServerState::NotPrimary, None),
+            Err(error) => {
+                let server = processes.state(unit);
+                let problem = format!("could not query the Galera server's status: {error}");
+                (server, (server == ServerState::Unknown).then_some(problem))
+            }
         };
-        let (unit, data_version) = (unit::state(&self.deployment)?, data.version()?);
-        let is_owner_busy = self.deployment.is_owner_busy()?;
-        Ok((Local { server, unit, is_owner_busy, data_version, now }, membership.ok()))
+        // Searching the journal is costly, and in the usual case the result would change nothing.
+        let is_usual =
+            server == ServerState::Primary && self.phase == Phase::IDLE && problem.is_none();
+        let is_owner_busy = !is_usual && self.deployment.is_owner_busy()?;
+        let (data_version, now) = (data.version()?, uptime_secs()?);
+        let local = Local { server, unit, is_owner_busy, data_version, now };
+        Ok((local, problem.filter(|_| !is_owner_busy)))
+    }
+
+    /// Compares the parameters with a healthy server.
+    fn wrong_parameter(
+        &self,
+        servers: usize,
+        unit: UnitState,
+        processes: &Processes,
+        data: &Data,
+    ) -> Option<String> {
+        let (nodes, name) = (self.settings.nodes.len(), self.deployment.unit());
+        if servers > nodes {
+            Some(format!(
+                "Galera has {servers} servers, but 'nodes' lists only {nodes}; a recovery could \
+                 lose the transactions of the others"
+            ))
+        } else if unit != UnitState::Active {
+            Some(format!("the Galera server is running, but {name} is not; check 'unit'"))
+        } else if !processes.uses_datadir {
+            Some(format!("the Galera server does not use {}; check 'datadir'", data.0.display()))
+        } else {
+            None
+        }
     }
 
     fn data(&self) -> Result<Data, Failure> {
@@ -186,27 +211,11 @@ impl<'a> Instance<'a> {
         self.enter(phase)
     }
 
-    /// This node's own problem, or else the cluster's.
-    fn warning(
-        &self,
-        wait: &Wait,
-        local: &Local,
-        membership: Option<&Membership>,
-        cluster: &Cluster,
-    ) -> Result<Option<String>, Failure> {
+    /// Why the recovery waits, or would have to.
+    fn warning(&self, wait: &Wait, cluster: &Cluster) -> Result<Option<String>, Failure> {
         let nodes = &self.settings.nodes;
         if let Phase::Unreadable { reason, .. } = &self.phase {
             return Ok(Some(format!("could not read this node's Galera position: {reason}")));
-        }
-        if let (ServerState::Unknown(reason), false) = (&local.server, local.is_owner_busy) {
-            return Ok(Some(format!("could not query the Galera server's status: {reason}")));
-        }
-        if let Some(servers) = membership.map(|it| it.servers).filter(|it| *it > nodes.len()) {
-            return Ok(Some(format!(
-                "Galera has {servers} servers, but 'nodes' lists only {}; a recovery could lose \
-                 the transactions of the others",
-                nodes.len()
-            )));
         }
         if nodes.iter().any(|node| !cluster.reports.contains_key(node)) {
             let known = node_attributes::cluster_nodes()?;

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use super::decision::ServerState;
+use super::decision::{ServerState, UnitState};
 use super::deployment::Deployment;
 use crate::process::Process;
 
@@ -40,24 +40,49 @@ fn parse_membership(rows: &str) -> Option<Membership> {
     })
 }
 
-/// The state of a server whose status query has failed. That alone proves nothing: a wrong password or a broken
-/// container engine must not get a healthy cluster stopped. A server opens its socket only after it has joined a
-/// Primary component, so one without a socket is not serving.
-pub(super) fn state_from_processes(datadir: &Path, query_error: String) -> ServerState {
-    let identity = |path: &Path| fs::metadata(path).ok().map(|found| (found.dev(), found.ino()));
-    let datadir = identity(datadir);
-    let mut state = ServerState::Absent;
-    for process in Process::all() {
-        let directory = Path::new("/proc").join(process.pid.to_string());
-        let is_server = matches!(process.name.as_str(), "mariadbd" | "mysqld");
-        if is_server && identity(&directory.join("cwd")) == datadir {
-            if is_listening(&directory) {
-                return ServerState::Unknown(query_error);
+/// The host's server processes, including those in containers.
+#[derive(Debug, Default)]
+pub(super) struct Processes {
+    /// A server runs in the data directory.
+    pub(super) uses_datadir: bool,
+    /// That server has a listening socket.
+    is_listening: bool,
+    /// A server in another directory has one.
+    is_other_listening: bool,
+}
+
+impl Processes {
+    pub(super) fn find(datadir: &Path) -> Self {
+        let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
+        let datadir = identity(datadir);
+        let is_server = |process: &Process| matches!(process.name.as_str(), "mariadbd" | "mysqld");
+        let mut found = Self::default();
+        for process in Process::all().into_iter().filter(is_server) {
+            let directory = Path::new("/proc").join(process.pid.to_string());
+            if datadir.is_some() && identity(&directory.join("cwd")) == datadir {
+                found.uses_datadir = true;
+                found.is_listening |= is_listening(&directory);
+            } else {
+                found.is_other_listening |= is_listening(&directory);
             }
-            state = ServerState::NotPrimary;
+        }
+        found
+    }
+
+    /// The state of a server whose status query has failed. That alone proves nothing: a wrong parameter or a broken
+    /// container engine must not get a healthy cluster stopped. A server opens its socket only after it has joined a
+    /// Primary component, so one without a socket is not serving.
+    pub(super) fn state(&self, unit: UnitState) -> ServerState {
+        let may_be_elsewhere =
+            !self.uses_datadir && self.is_other_listening && unit == UnitState::Active;
+        if self.is_listening || may_be_elsewhere {
+            ServerState::Unknown
+        } else if self.uses_datadir {
+            ServerState::NotPrimary
+        } else {
+            ServerState::Absent
         }
     }
-    state
 }
 
 fn is_listening(proc_directory: &Path) -> bool {
@@ -92,6 +117,20 @@ mod tests {
         let cut_off = parse_membership("wsrep_cluster_status\tnon-Primary");
         assert_eq!(cut_off, Some(Membership { is_primary: false, servers: 0 }));
         assert_eq!(parse_membership(""), None);
+    }
+
+    #[test]
+    fn a_failed_query_means_down_only_if_the_units_server_cannot_be_listening() {
+        for (uses_datadir, is_listening, is_other_listening, unit, expected) in [
+            (true, true, false, UnitState::Active, ServerState::Unknown),
+            (false, false, true, UnitState::Active, ServerState::Unknown),
+            (false, false, true, UnitState::Stopped, ServerState::Absent),
+            (false, false, false, UnitState::Active, ServerState::Absent),
+            (true, false, true, UnitState::Active, ServerState::NotPrimary),
+        ] {
+            let processes = Processes { uses_datadir, is_listening, is_other_listening };
+            assert_eq!(processes.state(unit), expected, "{processes:?} {unit:?}");
+        }
     }
 
     #[test]

@@ -159,7 +159,7 @@ impl World {
     fn local(&self, node: usize) -> Local {
         let host = &self.hosts[node];
         Local {
-            server: host.server.clone(),
+            server: host.server,
             unit: host.unit,
             is_owner_busy: host.is_owner_busy,
             data_version: DataVersion(host.starts),

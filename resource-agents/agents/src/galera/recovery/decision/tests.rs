@@ -63,7 +63,7 @@ fn a_unit_is_stopped_only_after_every_node_has_been_down_for_the_grace_period() 
 
 #[test]
 fn a_server_that_does_not_answer_or_was_stopped_on_purpose_is_left_alone() {
-    let silent = local(ServerState::Unknown("access denied".to_owned()), UnitState::Active);
+    let silent = local(ServerState::Unknown, UnitState::Active);
     for local in [silent, held(), Local { is_owner_busy: true, ..down() }] {
         for forced in [&[][..], &["a"], &["b"]] {
             let decision = decision(&Phase::IDLE, &local, ["down"; 2], forced);
