@@ -60,7 +60,7 @@ within() {
     local deadline=$((SECONDS + $1)) output
     until output=$("${@:2}" 2>&1); do
         [ $SECONDS -lt $deadline ] || { echo "timed out after $1 s: ${*:2}"$'\n'"$output"; return 1; }
-        sleep 0.5
+        sleep "${poll_seconds:-0.5}"
     done
 }
 

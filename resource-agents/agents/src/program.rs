@@ -17,6 +17,8 @@ pub use crate::compat::program_aliases::*;
 
 /// The polling interval while waiting for a program to exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
+/// The interval grows to this for a slow program, so that polling does not add to the load that slows it.
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
 /// How long a killed program may take to exit.
 const SIGKILL_TIMEOUT: Duration = Duration::from_secs(1);
 /// The maximum size of the captured output. Only the end of longer output is kept.
@@ -67,7 +69,7 @@ pub fn run(command: &mut Command, timeout: Duration) -> Result<ProgramOutput, Fa
             let timeout = timeout.as_secs_f32();
             return Err(Failure::generic(format!("{name} did not finish within {timeout:.1} s")));
         }
-        sleep(POLL_INTERVAL);
+        sleep((started_at.elapsed() / 20).clamp(POLL_INTERVAL, POLL_INTERVAL_MAX));
     };
     let mut bytes = Vec::new();
     let length = output.seek(SeekFrom::End(0)).map_err(to_failure)?;
