@@ -1,5 +1,6 @@
 //! Runs programs where the owner has deployed the server: on the host, in a container, or in Kolla's container.
 
+use std::cell::OnceCell;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -41,6 +42,8 @@ enum Kind<'a> {
 pub(super) struct Deployment<'a> {
     call: &'a AgentCall,
     kind: Kind<'a>,
+    /// The path of Kolla's volume, once the container engine has told it.
+    volume: OnceCell<PathBuf>,
 }
 
 impl<'a> Deployment<'a> {
@@ -65,7 +68,7 @@ impl<'a> Deployment<'a> {
             let reason = format!("'datadir' must be an absolute path, not '{datadir}'");
             return Err(Failure::misconfigured(reason));
         }
-        Ok(Self { call, kind })
+        Ok(Self { call, kind, volume: OnceCell::new() })
     }
 
     /// The timeout of a quick program. It always leaves time for the next one, so that a stop ends in time.
@@ -101,7 +104,11 @@ impl<'a> Deployment<'a> {
             (Some(path), _) => Ok(path.into()),
             (None, Kind::Prefixed { .. }) => Ok("/var/lib/mysql".into()),
             (None, Kind::Kolla { engine }) => {
-                self.inspect(engine, "volume", "{{.Mountpoint}}").map(PathBuf::from)
+                if let Some(path) = self.volume.get() {
+                    return Ok(path.clone());
+                }
+                let path = self.inspect(engine, "volume", "{{.Mountpoint}}")?;
+                Ok(self.volume.get_or_init(|| path.into()).clone())
             }
         }
     }

@@ -116,15 +116,19 @@ impl<'a> Instance<'a> {
 
     /// The host's state, and a problem that the administrator should fix before it prevents a recovery.
     fn observe_host(&self) -> Result<(Local, Option<String>), Failure> {
-        let (data, membership) = (self.data()?, server::query_membership(&self.deployment));
-        let (processes, unit) = (Processes::find(&data.0), unit::state(&self.deployment)?);
-        let (server, problem) = match membership {
-            Ok(Membership { is_primary: true, servers }) => {
+        let data = self.data()?;
+        let (unit, processes) = (unit::state(&self.deployment)?, Processes::find(&data.0));
+        // A query starts a program in the container, which is slow on a host that has just booted.
+        let may_run = unit == UnitState::Active || processes.uses_datadir;
+        let (server, problem) = match may_run.then(|| server::query_membership(&self.deployment)) {
+            None => (ServerState::Absent, None),
+            Some(Ok(Membership { is_primary: true, servers })) => {
                 (ServerState::Primary, self.wrong_parameter(servers, unit, &processes, &data))
             }
-            Ok(_) => (ServerState::NotPrimary, None),
-            Err(error) => {
-                let server = processes.state(unit);
+            Some(Ok(_)) => (ServerState::NotPrimary, None),
+            Some(Err(error)) => {
+                // The server may have begun to listen during the query.
+                let server = Processes::find(&data.0).state(unit);
                 let problem = format!("could not query the Galera server's status: {error}");
                 (server, (server == ServerState::Unknown).then_some(problem))
             }
