@@ -68,8 +68,9 @@ impl Data {
 
     fn was_being_replaced(&self) -> bool {
         let has = |name: &str| self.0.join(name).exists();
-        TRANSFER_TRACES.into_iter().any(has)
-            && (Position::has_zero_uuid(&self.0) || !has(GRASTATE_FILE))
+        // A joiner that started without the file may leave it empty.
+        let has_state = fs::metadata(self.0.join(GRASTATE_FILE)).is_ok_and(|file| file.len() > 0);
+        TRANSFER_TRACES.into_iter().any(has) && (Position::has_zero_uuid(&self.0) || !has_state)
     }
 
     pub(super) fn delete_saved_view(&self) -> Result<(), Failure> {
@@ -146,6 +147,7 @@ mod tests {
             (GRASTATE_FULL_SST, &[], FAILED, None),
             (GRASTATE_FULL_SST, &["mysql", "sst_in_progress"], FAILED, Some("nothing")),
             (GRASTATE_FULL_SST, &[".sst"], FOUND, Some("nothing")),
+            ("", &[".sst"], FAILED, Some("nothing")),
         ] {
             let found = position(grastate, directories, output);
             assert_eq!(found.as_deref(), expected, "{grastate} {directories:?} {output}");
