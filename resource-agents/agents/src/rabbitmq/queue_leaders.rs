@@ -23,6 +23,8 @@ pub fn hand_over(call: &AgentCall) -> Result<(), Failure> {
 }
 
 /// The Erlang expression that spreads the queues over their running replicas, except those on `stopping_nodes`.
+///
+/// A queue's replicas are a list of nodes, or from RabbitMQ 4.3 a map with the nodes as its keys.
 fn transfer_expression(stopping_nodes: &str) -> String {
     let names = stopping_nodes.split_whitespace().map(Server::node_name_for);
     let stopping = Vec::from_iter(names.map(|name| format!("'{name}'"))).join(",");
@@ -30,7 +32,8 @@ fn transfer_expression(stopping_nodes: &str) -> String {
         "Up = [N || N <- nodes() -- [{stopping}], rabbit:is_running(N)], \
          length([catch rabbit_quorum_queue:transfer_leadership(Q, lists:nth(1 + erlang:phash2(Q, length(Ns)), Ns)) || \
          Q <- rabbit_amqqueue:list_local_leaders(), #{{nodes := Replicas}} <- [amqqueue:get_type_state(Q)], \
-         Ns <- [[N || N <- Up, lists:member(N, Replicas)]], Ns =/= []])."
+         Nodes <- [if is_map(Replicas) -> maps:keys(Replicas); true -> Replicas end], \
+         Ns <- [[N || N <- Up, lists:member(N, Nodes)]], Ns =/= []])."
     )
 }
 
