@@ -24,6 +24,7 @@ pub const DASHBOARD_UNIT: &str = "apache2";
 pub const METADATA_API_UNIT: &str = "nova-api-metadata";
 
 pub(crate) const VOLUME_UNIT: &str = "cinder-volume";
+pub(crate) const OVN_METADATA_UNIT: &str = "neutron-ovn-metadata-agent";
 pub(crate) const PROCESS_MONITOR_UNIT: &str = "masakari-process-monitor";
 pub(crate) const SWIFT_UNIT: &str = "swift-proxy";
 pub(crate) const SWIFT_PORT: u16 = 8080;
@@ -95,6 +96,26 @@ pub fn project_name(service: Service) -> Option<&'static str> {
     })
 }
 
+/// The web server that runs the API `name`, if the release has no program for it. Debian has a uwsgi unit for each API.
+pub(crate) fn required_web_server(
+    name: &str,
+    distribution: Distribution,
+    release: Option<Release>,
+) -> Option<&'static str> {
+    let removed_in = match name {
+        "neutron-api" | "nova-api" | METADATA_API_UNIT | "heat-api" | "heat-api-cfn" => {
+            Release::FLAMINGO
+        }
+        "glance-api" => Release::HIBISCUS,
+        _ => return None,
+    };
+    match distribution {
+        Distribution::Ubuntu if release >= Some(removed_in) => Some("apache2"),
+        Distribution::Rhel if release >= Some(removed_in) => Some("httpd"),
+        _ => None,
+    }
+}
+
 impl CatalogEntry {
     /// Like [`Self::systemd_unit`], for a release in which some APIs may need a web server.
     pub(crate) fn unit_in_release(
@@ -102,16 +123,11 @@ impl CatalogEntry {
         distribution: Distribution,
         release: Option<Release>,
     ) -> Option<String> {
-        let web_server = match distribution {
-            Distribution::Ubuntu if release >= Some(Release::FLAMINGO) => "apache2",
-            Distribution::Rhel if release >= Some(Release::FLAMINGO) => "httpd",
-            _ => return self.systemd_unit(distribution),
-        };
-        match self.name {
-            "neutron-api" | "nova-api" | METADATA_API_UNIT => Some(web_server.to_owned()),
-            "neutron-rpc-server" => Some(self.name.to_owned()),
-            _ => self.systemd_unit(distribution),
+        if self.name == "neutron-rpc-server" && release >= Some(Release::FLAMINGO) {
+            return Some(self.name.to_owned());
         }
+        let web_server = required_web_server(self.name, distribution, release);
+        web_server.map(str::to_owned).or_else(|| self.systemd_unit(distribution))
     }
 
     /// The service's systemd unit; `None` if the distribution runs it inside another service.

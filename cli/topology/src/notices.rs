@@ -27,6 +27,7 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
+    warnings.extend(untested_release_warning(site));
     warnings.extend(horizon_warning(site));
     if site.cloud.has_masakari && !site.cloud.roles_left_off.contains(&Role::Compute) {
         warnings.push(
@@ -66,6 +67,15 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
         }
     }
     warnings
+}
+
+fn untested_release_warning(site: &Site) -> Option<String> {
+    let distribution = site.settings.effective_distribution();
+    let release = site.cloud.release.filter(|release| !release.is_tested_on(distribution))?;
+    Some(format!(
+        "no test has run OpenStack {release} on this distribution; only its option and program names \
+         have been checked. Run 'rota topology check', and test a failover before you rely on it"
+    ))
 }
 
 /// Warns if the copies of Horizon do not share their sessions.

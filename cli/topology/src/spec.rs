@@ -93,6 +93,10 @@ impl SpecDocument {
             && self.neutron.as_ref().is_none_or(|it| *it.backend.get_ref() == NeutronBackend::Ovs)
     }
 
+    pub(crate) fn has_ovn(&self) -> bool {
+        self.openstack.contains(&Service::Neutron) && !self.has_network_agents()
+    }
+
     pub(crate) fn is_volume_active_active(&self) -> bool {
         self.volumes
             .as_ref()

@@ -98,6 +98,42 @@ fn a_correct_host_has_no_problems() {
     }
 }
 
+fn problems_with(spec: &str, host: &MockHost) -> String {
+    find_problems(Topology::Collapsed, spec, "ctl1", host).unwrap().unwrap().join("\n")
+}
+
+#[test]
+fn volume_backends_must_suit_the_mode() {
+    let (nfs, rbd) = ("cinder.volume.drivers.nfs.NfsDriver", "cinder.volume.drivers.rbd.RBDDriver");
+    for (mode, section, driver, missing_program, expected) in [
+        ("passive", "a", nfs, "", None),
+        ("passive", "a", nfs, "mount.nfs", Some("needs mount.nfs")),
+        ("passive", "unused", nfs, "", Some("uses LVM")),
+        ("active", "backend_defaults", nfs, "", Some("does not support active/active")),
+        ("active", "a", rbd, "", None),
+    ] {
+        let spec = format!("{}[volumes]\nmode = 'active-{mode}'", example(Topology::Collapsed));
+        let text =
+            format!("[DEFAULT]\nenabled_backends = a\n[{section}]\nvolume_driver = {driver}\n");
+        let host = MockHost { missing_program, ..MockHost::installed() };
+        let problems = problems_with(&spec, &host.with_file("/etc/cinder/cinder.conf", &text));
+        let found = problems.split_once("backend 'a' ").map(|(_, rest)| rest);
+        assert_eq!(found.is_some(), expected.is_some(), "{problems}");
+        assert!(found.unwrap_or_default().starts_with(expected.unwrap_or_default()), "{problems}");
+    }
+}
+
+#[test]
+fn replicated_reply_queues_need_a_lock_path() {
+    let text = "[oslo_concurrency]\nlock_path = /var/lock/x\n";
+    let host = MockHost::installed()
+        .with_file("/etc/nova/nova.conf", text)
+        .with_file("/usr/share/neutron/neutron-dist.conf", text);
+    let problems = problems_with(&example(Topology::Collapsed).replace("zed", "2024.1"), &host);
+    let reported: Vec<&str> = problems.lines().filter(|line| line.contains("lock_path")).collect();
+    assert!(matches!(reported[..], [line] if line.ends_with("/cinder.conf")), "{problems}");
+}
+
 #[test]
 fn active_active_volumes_need_a_working_etcd_client() {
     let spec = format!("{}[volumes]\nmode = 'active-active'", example(Topology::Collapsed));

@@ -45,6 +45,84 @@ fn queues_follow_the_releases() {
 }
 
 #[test]
+fn each_service_reuses_queue_names_of_its_own() {
+    let plan = plan(&[("zed", "2024.1")], "");
+    let rabbit = |host, path, name| {
+        options(&plan, host, path).get("oslo_messaging_rabbit", name).unwrap().to_owned()
+    };
+    assert_eq!(rabbit("ctl1", NOVA, "use_queue_manager"), "true");
+    let names = [("ctl1", NOVA), ("ctl2", NOVA), ("ctl1", NEUTRON)]
+        .map(|(host, path)| rabbit(host, path, "hostname"));
+    assert_eq!(names, ["ctl1-nova", "ctl2-nova", "ctl1-neutron"]);
+    let defaults = &file(&plan, "/etc/default/nova-api-metadata").text;
+    assert!(defaults.ends_with("__PROCESSNAME=nova-api-metadata\n"), "{defaults}");
+    let heat = options(&plan, "ctl1", "/etc/heat/heat.conf.d/60-rota.conf");
+    assert_eq!(heat.get("oslo_concurrency", "lock_path"), Some("/var/lib/heat/tmp"));
+}
+
+#[test]
+fn apache_serves_the_apis_that_have_lost_their_programs() {
+    for (distribution, path) in
+        [("ubuntu", "/etc/apache2/ports.conf"), ("rhel", "/etc/httpd/conf.d/60-rota.conf")]
+    {
+        for (release, heat, glance) in
+            [("2025.1", false, false), ("2025.2", true, false), ("2026.2", true, true)]
+        {
+            let plan = plan(&[("debian", distribution), ("zed", release)], "");
+            for (unit, port, is_in_apache) in [
+                ("heat-api", 8004, heat),
+                ("heat-api-cfn", 8000, heat),
+                ("glance-api", 9292, glance),
+            ] {
+                let listens = file(&plan, path).text.contains(&format!("10.3.1.11:{port}\n"));
+                let has_unit = commands(&plan).contains(&format!("{unit} op start"));
+                assert_eq!((listens, has_unit), (is_in_apache, !is_in_apache), "{release} {unit}");
+            }
+        }
+    }
+}
+
+#[test]
+fn releases_that_no_test_has_run_get_a_warning() {
+    for (distribution, release, is_tested) in [
+        ("debian", "zed", true),
+        ("debian", "2025.1", true),
+        ("debian", "2024.2", false),
+        ("ubuntu", "2025.1", false),
+    ] {
+        let spec =
+            example(Topology::Collapsed).replace("debian", distribution).replace("zed", release);
+        let found = warnings(Topology::Collapsed, &spec).unwrap().concat();
+        assert_eq!(found.contains(&format!("no test has run OpenStack {release} ")), !is_tested);
+        assert_eq!(found.is_empty(), is_tested, "{found}");
+    }
+}
+
+#[test]
+fn ovns_metadata_agent_comes_with_the_key() {
+    let ovn = "[neutron]\nbackend = 'ovn'\n[compute]\nremote = true\nmanaged = true";
+    let unit = "systemd:neutron-ovn-metadata-agent ";
+    assert!(!commands(&plan(&[COMPUTES], ovn)).contains(unit));
+    let plan = plan(&[COMPUTES, ("horizon = ", "metadata = 'a$b'\nhorizon = ")], ovn);
+    assert!(commands(&plan).contains(unit));
+    let (agent, nova) = (options(&plan, "cmp1", NEUTRON), options(&plan, "ctl1", NOVA));
+    assert_eq!(agent.get("DEFAULT", "nova_metadata_host"), Some("10.3.1.100"));
+    let secret = agent.get("DEFAULT", "metadata_proxy_shared_secret").unwrap();
+    assert_eq!(nova.get("neutron", "metadata_proxy_shared_secret"), Some(secret));
+}
+
+#[test]
+fn the_guard_covers_the_database_broker_cache_and_ovn() {
+    for (backend, has_ovn) in [("ovs", false), ("ovn", true)] {
+        let text = commands(&plan(&[], &format!("[neutron]\nbackend = '{backend}'")));
+        let guard = text.lines().find(|line| line.contains("ocf:rota:connection-guard")).unwrap();
+        let ports: Vec<&str> = guard.split([' ', ',', '=']).collect();
+        let covered = ["3306", "5672", "11211", "6641", "6642"].map(|port| ports.contains(&port));
+        assert_eq!(covered, [true, true, true, has_ovn, has_ovn], "{guard}");
+    }
+}
+
+#[test]
 fn neutrons_units_follow_the_release() {
     for (distribution, release, expected) in [
         ("debian", "zed", "api rpc-server"),

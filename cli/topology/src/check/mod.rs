@@ -3,8 +3,11 @@
 mod network;
 mod openstack;
 mod services;
+mod volumes;
 
 use std::net::IpAddr;
+
+use rota_oslo_config::Config;
 
 use crate::error::SpecError;
 use crate::files::{self, GeneratedFile};
@@ -75,6 +78,7 @@ pub fn find_problems(
     network::check_network(&mut check);
     openstack::check_openstack(&mut check);
     services::check_services(&mut check);
+    volumes::check_volume_backends(&mut check);
     Ok(Some(check.problems))
 }
 
@@ -103,6 +107,16 @@ impl HostCheck<'_> {
             self.report(format!("could not read {path}: {error}"));
             String::new()
         })
+    }
+
+    /// Reads an OpenStack program's configuration. `files` take precedence over the files in `directories`.
+    fn read_config(&mut self, directories: &[&str], files: &[&str]) -> Config {
+        let mut paths: Vec<String> =
+            directories.iter().flat_map(|directory| self.system.list(directory)).collect();
+        paths.retain(|path| path.ends_with(".conf"));
+        let paths = paths.iter().map(String::as_str).chain(files.iter().copied());
+        let texts: Vec<String> = paths.map(|path| self.read(path)).collect();
+        Config::parse(texts.iter().map(String::as_str))
     }
 
     fn check_generated_files(&mut self) {

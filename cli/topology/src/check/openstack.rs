@@ -18,6 +18,7 @@ const SHARED_FILE_SYSTEMS: [&str; 10] =
 pub(super) fn check_openstack(check: &mut HostCheck<'_>) {
     check_conflicts(check);
     check_queues(check);
+    check_lock_paths(check);
     let runs = |name| {
         check.runs(ServiceTier::Api) && check.placement.services().any(|unit| unit.name == name)
     };
@@ -55,6 +56,7 @@ fn check_conflicts(check: &mut HostCheck<'_>) {
                 "neutron.conf",
                 "l3_agent.ini",
                 "metadata_agent.ini",
+                "neutron_ovn_metadata_agent.ini",
                 "plugins/ml2/openvswitch_agent.ini",
             ],
             _ => &[&format!("{project}.conf")],
@@ -80,6 +82,28 @@ fn compare_options(check: &mut HostCheck<'_>, file: &GeneratedFile, path: &str) 
             check.report(format!(
                 "'host' in {path} gives all schedulers one name, so they abort each other's \
                  requests. Remove it"
+            ));
+        }
+    }
+}
+
+/// Reports the projects whose RPC would fail, because oslo.messaging's queue manager has no directory for its lock.
+fn check_lock_paths(check: &mut HostCheck<'_>) {
+    if !check.placement.site.cloud.replicates_all_queues {
+        return;
+    }
+    for project in ["cinder", "manila", "neutron", "nova"] {
+        let directory = format!("/etc/{project}/{project}.conf.d");
+        if !check.files.iter().any(|file| file.path.starts_with(&directory)) {
+            continue;
+        }
+        let main = format!("/etc/{project}/{project}.conf");
+        let packaged = format!("/usr/share/{project}/{project}-dist.conf");
+        let config = check.read_config(&[&directory], &[&packaged, &main]);
+        if ["oslo_concurrency", "DEFAULT"].iter().all(|it| config.get(it, "lock_path").is_none()) {
+            check.report(format!(
+                "RPC calls with replicated reply queues need a directory for locks. Set lock_path in \
+                 [oslo_concurrency] of {main}"
             ));
         }
     }
@@ -126,12 +150,7 @@ fn check_queues(check: &mut HostCheck<'_>) {
 /// Reports Glance stores on local disks, whose images are available only through the host that received them.
 fn check_image_store(check: &mut HostCheck<'_>) {
     let directories = ["/etc/glance/glance.conf.d", "/etc/glance/glance-api.conf.d"];
-    let mut paths: Vec<String> =
-        directories.iter().flat_map(|one| check.system.list(one)).collect();
-    paths.retain(|path| path.ends_with(".conf"));
-    paths.push(GLANCE_CONFIG.to_owned());
-    let texts: Vec<String> = paths.iter().map(|path| check.read(path)).collect();
-    let config = Config::parse(texts.iter().map(String::as_str));
+    let config = check.read_config(&directories, &[GLANCE_CONFIG]);
     let backends = config.list("DEFAULT", "enabled_backends");
     let mut stores: Vec<&str> =
         backends.iter().filter_map(|one| one.strip_suffix(":file")).collect();

@@ -29,7 +29,14 @@ pub(super) fn add_listen_addresses(files: &mut HostFiles<'_>) {
             others.iter().filter_map(|unit| defaults_file_name(unit)).collect();
         names.sort_unstable();
         names.dedup();
-        names.iter().for_each(|name| files.add(leak_path(format!("/etc/default/{name}")), &line));
+        for name in names {
+            let mut text = line.clone();
+            // A project's APIs would all be called "uwsgi", and reset each other's queue numbers.
+            if files.placement.site.cloud.replicates_all_queues {
+                text += &format!("export OS_OSLO_MESSAGING_RABBIT__PROCESSNAME={name}\n");
+            }
+            files.add(leak_path(format!("/etc/default/{name}")), &text);
+        }
     }
     if let Some(distribution) = settings.distribution.filter(|_| !in_apache.is_empty()) {
         let ports = in_apache.iter().filter_map(|unit| unit.port.as_ref());

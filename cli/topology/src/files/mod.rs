@@ -163,6 +163,7 @@ fn generate_for_host(placement: &Placement<'_>, host: &Host) -> Vec<GeneratedFil
         );
     }
     neutron::add_l3_agent_drop_in(&mut files);
+    neutron::add_worker_drop_ins(&mut files);
     openstack::add_openstack_config(&mut files);
     listeners::add_listen_addresses(&mut files);
     drain::add_drain_drop_ins(&mut files);

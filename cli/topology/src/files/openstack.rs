@@ -6,6 +6,7 @@ use super::{GeneratedFile, HostFiles, leak_path, neutron};
 use crate::catalog::{CATALOG, ETCD_PORT, VOLUME_UNIT, project_name};
 use crate::placement::ServiceTier;
 use crate::site::INTERNAL_VIP;
+use crate::spec::release::Release;
 use crate::spec::{Distribution, QueueType, Role, Service};
 
 /// The RabbitMQ user of all services.
@@ -16,6 +17,20 @@ const RABBIT_SECTION: &str = "oslo_messaging_rabbit";
 /// The options that contain a password or key.
 const SECRET_OPTIONS: [&str; 4] =
     ["auth_encryption_key", "connection", "metadata_proxy_shared_secret", "transport_url"];
+
+/// The options that bind a standalone API to an address: project, section, name, and the first release without it.
+const LISTEN_OPTIONS: [(&str, &str, &str, Option<Release>); 10] = [
+    ("glance", "DEFAULT", "bind_host", Some(Release::HIBISCUS)),
+    ("neutron", "DEFAULT", "bind_host", Some(Release::HIBISCUS)),
+    ("nova", "DEFAULT", "osapi_compute_listen", Some(Release::FLAMINGO)),
+    ("nova", "DEFAULT", "metadata_listen", Some(Release::FLAMINGO)),
+    ("nova", "vnc", "novncproxy_host", None),
+    ("cinder", "DEFAULT", "osapi_volume_listen", None),
+    ("manila", "DEFAULT", "osapi_share_listen", None),
+    ("heat", "heat_api", "bind_host", Some(Release::FLAMINGO)),
+    ("heat", "heat_api_cfn", "bind_host", Some(Release::FLAMINGO)),
+    ("masakari", "DEFAULT", "masakari_api_listen", None),
+];
 
 /// The project that a file belongs to, if the file sets an option with a password.
 pub(super) fn reader_group(file: &GeneratedFile) -> Option<&'static str> {
@@ -79,7 +94,10 @@ pub(super) fn add_openstack_config(files: &mut HostFiles<'_>) {
             ("neutron", Distribution::Debian) => {
                 vec![("server.conf.d", is_server), ("agent.conf.d", agents.contains(project))]
             }
-            ("neutron", Distribution::Rhel) => vec![("conf.d/common", true)],
+            ("neutron", Distribution::Rhel) => vec![
+                ("conf.d/common", true),
+                ("conf.d/neutron-ovn-metadata-agent", neutron::runs_ovn_metadata(files)),
+            ],
             _ => Vec::new(),
         };
         for (directory, _) in directories.into_iter().filter(|(_, is_read)| *is_read) {
@@ -132,20 +150,12 @@ fn set_shared_state(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project:
 }
 
 fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
-    let listeners: &[(&str, &str)] = match project {
-        "glance" | "neutron" => &[("DEFAULT", "bind_host")],
-        "nova" => &[
-            ("DEFAULT", "osapi_compute_listen"),
-            ("DEFAULT", "metadata_listen"),
-            ("vnc", "novncproxy_host"),
-        ],
-        "cinder" => &[("DEFAULT", "osapi_volume_listen")],
-        "manila" => &[("DEFAULT", "osapi_share_listen")],
-        "heat" => &[("heat_api", "bind_host"), ("heat_api_cfn", "bind_host")],
-        "masakari" => &[("DEFAULT", "masakari_api_listen")],
-        _ => &[],
-    };
-    listeners.iter().for_each(|(section, name)| snippet.set(section, name, files.host.address));
+    let release = files.placement.site.cloud.release;
+    for (owner, section, name, removed_in) in LISTEN_OPTIONS {
+        if owner == project && removed_in.is_none_or(|removed_in| release < Some(removed_in)) {
+            snippet.set(section, name, files.host.address);
+        }
+    }
     if !files.placement.site.settings.certificates.is_empty() {
         snippet.set("oslo_middleware", "enable_proxy_headers_parsing", true);
     }
@@ -155,7 +165,12 @@ fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
         snippet.set("cache", "enabled", true);
         snippet.set("cache", "backend", "oslo_cache.memcache_pool");
         snippet.set("cache", "memcache_servers", &caches);
-        snippet.set("cache", "memcache_socket_timeout", 1);
+        let is_renamed = release >= Some(Release::GAZPACHO);
+        snippet.set(
+            "cache",
+            if is_renamed { "socket_timeout" } else { "memcache_socket_timeout" },
+            1,
+        );
         snippet.set("cache", "memcache_dead_retry", 60);
     }
     if project != "keystone" {
@@ -179,13 +194,26 @@ fn set_messaging(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &s
         snippet.set(RABBIT_SECTION, "rabbit_quorum_queue", true);
     }
     if files.placement.site.cloud.replicates_all_queues {
-        snippet.set(RABBIT_SECTION, "rabbit_transient_quorum_queue", true);
+        replicate_transient_queues(snippet, files, project);
     }
     // Heartbeats detect the losses that fencing does not report, such as a host of another cluster.
     snippet.set(RABBIT_SECTION, "heartbeat_timeout_threshold", 20);
     // With the default of 1 s, a consumer's poll can time out before it tries the next broker.
     snippet.set(RABBIT_SECTION, "kombu_reconnect_delay", 0.1);
     snippet.set(RABBIT_SECTION, "rabbit_interval_max", 5);
+}
+
+fn replicate_transient_queues(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
+    snippet.set(RABBIT_SECTION, "rabbit_transient_quorum_queue", true);
+    // Erlang never frees the name of a quorum queue, so random names would eventually end the broker.
+    snippet.set(RABBIT_SECTION, "use_queue_manager", true);
+    // The manager numbers the queues of each host name and program name. All APIs in a web server have the same program
+    // name, so two projects would otherwise receive each other's replies.
+    snippet.set(RABBIT_SECTION, "hostname", format!("{}-{project}", files.host.name));
+    // The manager also takes a file lock. The other projects' own configuration has a directory for locks.
+    if ["heat", "masakari"].contains(&project) {
+        snippet.set("oslo_concurrency", "lock_path", format!("/var/lib/{project}/tmp"));
+    }
 }
 
 fn set_database(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {

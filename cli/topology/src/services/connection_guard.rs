@@ -13,6 +13,9 @@ pub(super) const LINK_DOWN_ATTRIBUTE: &str = "connection-guard-link-down";
 /// MariaDB and its health check, RabbitMQ and memcached. Galera's replication is left to its own membership protocol.
 const INFRASTRUCTURE_PORTS: [u16; 6] = [3306, 4369, 5672, 9200, 11211, 25672];
 
+/// OVN's northbound and southbound databases. Their Raft traffic is left alone, like Galera's replication.
+const OVN_PORTS: [u16; 2] = [6641, 6642];
+
 /// Adds the guard on all members and remote nodes.
 pub(super) fn add_connection_guard(builder: &mut CommandBuilder<'_>) {
     let remotes = builder.placement.remote_nodes(builder.cluster);
@@ -20,7 +23,8 @@ pub(super) fn add_connection_guard(builder: &mut CommandBuilder<'_>) {
     let addresses: Vec<String> =
         hosts.map(|host| format!("{}:{}", host.name, host.address)).collect();
     let apis = builder.placement.services().filter_map(|unit| Some(unit.port.as_ref()?.number));
-    let ports: BTreeSet<u16> = apis.chain(INFRASTRUCTURE_PORTS).collect();
+    let ovn = OVN_PORTS.into_iter().filter(|_| builder.placement.site.cloud.has_ovn);
+    let ports: BTreeSet<u16> = apis.chain(INFRASTRUCTURE_PORTS).chain(ovn).collect();
     let create = Command::new("resource create connection-guard ocf:rota:connection-guard")
         .with_param("address_map", &addresses.join(";"))
         .with_param("ports", &ports.iter().map(u16::to_string).collect::<Vec<_>>().join(","))

@@ -28,6 +28,7 @@ pub(crate) struct CloudSettings {
     pub replicates_all_queues: bool,
     /// `None` with OVN, and in specs that leave these settings to the operator.
     pub networks: Option<NetworkRedundancy>,
+    pub has_ovn: bool,
     pub is_volume_active_active: bool,
     pub has_masakari: bool,
     pub has_swift: bool,
@@ -46,6 +47,7 @@ impl CloudSettings {
             replicates_all_queues: spec.queue.kind == QueueType::Quorum
                 && spec.release >= Some(Release::CARACAL),
             networks: network_redundancy(spec)?,
+            has_ovn: spec.has_ovn(),
             is_volume_active_active: spec.is_volume_active_active(),
             has_masakari: spec.masakari.is_some(),
             has_swift: spec.swift.is_some(),
@@ -70,7 +72,7 @@ fn check_requirements(spec: &SpecDocument) -> Result<(), SpannedError> {
     let volumes = spec.volumes.as_ref().map(|volumes| volumes.mode.span());
     let has_password =
         ["horizon", "database"].iter().any(|name| spec.passwords.contains_key(*name));
-    let has_metadata = has(Service::Nova) && spec.has_network_agents();
+    let has_metadata = has(Service::Nova) && has(Service::Neutron);
     let Keys { horizon, heat, metadata } = &spec.keys;
     for (at, setting, is_met, requirement) in [
         (managed, "'managed'", has_computes, computes),
@@ -91,7 +93,12 @@ fn check_requirements(spec: &SpecDocument) -> Result<(), SpannedError> {
         (span(horizon), "Horizon's key", has(Service::Horizon), "\"horizon\" in 'openstack'"),
         (span(horizon), "Horizon's key", has_password, "a database password for the sessions"),
         (span(heat), "Heat's key", has(Service::Heat), "\"heat\" in 'openstack'"),
-        (span(metadata), "the metadata key", has_metadata, "Nova, and Neutron with Open vSwitch"),
+        (
+            span(metadata),
+            "the metadata key",
+            has_metadata,
+            "\"nova\" and \"neutron\" in 'openstack'",
+        ),
     ] {
         if let Some(at) = at.filter(|_| !is_met) {
             let remedy = format!("add that, or remove {setting}");

@@ -4,7 +4,10 @@
 
 use super::units::default_unit;
 use super::{Port, ServiceUnit};
-use crate::catalog::{ETCD_PORT, ETCD_UNIT, PROCESS_MONITOR_UNIT, SWIFT_PORT, SWIFT_UNIT};
+use crate::catalog::{
+    ETCD_PORT, ETCD_UNIT, OVN_METADATA_UNIT, PROCESS_MONITOR_UNIT, SWIFT_PORT, SWIFT_UNIT,
+    required_web_server,
+};
 use crate::placement::ServiceTier;
 use crate::spec::cloud::MasakariMonitor;
 use crate::spec::release::Release;
@@ -13,13 +16,16 @@ use crate::spec::{Distribution, Role, Service, SpecDocument};
 fn unit(spec: &SpecDocument, name: &str, service: Option<Service>) -> ServiceUnit {
     let mut unit = ServiceUnit { service, ..default_unit(spec, name, ServiceTier::Api) };
     if !spec.units.contains_key(name) {
-        unit.systemd = match (spec.distribution.unwrap_or_default(), name) {
+        let distribution = spec.distribution.unwrap_or_default();
+        let packaged = match (distribution, name) {
             (Distribution::Ubuntu, "masakari-api") => "apache2".to_owned(),
             (Distribution::Rhel, "heat-api-cfn" | "nova-compute" | SWIFT_UNIT) => {
                 format!("openstack-{name}")
             }
             _ => name.to_owned(),
         };
+        unit.systemd =
+            required_web_server(name, distribution, spec.release).map_or(packaged, str::to_owned);
     }
     unit
 }
@@ -67,6 +73,7 @@ pub(super) fn compute_units(spec: &SpecDocument) -> Vec<ServiceUnit> {
         (spec.has_network_agents(), "neutron-openvswitch-agent"),
         (has_dvr, "neutron-l3-agent"),
         (has_dvr, "neutron-metadata-agent"),
+        (spec.has_ovn() && spec.keys.metadata.is_some(), OVN_METADATA_UNIT),
         (has_monitor(MasakariMonitor::Instance), "masakari-instance-monitor"),
         (has_monitor(MasakariMonitor::Process), PROCESS_MONITOR_UNIT),
     ]

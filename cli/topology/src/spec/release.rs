@@ -1,7 +1,10 @@
 //! Releases of OpenStack and RabbitMQ.
 
+use std::fmt;
+
 use serde::Deserialize;
 
+use super::Distribution;
 use super::values::Scalar;
 
 /// The number and name of each supported OpenStack release, oldest first.
@@ -36,10 +39,25 @@ impl Release {
     pub const ZED: Self = Self(0);
     /// The first release that can replicate reply and fanout queues.
     pub const CARACAL: Self = Self(3);
-    /// The first release whose Neutron needs separate workers beside a WSGI API.
+    /// Debian 13's release, and the first whose Neutron needs separate workers beside a WSGI API.
     pub const EPOXY: Self = Self(5);
-    /// The first release without the programs `neutron-server` and `nova-api`.
+    /// The first release without the programs `neutron-server`, `nova-api`, `heat-api` and `heat-api-cfn`.
     pub const FLAMINGO: Self = Self(6);
+    /// The first release whose cache backends share the option `socket_timeout`.
+    pub const GAZPACHO: Self = Self(7);
+    /// The first release without Glance's standalone API.
+    pub const HIBISCUS: Self = Self(8);
+
+    /// Whether a test starts this release's services from the distribution's packages.
+    pub fn is_tested_on(self, distribution: Distribution) -> bool {
+        distribution == Distribution::Debian && [Self::ZED, Self::EPOXY].contains(&self)
+    }
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(RELEASES[self.0].0)
+    }
 }
 
 impl TryFrom<Scalar> for Release {
