@@ -10,9 +10,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from booted import BootedLab
+
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/services"))
 driver: Any = importlib.import_module("lab")
+#: The directory of the hosts that the script debian13 has booted, if this process runs under it.
+BOOTED_LAB = os.environ.get("ROTA_BOOTED_LAB")
 
 
 def number(host: str) -> int:
@@ -43,7 +47,7 @@ class Hosts:
 
     def __init__(self, count: int) -> None:
         self.programs, tool = driver.built()
-        self._lab = driver.Lab(tool, "systemd", hosts=count)
+        self._lab: Any = BootedLab(Path(BOOTED_LAB)) if BOOTED_LAB else driver.Lab(tool, "systemd", hosts=count)
         self.names = [f"node{index + 1}" for index in range(count)]
         self._lab.by_age = list(self.names)
         #: A directory that all hosts see.
@@ -74,12 +78,25 @@ class Hosts:
         """Takes down both cluster links until the next boot. The host keeps running."""
         self._lab.isolate(host)
 
+    def silence_link(self, host: str) -> None:
+        """Drops everything on the service link, which keeps its carrier."""
+        chains = "".join(
+            f"chain {hook} {{ type filter hook {hook} device ring0 priority 0; policy drop; }}\n"
+            for hook in ("ingress", "egress")
+        )
+        self.run(host, "nft -f -", f"table netdev silence {{\n{chains}}}\n".encode())
+
+    def restore_link(self, host: str) -> None:
+        """Ends `silence_link`."""
+        self.run(host, "nft delete table netdev silence")
+
     def save_logs(self) -> Path:
         """Copies the hosts' /var/log out of the lab."""
-        saved = Path(f"{self.shared}-logs")
+        saved = Path(f"{BOOTED_LAB or self.shared}-logs")
         saved.mkdir(exist_ok=True)
         for host in self.names:
-            subprocess.run(["cp", "-aT", self.shared / host / "disk/var/log", saved / host], check=False)
+            disk = self._lab.disk(host) if BOOTED_LAB else self.shared / host / "disk"
+            subprocess.run(["cp", "-aT", disk / "var/log", saved / host], check=False)
         return saved
 
     def down(self) -> None:

@@ -97,6 +97,18 @@ class Tenant(Api):
         for host in COMPUTES:
             self.create(15868, prefix, "host", name=host, type="COMPUTE", control_attributes="SSH")
 
+    def return_to_service(self, host: str) -> None:
+        """Ends the maintenance that Masakari has put an evacuated host in."""
+        (segment,) = self.call(15868, "/v1/{project}/segments")["segments"]
+        path = f"/v1/{{project}}/segments/{segment['uuid']}/hosts"
+        (uuid,) = (one["uuid"] for one in self.call(15868, path)["hosts"] if one["name"] == host)
+        update = {"host": {"on_maintenance": False}}
+        wait_until("Masakari has finished", lambda: self.call(15868, f"{path}/{uuid}", update, "PUT"))
+        query = f"/v2.1/os-services?host={host}&binary=nova-compute"
+        (service,) = self.call(8774, query)["services"]
+        self.call(8774, f"/v2.1/os-services/{service['id']}", {"status": "enabled"}, "PUT")
+        wait_until(f"Nova has {host} up", lambda: self.call(8774, query)["services"][0]["state"] == "up")
+
     def create_router(self) -> None:
         """A default router, and a guest behind a floating IP. The fake driver runs none, so it is a namespace."""
         for binary, count in ("l3", 3), ("dhcp", 3), ("openvswitch", 5):

@@ -1,10 +1,12 @@
 """Single failures of the whole cloud. Fenced hosts stay off until the cloud has proved that it works without them."""
 
 import shlex
+import statistics
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from enum import Enum
 from xml.etree import ElementTree
 
 import baseline
@@ -17,12 +19,26 @@ from whole_cloud import WholeCloud
 from whole_files import COMPUTES, CONTROLLERS, STORAGE
 from workload import Workload, longest_gap
 
-#: How long the comparison observes a power cut. This outlasts two of the default AMQP heartbeat timeouts.
+#: How long the comparison observes a fault. This outlasts two of the default AMQP heartbeat timeouts.
 COMPARISON_SECONDS = 130
 
 
+class Fault(Enum):
+    """The rows of the comparison."""
+
+    NONE = "no fault"
+    POWER_CUT = "power cut"
+    SILENT_LINK = "silent link"
+
+
+def summary(gaps: list[float]) -> str:
+    return f"median {statistics.median(gaps):.1f} s ({min(gaps):.1f} to {max(gaps):.1f})"
+
+
 class Judge:
-    def __init__(self, cloud: WholeCloud) -> None:
+    def __init__(self, cloud: WholeCloud, runs: int) -> None:
+        #: How often each fault runs.
+        self.runs = runs
         self.cloud, self.hosts, self.tenant = cloud, cloud.hosts, Tenant(cloud)
         self.failures: list[str] = []
         self.prepared: set[str] = set()
@@ -126,6 +142,24 @@ class Judge:
             self.hosts.run(host, "ip link set ring0 up")
             self.cloud.take_back(host)
 
+    def silent_link(self) -> None:
+        host = self.cloud.location("vip-internal")
+        with self.under_load(f"service link of {self.described(host)} silent") as workload:
+            with self.failover(workload):
+                self.cloud.leave_out(host)
+                self.hosts.silence_link(host)
+                for vip in "vip-internal", "vip-public":
+                    wait_until(f"{vip} has moved", lambda vip=vip: self.cloud.location(vip) != host, 300, 1)
+                wait_until("the database answers", self.cloud.writer, 300, 1)
+                brokers = "rabbitmqctl -q eval 'length(rabbit_nodes:all_running()).'"
+                wait_until("the brokers have noticed", lambda: int(self.hosts.run(self.cloud.members[0], brokers)) == 2)
+            self.hosts.restore_link(host)
+            self.cloud.take_back(host)
+
+    def no_fault(self) -> None:
+        with self.under_load("no fault"):
+            time.sleep(COMPARISON_SECONDS)
+
     def standby_of(self, host: str) -> None:
         with self.under_load(f"standby and return of {self.described(host)}") as workload:
             self.cloud.rota(f"node standby {host} --wait=600")
@@ -225,27 +259,30 @@ class Judge:
             self.cloud.switch_to_active_active()
         self.volume_power_cut()
 
-    def gaps_at_power_cut(self, host: str, manager: str) -> dict[str, float]:
+    def gaps(self, fault: Fault, host: str) -> dict[str, float]:
         """The longest gap between finished requests of each kind. Failed requests are only reported."""
-        log(f"power cut of {host}, with {manager}")
         workload = Workload(self.tenant, {"token": 0.5, "volume": 1})
         try:
             time.sleep(17)
             workload.await_successes(3)
             begun = time.monotonic()
-            self.hosts.power_off(host)
+            if fault == Fault.POWER_CUT:
+                self.hosts.power_off(host)
+            elif fault == Fault.SILENT_LINK:
+                self.hosts.silence_link(host)
             time.sleep(COMPARISON_SECONDS)
-            workload.failover = begun, time.monotonic()
+            ended = time.monotonic()
             workload.await_successes(3)
         finally:
             workload.stop()
+        # Before the failover is set, this also waits for the volumes that were requested during it.
+        workload.await_pending()
+        workload.failover = begun, ended
         workload.report()
         return {kind: longest_gap(workload.outcomes(kind)) for kind in workload.loads}
 
-    def side_by_side(self) -> None:
-        """Cuts the host with both VIPs and the database writer, first with Rota. The lab is unusable afterwards."""
-        if self.cloud.volume_mode != "active-active":
-            self.cloud.switch_to_active_active()
+    def gather_on_writer(self) -> str:
+        """Moves the VIPs to the database writer, and returns that host."""
         host = self.cloud.writer()
         for vip in "vip-public", "vip-internal":
             self.cloud.rota(f"resource move-with-constraint {vip} {host} --wait=600")
@@ -253,13 +290,45 @@ class Judge:
         self.cloud.settle()
         places = {self.cloud.writer(), self.cloud.location("vip-public"), self.cloud.location("vip-internal")}
         self.expect(places == {host}, f"{host} has both VIPs and the database writer")
-        self.cloud.leave_out(host)
-        ours = self.gaps_at_power_cut(host, "Rota")
-        self.cloud.power_on(host)
-        baseline.replace_rota(self.cloud, host)
-        theirs = self.gaps_at_power_cut(host, "Keepalived and systemd")
-        for kind, gap in ours.items():
-            log(f"  {kind} gap: {gap:.1f} s with Rota, {theirs[kind]:.1f} s without; ratio {gap / theirs[kind]:.2f}")
+        return host
+
+    def gaps_with_rota(self, fault: Fault) -> dict[str, float]:
+        host = self.gather_on_writer()
+        log(f"{fault.value} on {host}, with Rota")
+        gaps = self.gaps(fault, host)
+        if fault == Fault.POWER_CUT:
+            self.cloud.leave_out(host)
+            self.cloud.power_on(host)
+        elif fault == Fault.SILENT_LINK:
+            self.hosts.restore_link(host)
+            self.cloud.settle()
+        return gaps
+
+    def gaps_without_rota(self, fault: Fault) -> dict[str, float]:
+        host = baseline.gather_on_writer(self.cloud)
+        log(f"{fault.value} on {host}, with Keepalived and systemd")
+        self.expect(self.cloud.writer() == host, f"{host} has both VIPs and the database writer")
+        gaps = self.gaps(fault, host)
+        if fault == Fault.POWER_CUT:
+            self.hosts.power_on(host)
+            wait_until(f"{host} has booted", lambda: self.hosts.run(host, "systemctl is-active multi-user.target"))
+            baseline.start_services(self.cloud, [host])
+        elif fault == Fault.SILENT_LINK:
+            self.hosts.restore_link(host)
+            baseline.await_services(self.cloud)
+        return gaps
+
+    def side_by_side(self) -> None:
+        """Each fault hits the host with both VIPs and the database writer. The lab is unusable afterwards."""
+        if self.cloud.volume_mode != "active-active":
+            self.cloud.switch_to_active_active()
+        ours = {fault: [self.gaps_with_rota(fault) for _ in range(self.runs)] for fault in Fault}
+        baseline.replace_rota(self.cloud)
+        theirs = {fault: [self.gaps_without_rota(fault) for _ in range(self.runs)] for fault in Fault}
+        for fault in Fault:
+            for kind in ours[fault][0]:
+                with_rota, without = (summary([run[kind] for run in side[fault]]) for side in (ours, theirs))
+                log(f"  {fault.value}, {kind} gap: {with_rota} with Rota, {without} with Keepalived and systemd")
 
     def swift_power_cut(self) -> None:
         self.cut_power(self.cloud.location("vip-public"))
@@ -271,6 +340,7 @@ class Judge:
         self.evacuate(*COMPUTES)
         self.hosts.power_on(COMPUTES[1])
         self.cloud.power_on(controller)
+        self.tenant.return_to_service(COMPUTES[1])
 
     def evacuate(self, other: str, victim: str) -> None:
         # Masakari evacuates only the marked server, and not the hundreds of the other scenarios.
@@ -311,10 +381,12 @@ SCENARIOS: dict[str, tuple[set[str], Callable[[Judge], None]]] = {
     "active-passive": ({"cinder"}, Judge.volume_power_cut),
     "kill-l3-agent": (ROUTERS, Judge.kill_l3_agent),
     "router-power-cut": (ROUTERS, Judge.router_power_cut),
+    "no-fault": (SERVERS, Judge.no_fault),
     "power-cuts": (SERVERS, Judge.power_cuts),
     "kill-database": (SERVERS, Judge.kill_database),
     "kill-broker": (SERVERS, Judge.kill_broker),
     "cut-link": (SERVERS, Judge.cut_link),
+    "silent-link": (SERVERS, Judge.silent_link),
     "standby": (SERVERS, Judge.standby),
     "evacuation": (SERVERS | {"masakari", "monitors"}, Judge.evacuation),
     "active-active": ({"cinder"}, Judge.active_active),
