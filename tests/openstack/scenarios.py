@@ -5,13 +5,11 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from itertools import count
-from pathlib import Path
 
 from api import Api, Load
 from cloud import STEPS, Cloud
 from hosts import in_parallel, log, wait_until
 
-IMAGE = Path("/etc/os-release")
 BROKER = "pgrep -f -- '-s [r]abbit boot'"
 SERVER_PROCESSES = f"pidof mariadbd; {BROKER}"
 
@@ -22,6 +20,7 @@ class Scenarios:
         self.failures: list[str] = []
         self.spares = [host for host in self.hosts.names if host not in cloud.members]
         self.batches = (f"batch{number}" for number in count())
+        self.image = self.hosts.run(cloud.members[0], "cat /etc/os-release").encode()
 
     def expect(self, holds: object, what: str) -> None:
         if not holds:
@@ -88,7 +87,7 @@ class Scenarios:
             self.expect(self.cloud.steps_run == set(STEPS), "every step of the walk-through has run")
             # Six downloads reach every server.
             images = {self.api.download_image() for _ in range(6)}
-            self.expect(images == {IMAGE.read_bytes()}, "every host serves the image")
+            self.expect(images == {self.image}, "every host serves the image")
             volumes = list(self.api.volumes())
             self.expect(volumes and not self.unusable("first", volumes), "the volume is available")
             schedulers = "SELECT COUNT(*) FROM cinder.services WHERE `binary` = 'cinder-scheduler'"
@@ -101,7 +100,7 @@ class Scenarios:
             lost = self.api.acknowledged - set(self.api.volumes())
             log(f"{len(lost)} of {len(self.api.acknowledged)} acknowledged volumes are missing")
             self.expect(not lost, "every acknowledged volume exists")
-            self.expect(self.api.download_image() == IMAGE.read_bytes(), "the image is intact")
+            self.expect(self.api.download_image() == self.image, "the image is intact")
 
     def standby(self) -> None:
         for host in self.cloud.members:

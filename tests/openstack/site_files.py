@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from hosts import address
+from hosts import BOOTED_LAB, address
 
 INTERNAL, PUBLIC = "10.10.0.100", "10.10.0.101"
 # The first two contain characters that are special in URLs and in oslo.config.
@@ -23,7 +23,7 @@ def spec(roles: dict[str, list[str]], projects: list[str]) -> str:
     )
     return f"""name = "cloud"
 distribution = "debian"
-release = "zed"
+release = "{"2025.1" if BOOTED_LAB else "zed"}"
 agents = "rota"
 openstack = {json.dumps(projects)}
 [networks]
