@@ -77,7 +77,9 @@ pub(super) fn add_worker_drop_ins(files: &mut HostFiles<'_>) {
     }
     for name in ["neutron-periodic-workers", "neutron-ovn-maintenance-worker"] {
         if site.units.iter().any(|unit| unit.systemd_stem() == name) {
-            let text = format!("[Service]\nPIDFile=/run/neutron/{name}.pid\nRemainAfterExit=no\n");
+            let text = format!(
+                "[Service]\nPIDFile=/run/neutron/{name}.pid\nRemainAfterExit=no\nKillMode=control-group\n"
+            );
             files.add(
                 leak_path(format!("/etc/systemd/system/{name}.service.d/60-rota.conf")),
                 &text,
