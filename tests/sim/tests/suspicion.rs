@@ -179,6 +179,15 @@ fn a_faulty_bmc_harms_no_blip_and_its_query_delays_no_fencing() {
 }
 
 #[test]
+fn a_power_loss_that_the_bmc_reports_late_does_not_wait_for_the_next_periodic_query() {
+    let (mut world, holder) = cluster(3, false);
+    world.pause(holder, 60 * SECOND);
+    world.run_for(SECOND);
+    world.power_off(holder);
+    assert!(time_to_fencing(&mut world) < 2 * SECOND, "{}", log_tail(&world));
+}
+
+#[test]
 fn a_flapping_link_causes_few_queries() {
     let (mut world, holder) = cluster(3, false);
     let since = world.now;

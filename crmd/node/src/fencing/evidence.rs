@@ -28,11 +28,16 @@ const CONCURRENT_NODES_MAX: usize = 8;
 /// How long a node is not queried again because of a new suspicion. It bounds the load from a flapping link.
 const SUSPICION_PAUSE: Duration = Duration::from_secs(5);
 
+/// When a suspect's first "on" is checked once more. A BMC can take a second to notice that its host has lost power.
+const RECHECK_DELAY: Duration = Duration::from_secs(1);
+
 /// The queries of this node, and their results.
 pub(super) struct PowerEvidence {
     queries: BTreeMap<NodeId, Query>,
     /// When each node may be queried again.
     paused_until: BTreeMap<NodeId, Moment>,
+    /// The current suspects that were reported as on, and when they are checked again, unless that has happened.
+    rechecks: BTreeMap<NodeId, Option<Moment>>,
     /// The current suspects that their devices have reported as off.
     powered_off: BTreeSet<NodeId>,
     /// The device configurations that were read for each member in its current membership, whatever the result.
@@ -63,6 +68,7 @@ impl PowerEvidence {
         Self {
             queries: BTreeMap::new(),
             paused_until: BTreeMap::new(),
+            rechecks: BTreeMap::new(),
             powered_off: BTreeSet::new(),
             read_with: BTreeMap::new(),
             may_lack_readings: true,
@@ -91,6 +97,12 @@ impl PowerEvidence {
         let now = cx.now.moment;
         self.powered_off.retain(|node| suspects.contains(node));
         self.paused_until.retain(|_, until| now < *until);
+        self.rechecks.retain(|node, _| suspects.contains(node));
+        for (node, at) in &mut self.rechecks {
+            if at.take_if(|at| *at <= now).is_some() {
+                self.paused_until.remove(node);
+            }
+        }
         for (_, query) in self.queries.iter_mut().filter(|(node, _)| !suspects.contains(node)) {
             if query.purpose == Purpose::Suspicion {
                 query.purpose = Purpose::Obsolete;
@@ -184,12 +196,14 @@ impl PowerEvidence {
                 *until = (*until).max(cx.now.moment + pause_after(reply));
             }
         }
-        if query.purpose == Purpose::Suspicion
-            && combine_replies(&query.target, &query.replies, cx) == Some(PowerStatus::Off)
-        {
-            self.powered_off.insert(node);
-            // The node's next boot may fail at once.
-            self.paused_until.remove(&node);
+        if query.purpose == Purpose::Suspicion {
+            if combine_replies(&query.target, &query.replies, cx) == Some(PowerStatus::Off) {
+                self.powered_off.insert(node);
+                // The node's next boot may fail at once.
+                self.paused_until.remove(&node);
+            } else if query.replies.values().all(|(_, reply)| *reply == Some(Reply::On)) {
+                self.rechecks.entry(node).or_insert(Some(cx.now.moment + RECHECK_DELAY));
+            }
         }
         if query.replies.values().all(|(_, reply)| reply.is_some()) {
             self.queries.remove(&node);
