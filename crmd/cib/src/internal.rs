@@ -4,18 +4,23 @@ use std::time::Duration;
 
 use crate::Score;
 use crate::constraint::{Location, Role};
+pub use crate::lost_links::{LOST_LINKS_ATTRIBUTE, LostLink};
 use crate::nvset::NvSet;
-use crate::options::CLUSTER;
+use crate::options::{CLUSTER, META};
 use crate::rule::{Comparison, Condition};
 pub use crate::secret::known::Secrets;
 pub use crate::secret::patterns::{is_sensitive, redact_recipient, redact_text, url_passwords};
 pub use crate::secret::reference::SecretReference;
-use crate::typed_options::{TypedOption, duration_value};
+use crate::typed_options::{TypedOption, bool_value, duration_value};
 pub use crate::validate::movable_addresses::movable_addresses;
 
 /// `fencing-turn`.
 pub const FENCING_TURN: TypedOption<Duration> =
     TypedOption::new(CLUSTER, &["fencing-turn"], duration_value);
+
+/// `move-on-link-loss`.
+pub const MOVE_ON_LINK_LOSS: TypedOption<bool> =
+    TypedOption::new(META, &["move-on-link-loss"], bool_value);
 
 /// The longest [`FENCING_TURN`]. One node waits a whole turn before it fences a hung peer.
 pub const FENCING_TURN_MAX: Duration = Duration::from_secs(300);

@@ -27,6 +27,7 @@ pub mod id_generator;
 pub mod index;
 #[doc(hidden)]
 pub mod internal;
+mod lost_links;
 pub mod node;
 pub mod nvset;
 pub mod options;

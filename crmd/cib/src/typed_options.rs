@@ -81,7 +81,7 @@ const fn is_among(name: &str, names: &[&str]) -> bool {
     }
 }
 
-fn bool_value(_: &OptionSpec, text: &str) -> Option<bool> {
+pub(crate) fn bool_value(_: &OptionSpec, text: &str) -> Option<bool> {
     parse_bool(text)
 }
 

@@ -34,6 +34,7 @@ use crate::peer::connections::PeerConnections;
 use crate::peer::heartbeat;
 use crate::peer::keys::KeyManager;
 use crate::peer::links::LocalLinks;
+use crate::peer::lost_links::LostLinkPublisher;
 use crate::peer::server::PeerListener;
 use crate::remotes::bundle_replicas::BundleReplicas;
 use crate::remotes::network_checks::NetworkChecks;
@@ -88,6 +89,8 @@ pub struct EffectDispatcher {
     pub listener: PeerListener,
     /// This node's link addresses.
     pub links: LocalLinks,
+    /// Publishes the peers that this node misses on some links.
+    pub lost_links: LostLinkPublisher,
     /// This node's keys.
     pub keys: Arc<KeyManager>,
     /// The heartbeat thread. All other references are weak, so that it stops with the event loop.
@@ -111,7 +114,8 @@ impl EffectDispatcher {
         match *report {
             Report::BestLinkChanged { peer, link } => self.peers.set_best_link(peer, link),
             Report::LinkChanged { peer, link, state } => {
-                self.peers.set_link_state(peer, link, state)
+                self.peers.set_link_state(peer, link, state);
+                self.lost_links.link_changed();
             }
             _ => {}
         }

@@ -7,6 +7,7 @@ pub mod heartbeat;
 pub mod keys;
 pub mod link_status;
 pub mod links;
+pub mod lost_links;
 pub mod server;
 mod timeouts;
 mod tls_errors;

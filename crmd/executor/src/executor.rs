@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeName, Term, Text, ViewId, WallTime};
+use rota_instance::internal::observer;
 use rota_instance::{OcfCode, Op, Role, RoleSet};
 use rota_transition::ResourceOp;
 
@@ -220,7 +221,7 @@ impl Executor {
         token: FencingToken,
     ) -> Option<RunId> {
         let (instance, run) = (request.resource.clone(), self.next_run_id());
-        let needs_agent = manages_service(&request);
+        let needs_agent = manages_service(&request) && !ends_observation(op, &request);
         let logged = self.slots.get(&instance).map(|slot| &slot.row.definitions);
         let definitions =
             self.persistent.running.get(&instance).or(logged).cloned().unwrap_or_default();
@@ -405,6 +406,7 @@ impl Executor {
         let Some(job) = self.current_job(instance) else { return };
         let (run, call) = (job.run, job.current_call());
         let without_agent = match job.op {
+            op if ends_observation(op, &call) => Some(OcfCode::Success),
             _ if manages_service(&call) => None,
             Op::Probe { .. } if !job.was_running => Some(OcfCode::NotRunning),
             Op::Probe { .. } | Op::Stop => Some(OcfCode::Success),
@@ -538,4 +540,9 @@ fn result_deadline(now: Now, call: &ResourceOp) -> Moment {
 /// Whether `call` acts on a real service. Fence devices and guest connections have nothing to stop or probe.
 fn manages_service(call: &ResourceOp) -> bool {
     call.class != "stonith" && !call.is_connection()
+}
+
+/// Whether `call` stops an observer. No agent runs for that, so the stop can neither fail nor cause fencing.
+fn ends_observation(op: Op, call: &ResourceOp) -> bool {
+    op == Op::Stop && observer::is_agent(&call.class, call.provider.as_deref(), &call.agent)
 }

@@ -15,6 +15,8 @@ mod compat;
 pub mod identity;
 mod instance;
 mod instances;
+#[doc(hidden)]
+pub mod internal;
 pub mod lifecycle;
 mod operation;
 pub mod probe;

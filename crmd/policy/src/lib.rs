@@ -26,6 +26,7 @@ mod limits;
 mod model;
 mod nvset_resolver;
 pub mod observed;
+mod observers;
 mod options;
 mod plan;
 mod relevant_attributes;

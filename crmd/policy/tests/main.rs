@@ -11,6 +11,7 @@ mod failures;
 mod graph_and_checker;
 mod implicit_orderings;
 mod large_clones;
+mod lost_links;
 mod migration;
 mod multiple_active;
 mod no_fence_device;

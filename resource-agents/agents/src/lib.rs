@@ -11,6 +11,7 @@ pub mod galera_health;
 pub mod haproxy;
 mod network;
 pub mod node_attributes;
+mod observer;
 pub mod ocf;
 mod pool_drain;
 pub mod process;
@@ -25,4 +26,5 @@ pub use crate::compat::root_aliases::*;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::galera::recovery::GaleraRecovery;
+    pub use crate::observer::Observer;
 }

@@ -12,7 +12,7 @@ use rota_agents::cinder_volume::CinderVolume;
 use rota_agents::galera::Galera;
 use rota_agents::galera_health::GaleraHealth;
 use rota_agents::haproxy::Haproxy;
-use rota_agents::internal::GaleraRecovery;
+use rota_agents::internal::{GaleraRecovery, Observer};
 use rota_agents::ocf::{self, Agent, OcfCode};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
@@ -26,6 +26,7 @@ const AGENTS: &[&dyn Agent] = &[
     &GaleraHealth,
     &GaleraRecovery,
     &Haproxy,
+    &Observer,
     &RabbitMq,
     &Vip,
 ];

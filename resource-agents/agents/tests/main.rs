@@ -11,5 +11,6 @@ mod galera_health;
 mod galera_recovery;
 mod haproxy;
 mod hosts;
+mod observer;
 mod rabbitmq;
 mod vip;

@@ -485,3 +485,19 @@ fn an_interface_name_that_is_not_utf8_fails_no_action() {
         assert_eq!(run_vip(&host, action, &[("ip", V4)]), SUCCESS, "{action}");
     }
 }
+
+#[test]
+fn a_monitor_reports_another_host_that_has_the_address() {
+    const DEGRADED: i32 = 190;
+    let Some([host, other]) = create_hosts() else { return };
+    assert_eq!(run_vip(&host, "start", &[BOTH]), SUCCESS);
+    for address in [format!("{V4}/32"), format!("{V6}/128 nodad")] {
+        other.run_ip(&format!("address add {address} dev eth0"));
+        let outcome = host.run_agent("vip", "monitor", &[BOTH]);
+        assert!(outcome.code == DEGRADED && outcome.reason.contains("in use by"), "{outcome:?}");
+        let unchecked = [BOTH, ("run_arping", "false"), ("nodad", "true")];
+        assert_eq!(run_vip(&host, "monitor", &unchecked), SUCCESS);
+        other.run_ip(&format!("address del {} dev eth0", address.trim_end_matches(" nodad")));
+        assert_eq!(run_vip(&host, "monitor", &[BOTH]), SUCCESS);
+    }
+}

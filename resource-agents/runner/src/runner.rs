@@ -237,6 +237,7 @@ impl Runner {
                 stuck.fail_if_stuck(&request.resource, request.action, outcome)
             }
             ExecutionMethod::Ocf(invocation) | ExecutionMethod::Lsb(invocation) => {
+                systemd::watch_observed_unit(config, request, &self.0.systemd);
                 self.run_agent(request, invocation, &secrets, is_journaled, lock).await
             }
         };

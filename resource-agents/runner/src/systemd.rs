@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use rota_instance::OcfCode;
+use rota_instance::internal::observer;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
@@ -180,6 +181,19 @@ pub(crate) async fn run(
     host.warn_if_enabled(request, &unit, &properties);
     let stdout = properties.chars().take(OUTPUT_BYTES).collect();
     Outcome { started, exec_time: ran, stdout, ..Outcome::new(code, Status::Done, reason) }
+}
+
+/// If the request is for an observer of a unit, has each change of the unit's state trigger its monitor.
+pub(crate) fn watch_observed_unit(config: &Config, request: &Request, host: &SystemdHost) {
+    let agent = &request.agent;
+    if observer::is_agent(&agent.class().to_string(), Some(agent.provider()), agent.name())
+        && let Some(unit) = request.params.get("unit")
+        && request.is_recurring()
+        && is_systemd_running(config)
+    {
+        host.signals().listen();
+        host.signals().observe(&request.resource, &unit_name::full_unit_name(unit.trim()));
+    }
 }
 
 /// Runs the job, if any, and checks the unit. A service that has just started is checked twice.

@@ -26,8 +26,9 @@ pub(super) fn add_haproxy_and_vips(builder: &mut CommandBuilder<'_>) {
         |vip: &&Vip| vip.name == DATABASE_VIP && site.database.kind != DatabaseKind::Galera;
     let vips: Vec<&Vip> = site.vips.iter().filter(|vip| !follows_data(vip)).collect();
     for (at, vip) in vips.iter().enumerate() {
+        // A database's own address does not get this: its replicas may be behind the same failed link.
         let create = vip_create_command(builder, vip);
-        builder.push_command(&create);
+        builder.push_command(&format!("{create} move-on-link-loss=true"));
         builder.place_resource(&vip.id, ServiceTier::Balancer);
         builder.push_command(&format!("constraint colocation add {} with haproxy-clone", vip.id));
         if !drain_params(builder, vip).is_empty() {

@@ -60,6 +60,13 @@ pub const META: &[OptionSpec] = &[
     )
     .with_aliases(&["allow_migrate"]),
     OptionSpec::new("move-on-suspicion", Truth, "false", "Move this address as soon as its node is suspect, without fencing"),
+    OptionSpec::new(
+        "move-on-link-loss",
+        Truth,
+        "",
+        "Move this address from a node that has lost all its peers on the address's network. The default is true \
+         for an ocf:rota:vip that moves without any service",
+    ),
     OptionSpec::new("allow-unhealthy-nodes", Truth, "false", "Ignore node health scores"),
     OptionSpec::new(
         "container-attribute-target",

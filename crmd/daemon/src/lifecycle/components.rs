@@ -24,6 +24,7 @@ use crate::peer::connections::PeerConnections;
 use crate::peer::exclusion::ExclusionTracker;
 use crate::peer::keys::KeyManager;
 use crate::peer::links::LocalLinks;
+use crate::peer::lost_links::LostLinkPublisher;
 use crate::peer::server::PeerListener;
 use crate::remotes::bundle_replicas::BundleReplicas;
 use crate::remotes::network_checks::NetworkChecks;
@@ -100,9 +101,7 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
     let observer =
         observer::start(&directory, &settings, incarnation, inputs.clone(), Arc::clone(&counters))?;
     let scheduler_inputs = scheduler_input_store(&directory, &settings)?;
-    tokio::spawn(checker.clone().run_periodic_checks());
-    tokio::spawn(session_pool::maintain_ipmi_sessions(inputs.clone(), me));
-    tokio::spawn(exclusion.clone().abstain_while_excluded(inputs.clone()));
+    spawn_background_tasks(&checker, &exclusion, &inputs, me);
     let effects = EffectDispatcher {
         event_log: EventLog::new(directory.roster()?),
         agents,
@@ -123,6 +122,7 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
         peers,
         listener,
         links: LocalLinks::new(&settings),
+        lost_links: LostLinkPublisher::start(inputs.clone(), Arc::downgrade(&heartbeat), me),
         keys,
         heartbeat,
         observer: Arc::new(observer),
@@ -132,6 +132,17 @@ pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispa
     };
     serve_clients(&effects, exclusion, checker, counters, scheduler_inputs, gate, saved)?;
     Ok(effects)
+}
+
+fn spawn_background_tasks(
+    checker: &DeviceChecker,
+    exclusion: &ExclusionTracker,
+    inputs: &InputSender,
+    me: rota_ids::NodeId,
+) {
+    tokio::spawn(checker.clone().run_periodic_checks());
+    tokio::spawn(session_pool::maintain_ipmi_sessions(inputs.clone(), me));
+    tokio::spawn(exclusion.clone().abstain_while_excluded(inputs.clone()));
 }
 
 /// Starts the web server and the admin socket.

@@ -190,6 +190,7 @@ fn collect_warnings(
     warnings.extend(watchdogs::warnings(snapshot, now));
     warnings.extend(fencing_warnings::misconfiguration_warnings(snapshot, now));
     warnings.extend(degraded::degraded_warnings(cib, &report.resources));
+    warnings.extend(degraded::observer_warnings(snapshot, now));
     warnings.extend(degraded::disabled_monitors_warning(cib, &report.resources));
     warnings.extend(degraded::rejected_change_warnings(snapshot, now));
     warnings.extend(degraded::alert_warnings(state));

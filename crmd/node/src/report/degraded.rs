@@ -6,6 +6,7 @@ use rota_cib::resource::Primitive;
 use rota_cib::status::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use rota_ids::{Text, WallTime, strip_instance_suffix};
 use rota_policy::definitions::current_rejections;
+use rota_policy::internal::missing_services;
 
 use super::ResourceReport;
 use super::warning::Warning;
@@ -79,6 +80,14 @@ pub(super) fn rejected_change_warnings(snapshot: &StatusSnapshot, now: WallTime)
         Some(Warning::ChangeRejected { resource, node, reason: validation.rejection? })
     });
     warnings.collect()
+}
+
+/// Warnings for observed services that do not run. The status lists no stopped instances of a clone.
+pub(super) fn observer_warnings(snapshot: &StatusSnapshot, now: WallTime) -> Vec<Warning> {
+    let missing = missing_services(&snapshot.state.cib, now, &snapshot.zone).into_iter();
+    let warning =
+        |((resource, reason), nodes)| Warning::ServiceNotRunning { resource, nodes, reason };
+    missing.map(warning).collect()
 }
 
 /// Warnings for degraded resources (OCF 1.1, exit codes 190 and 191).

@@ -285,6 +285,8 @@ pub(super) enum Warning {
     ChangeRejected { resource: Text, node: Text, reason: Text },
     #[error("{resource} is degraded on {node}: {reason}")]
     Degraded { resource: Text, node: Text, reason: Text },
+    #[error("the service that {resource} observes does not run on {}: {reason}", .nodes.join(", "))]
+    ServiceNotRunning { resource: Text, nodes: Vec<Text>, reason: Text },
 }
 
 /// The progress of an unclean member's fencing.

@@ -48,16 +48,18 @@ pub(super) fn yielding_resources(world: &Assignment<'_>) -> FxHashSet<ResourceId
 fn is_weighted_address(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
     let is_vip = world.conf(rid).is_some_and(|conf| {
         let mut sets = conf.params.iter().flatten();
+        // The agent may be installed under another provider.
         conf.agent == "vip"
-            && conf.provider.as_deref() == Some("rota")
-            && conf.class == "ocf"
             && sets.any(|set| SCORE_PARAMETERS.iter().any(|name| set.get(name).is_some()))
     });
     is_vip && world.instance_owner(rid).is_none()
 }
 
 /// The address, the resources that move with it, and the clones and bundles that any of them needs.
-fn related_resources(world: &Assignment<'_>, address: ResourceIdx) -> FxHashSet<ResourceIdx> {
+pub(super) fn related_resources(
+    world: &Assignment<'_>,
+    address: ResourceIdx,
+) -> FxHashSet<ResourceIdx> {
     let constraints = &world.input.constraints;
     let (mut related, mut pending) = (FxHashSet::default(), vec![address]);
     while let Some(rid) = pending.pop() {

@@ -52,6 +52,7 @@ pub(crate) fn init_scores(world: &mut Assignment<'_>) {
     }
     ban_from_remote_nodes(world);
     world.record_all_scores(ScoreSource::RemoteNodeBan);
+    super::lost_links::prefer_connected_nodes(world);
 }
 
 /// With `resource-discovery=exclusive`, a resource runs only on the named nodes.

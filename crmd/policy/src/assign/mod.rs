@@ -8,6 +8,7 @@ mod colocate;
 mod colocation_cycles;
 mod group;
 mod initial_scores;
+mod lost_links;
 mod primitive;
 pub(crate) mod promote;
 mod score_log;

@@ -30,6 +30,8 @@ pub(crate) enum ScoreSource {
     Stickiness,
     /// Connections, guest containers and fence devices are banned from remote and guest nodes.
     RemoteNodeBan,
+    /// This other node has lost all its peers on the network of the address.
+    LostLink(NodeIdx),
     /// A ticket is missing.
     Ticket,
     /// A colocation in which the resource is the dependent, by index.

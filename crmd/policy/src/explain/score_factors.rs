@@ -14,7 +14,7 @@ use crate::assign::{
     Assignment, ScoreChange, ScoreSource, colocs_as_dependent, fail_count, is_failure_ignored,
 };
 use crate::model::{
-    BanReason, Coloc, HealthStrategy, LocationConstraint, NodeIdx, ResourceIdx, ResourceKind,
+    Ban, BanReason, Coloc, HealthStrategy, LocationConstraint, NodeIdx, ResourceIdx, ResourceKind,
 };
 use crate::score::INF;
 
@@ -243,14 +243,7 @@ impl FactorCollector<'_, '_> {
         let nid = self.nid;
         for ban in world.constraints.bans.iter().filter(|ban| ban.nid == nid) {
             if constraints_apply_to(world, ban.rid, self.rid) {
-                let failure = self.find_failure(ban.rid);
-                let consequence = Text::new_static(match ban.reason {
-                    BanReason::StopFailed => "it could not be stopped",
-                    BanReason::HardError => "the resource cannot run there as configured",
-                    BanReason::OnFailBan => "on-fail=ban",
-                    BanReason::OnFailStop => "on-fail=stop",
-                });
-                self.push(Reason::Failed { failure, consequence }, Some(-INF));
+                self.push(self.ban_reason(ban), Some(-INF));
             }
         }
         let siblings = match world.rscs[self.rid].anonymous {
@@ -285,6 +278,24 @@ impl FactorCollector<'_, '_> {
                 self.push(reason, Some(-INF));
             }
         }
+    }
+
+    fn ban_reason(&self, ban: &Ban) -> Reason {
+        let consequence = match ban.reason {
+            BanReason::StopFailed => "it could not be stopped",
+            BanReason::HardError => "the resource cannot run there as configured",
+            BanReason::OnFailBan => "on-fail=ban",
+            BanReason::OnFailStop => "on-fail=stop",
+            BanReason::ServiceNotRunning => {
+                let (world, node) = (self.world, &self.world.nodes[ban.nid].name);
+                let mut leaves = world.leaves(ban.rid).into_iter();
+                let why = leaves.find_map(|leaf| world.why_not_running(leaf, ban.nid));
+                let why = why.cloned().unwrap_or_default();
+                let words = format_smolstr!("the observed service does not run on {node}: {why}");
+                return Reason::Other { words };
+            }
+        };
+        Reason::Failed { failure: self.find_failure(ban.rid), consequence: consequence.into() }
     }
 
     fn find_failure(&self, rid: ResourceIdx) -> Option<failure::Failure> {
@@ -394,6 +405,7 @@ impl FactorCollector<'_, '_> {
                 ScoreSource::Stickiness if world.options.held.contains(&rsc.id) => Reason::Held,
                 ScoreSource::Stickiness => Reason::Stickiness,
                 ScoreSource::RemoteNodeBan => Reason::Unsuitable,
+                ScoreSource::LostLink(cut_off) => lost_link_reason(world, cut_off),
                 ScoreSource::DependentPreference(i) => {
                     let coloc = &world.constraints.colocations[i];
                     let by = world.rscs[coloc.dependent].id.clone();
@@ -427,6 +439,12 @@ impl FactorCollector<'_, '_> {
             self.push(reason, Some(score_delta(entry)));
         }
     }
+}
+
+fn lost_link_reason(world: &Assignment<'_>, cut_off: NodeIdx) -> Reason {
+    let node = &world.nodes[cut_off].name;
+    let words = format_smolstr!("{node} has lost all its peers on the address's network");
+    Reason::Other { words }
 }
 
 /// Why a primary on this node is blocked and accepts no dependents.

@@ -7,6 +7,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Operation;
+use rota_instance::internal::observer;
 
 use crate::nvset_resolver::NvPairs;
 
@@ -87,6 +88,12 @@ pub(crate) struct PrimitiveConf<'a> {
 impl PrimitiveConf<'_> {
     pub fn is_fence_device(&self) -> bool {
         self.class == "stonith"
+    }
+    pub fn is_rota_vip(&self) -> bool {
+        self.agent == "vip" && self.provider.as_deref() == Some("rota") && self.class == "ocf"
+    }
+    pub fn is_observer(&self) -> bool {
+        observer::is_agent(&self.class, self.provider.as_deref(), &self.agent)
     }
     pub fn is_connection(&self) -> bool {
         self.class == "ocf"

@@ -92,7 +92,7 @@ pub(crate) enum RoleLimitReason {
     RemoteShutdown,
 }
 
-/// Why a failure bans a resource from a node.
+/// Why a resource's state bans it from a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BanReason {
     /// The resource failed to stop on the node.
@@ -103,4 +103,6 @@ pub(crate) enum BanReason {
     OnFailBan,
     /// An operation with `on-fail=stop` has failed.
     OnFailStop,
+    /// The resource is an observer, and its service does not run on the node.
+    ServiceNotRunning,
 }

@@ -32,6 +32,7 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     definition_changes::detect_changes(&world, &mut acts);
     probe::create(&world, &mut acts);
     create::create_all(&world, &mut acts);
+    recurring::create_for_observers(&world, &mut acts);
     cleanup::create_cleanups(&world, &mut acts);
     unknown_nodes::hold_activations(&world, &mut acts);
 

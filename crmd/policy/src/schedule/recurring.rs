@@ -3,12 +3,17 @@
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
+use rustc_hash::FxHashSet;
 
 use crate::assign::Assignment;
-use crate::model::{BanReason, NoQuorumPolicy, NodeIdx, OpConf, Requires, ResourceIdx};
+use crate::model::{
+    BanReason, NoQuorumPolicy, NodeIdx, OpConf, PrimitiveConf, Requires, ResourceIdx,
+};
 use crate::options::LiveRule;
 use crate::schedule::actions::{ActionDetails, ActionIdx, ActionKind, Actions, edge, new_action};
+use crate::schedule::anonymous_instances::instances_by_node;
 use crate::schedule::history_records::{differs_only_by_redaction, is_last_failure};
+use crate::schedule::probe::is_discovery_enabled;
 
 /// Creates the recurring operations of a primitive on its assigned node.
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx) {
@@ -279,37 +284,94 @@ fn schedule_stopped_monitors(
     interval: u32,
 ) {
     // Anonymous instances are interchangeable, so none can be on the wrong node.
-    if world.rscs[rid].anonymous {
+    if world.rscs[rid].anonymous || world.conf(rid).is_some_and(PrimitiveConf::is_observer) {
         return;
     }
-    for nid in world.nodes.ids() {
-        let node = &world.nodes[nid];
-        let here = world.placement[rid].assigned == Some(nid) && world.placement[rid].will_run();
-        // Skip nodes where the resource runs unmanaged: the Stopped-role monitor would report a failure.
-        let runs_unmanaged =
-            !world.rscs[rid].is_managed() && world.rscs[rid].running_on.contains(&nid);
-        if here || runs_unmanaged || !world.presence[nid].is_online_clean() || node.pending {
-            continue;
-        }
-        let known = is_op_recorded(world, rid, nid, name, interval);
-        let stopping = acts.find(rid, ActionKind::Stop, Some(nid));
-        let mut act = new_action(Some(rid), ActionKind::Monitor, Some(nid));
-        act.name = name.clone();
-        act.interval_ms = interval;
-        act.optional =
-            known && stopping.is_none() && !has_stale_params(world, rid, nid, name, interval);
-        act.details = Some(Box::new(ActionDetails { expected_rc: 7, ..ActionDetails::default() }));
-        let aid = acts.add(act);
-        acts.by_node.entry(nid).or_default().push(aid);
-        if let Some(stop) = stopping {
-            acts.order(stop, aid, edge::IMPLIES_THEN | edge::BLOCKS_THEN | edge::NO_REASON);
-        }
-        for probe in acts.find_all(rid, ActionKind::Monitor) {
-            if acts.acts[probe].node == Some(nid)
-                && acts.acts[probe].details.as_ref().is_some_and(|e| e.is_probe)
-            {
-                acts.order(probe, aid, edge::ORDER);
+    for nid in world.nodes.ids().filter(|&nid| !will_run_on(world, rid, nid)) {
+        schedule_stopped_monitor(world, acts, (rid, nid), name, interval);
+    }
+}
+
+fn will_run_on(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    world.placement[rid].assigned == Some(nid) && world.placement[rid].will_run()
+}
+
+/// Creates the Stopped-role monitors of observers, which notice that a service has started. Must follow the creation
+/// of all stops, because any instance of a clone may be the one that stops on a node.
+pub(crate) fn create_for_observers(world: &Assignment<'_>, acts: &mut Actions) {
+    let observers = world.observers();
+    let by_node = if observers.is_empty() { Default::default() } else { instances_by_node(world) };
+    for first in observers.into_iter().filter(|&rid| !world.rscs[rid].maintenance) {
+        let is_same =
+            |rid: &ResourceIdx| world.rscs[*rid].history_id == world.rscs[first].history_id;
+        let instance_in = |tree| world.leaves(tree).into_iter().filter(is_same);
+        let owner = world.ban_target(first);
+        let staying = instance_in(owner).filter(|&rid| world.placement[rid].will_run());
+        let taken: FxHashSet<_> = staying.filter_map(|rid| world.placement[rid].assigned).collect();
+        for nid in world.nodes.ids().filter(|nid| !taken.contains(nid)) {
+            let rid = by_node.get(&(owner, nid)).and_then(|&child| instance_in(child).next());
+            let rid = rid.unwrap_or(first);
+            if world.nodes[nid].maintenance || !is_discovery_enabled(world, rid, nid) {
+                continue;
             }
+            let ops = world.conf(rid).into_iter().flat_map(|conf| &conf.ops);
+            let wanted = ops.filter(|op| op.enabled && op.role == Some(Role::Stopped));
+            for op in wanted.filter(|op| op.interval_ms > 0 && !op.is_duplicate) {
+                schedule_stopped_monitor(world, acts, (rid, nid), &op.name, op.interval_ms);
+            }
+            cancel_removed_monitors(world, acts, rid, nid);
+        }
+    }
+}
+
+/// Cancels a stopped observer's monitors that are no longer configured. They would publish an old service's state.
+fn cancel_removed_monitors(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+) {
+    let rsc = &world.rscs[rid];
+    let histories = rsc.history_indices.iter().map(|&at| &world.histories[at]);
+    let here = histories.filter(|(_, on, _)| *on == nid && !rsc.running_on.contains(&nid));
+    for op in here.flat_map(|(.., history)| &history.operations) {
+        let is_removed = world.op_conf(rid, &op.operation, op.interval_ms).is_none();
+        if op.interval_ms > 0 && is_removed && !is_last_failure(op) {
+            cancel(world, acts, rid, nid, &op.operation, op.interval_ms);
+        }
+    }
+}
+
+fn schedule_stopped_monitor(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    (rid, nid): (ResourceIdx, NodeIdx),
+    name: &Text,
+    interval: u32,
+) {
+    // Skip nodes where the resource runs unmanaged: the Stopped-role monitor would report a failure.
+    let runs_unmanaged = !world.rscs[rid].is_managed() && world.rscs[rid].running_on.contains(&nid);
+    if runs_unmanaged || !world.presence[nid].is_online_clean() || world.nodes[nid].pending {
+        return;
+    }
+    let known = is_op_recorded(world, rid, nid, name, interval);
+    let stopping = acts.find(rid, ActionKind::Stop, Some(nid));
+    let mut act = new_action(Some(rid), ActionKind::Monitor, Some(nid));
+    act.name = name.clone();
+    act.interval_ms = interval;
+    act.optional =
+        known && stopping.is_none() && !has_stale_params(world, rid, nid, name, interval);
+    act.details = Some(Box::new(ActionDetails { expected_rc: 7, ..ActionDetails::default() }));
+    let aid = acts.add(act);
+    acts.by_node.entry(nid).or_default().push(aid);
+    if let Some(stop) = stopping {
+        acts.order(stop, aid, edge::IMPLIES_THEN | edge::BLOCKS_THEN | edge::NO_REASON);
+    }
+    for probe in acts.find_all(rid, ActionKind::Monitor) {
+        if acts.acts[probe].node == Some(nid)
+            && acts.acts[probe].details.as_ref().is_some_and(|e| e.is_probe)
+        {
+            acts.order(probe, aid, edge::ORDER);
         }
     }
 }

@@ -79,7 +79,8 @@ impl Host {
         }
         // With `requires=quorum`, a hung node answers until it is fenced. That must not fail the start on every node.
         if call.meta_attribute("before_fencing") != Some("true") {
-            self.detect_duplicates(call, &new)?;
+            let new: Vec<_> = new.iter().map(|new| (new.ip, new.link_index)).collect();
+            self.find_duplicate(call, &new)?.map_or(Ok(()), |it| Err(Failure::generic(it)))?;
         }
         new.iter().try_for_each(|new| {
             let added = netlink::add_address(new);
@@ -162,12 +163,16 @@ impl Host {
         link.down_reason().map_or(Ok(link), |fault| Err(Failure::generic(fault)))
     }
 
-    /// Runs duplicate address detection for the new addresses.
-    fn detect_duplicates(&self, call: &AgentCall, new: &[NewAddress]) -> Result<(), Failure> {
+    /// Looks for another host that has one of these addresses, each given with its interface. Describes the first.
+    pub(super) fn find_duplicate(
+        &self,
+        call: &AgentCall,
+        addresses: &[(IpAddr, u32)],
+    ) -> Result<Option<String>, Failure> {
         let (probe_v4, probe_v6) = (call.bool_param("run_arping")?, !call.bool_param("nodad")?);
         let own: Vec<_> = self.links.iter().filter_map(Link::mac).collect();
         for link in &self.links {
-            let here = new.iter().filter(|new| new.link_index == link.index).map(|new| new.ip);
+            let here = addresses.iter().filter(|(_, index)| *index == link.index).map(|it| it.0);
             let to_probe: Vec<IpAddr> =
                 here.filter(|ip| if ip.is_ipv4() { probe_v4 } else { probe_v6 }).collect();
             if to_probe.is_empty() {
@@ -177,14 +182,14 @@ impl Host {
             let holder = holder.map_err(|e| Failure::generic(format!("{}: {e}", link.name)))?;
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
-                return Err(Failure::generic(format!(
+                return Ok(Some(format!(
                     "the virtual IP {ip} is in use by another host (MAC address {mac}, seen on \
                      interface {})",
                     link.name
                 )));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Announces these addresses. Failures are only logged, because neighbours update their caches eventually.

@@ -85,10 +85,10 @@ pub const META: AgentMetadata = AgentMetadata {
             kind: ParameterType::Boolean,
             default: Some("true"),
             reloadable: true,
-            short: "Check for a duplicate IPv4 address before the start",
-            long: "Check for a duplicate IPv4 address before the start, which takes 40 ms. If \
-               another host has it, the start fails and names its MAC address. Disable this on \
-               networks with proxy ARP.",
+            short: "Check for a duplicate IPv4 address",
+            long: "Check for a duplicate IPv4 address, which takes 40 ms. If another host has it, a \
+               start fails and a monitor reports the resource as degraded; both name the host's \
+               MAC address. Disable this on networks with proxy ARP.",
             ..Parameter::TEXT
         },
         Parameter {

@@ -80,6 +80,13 @@ impl Agent for Vip {
             for _ in 0..call.integer_param("arp_count_refresh")?.unwrap_or(0) {
                 host.announce(&assigned);
             }
+            let held: Vec<_> = assigned.iter().map(|it| (it.ip, it.link_index)).collect();
+            // A restart would not remove the other copy, and a failed check must not stop a working address.
+            if let Ok(Some(duplicate)) = host.find_duplicate(call, &held) {
+                // Clients must not keep the other host's MAC address when that host gives the address up.
+                host.announce(&assigned);
+                return Ok(ResourceState::Degraded(duplicate));
+            }
         }
         Ok(ResourceState::Running)
     }

@@ -30,12 +30,20 @@ const RETRY: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SignalListener(Arc<Inner>);
 
+/// What makes a resource's monitor due. Units are given by their D-Bus object paths.
+#[derive(Debug)]
+enum Watch {
+    /// The end of any of the units that the resource consists of.
+    End(BTreeSet<String>),
+    /// Any change of the state of an observed unit.
+    Change(String),
+}
+
 #[derive(Debug)]
 struct Inner {
     start_once: Once,
-    /// The D-Bus object paths of the units that each resource consists of.
-    watched_units: Mutex<BTreeMap<Text, BTreeSet<String>>>,
-    /// The resources whose unit has stopped, and that `wait_for_stopped` has not returned yet.
+    watched_units: Mutex<BTreeMap<Text, Watch>>,
+    /// The resources whose monitor is due, and that `wait_for_stopped` has not returned yet.
     stopped_resources: Mutex<BTreeSet<Text>>,
     unit_stopped: Notify,
     unit_changed: Notify,
@@ -67,8 +75,14 @@ impl SignalListener {
             .map(str::to_owned)
             .into_iter()
             .chain(part_units(properties));
-        locked(&self.0.watched_units)
-            .insert(resource.clone(), units.map(|unit| unit_object_path(&unit)).collect());
+        let paths = units.map(|unit| unit_object_path(&unit)).collect();
+        locked(&self.0.watched_units).insert(resource.clone(), Watch::End(paths));
+    }
+
+    /// Reports an observer whenever its unit's state changes. Its dependents can then leave while the unit stops.
+    pub(super) fn observe(&self, resource: &Text, unit: &str) {
+        let watch = Watch::Change(unit_object_path(unit));
+        locked(&self.0.watched_units).insert(resource.clone(), watch);
     }
 
     /// Stops watching the resource.
@@ -124,7 +138,11 @@ impl SignalListener {
             self.0.unit_changed.notify_waiters();
         }
         let watched = locked(&self.0.watched_units);
-        for (resource, _) in watched.iter().filter(|(_, all)| has_ended && all.contains(object)) {
+        let is_due = |watch: &Watch| match watch {
+            Watch::End(units) => has_ended && units.contains(object),
+            Watch::Change(unit) => unit == object,
+        };
+        for (resource, _) in watched.iter().filter(|(_, watch)| is_due(watch)) {
             locked(&self.0.stopped_resources).insert(resource.clone());
             self.0.unit_stopped.notify_one();
         }
@@ -151,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_stop_of_a_watched_unit_or_part_is_reported() {
+    fn only_the_stop_of_a_watched_unit_and_changes_of_an_observed_one_are_reported() {
         let (signals, db) = (SignalListener::default(), Text::from("db"));
         let is_reported = |unit: &str, state| {
             signals.handle_state_change(&format!("/org/freedesktop/systemd1/unit/{unit}"), state);
@@ -170,5 +188,9 @@ mod tests {
         );
         signals.unwatch(&db);
         assert!(!is_reported("postgresql_2eservice", "inactive"));
+        signals.observe(&db, "a-b.service");
+        for state in ["deactivating", "inactive", "active"] {
+            assert!(is_reported("a_2db_2eservice", state) && !is_reported("a_2eservice", state));
+        }
     }
 }

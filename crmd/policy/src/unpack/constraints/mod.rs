@@ -37,6 +37,7 @@ pub(crate) fn unpack(world: &mut WorkingSet<'_>) {
         }
     }
     implicit::add_colocations(world);
+    world.ban_observers();
 }
 
 fn unpack_ticket(world: &mut WorkingSet<'_>, c: &Ticket) {

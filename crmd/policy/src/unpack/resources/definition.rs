@@ -61,6 +61,9 @@ impl<'a> ResourceBuilder<'_, 'a> {
             param_cache: Default::default(),
         };
         conf.ops = self.all_operations(&conf, p, template);
+        if conf.is_observer() {
+            crate::observers::add_missing_monitors(&mut conf.ops);
+        }
         self.world.primitives.push(conf);
         self.world.primitives.len() - 1
     }
