@@ -21,8 +21,9 @@ records           ci,full        the audit trail, availability in every view, th
 browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
 glibc-floor       ci,full        no program needs more than glibc 2.28 has
-debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut and removal
+debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut, removal and observers
 platforms         full           Debian 12 and 13: the packages, their upgrade, the migration, clients and service guides
+kolla             full           the real kolla-ansible: adoption, the address under faults, Galera's recovery and Masakari
 portable          full           the packages' own build with the C libraries of EL8 and EL9, and under SELinux
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
@@ -49,6 +50,8 @@ services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
 vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
 openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
+openstack-13      full           Debian 13: Cinder on NFS and an OVN gateway through a power cut
+settings          full           the generated OpenStack settings against the packages of each release
 whole-cloud       -              servers, routers, Horizon, Ceph volumes and Swift through single failures; RabbitMQ 4
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 verbs             full           every editing verb, kind of element and malformed argument, compared with pcs
@@ -289,7 +292,7 @@ require_platform_lab() {
 suite_debian_13() {
     require_platform_lab
     build
-    SUITE=trixie tests/platforms/package
+    SUITE=trixie run_all tests/platforms/{package,observer}
 }
 
 suite_platforms() {
@@ -304,7 +307,14 @@ suite_platforms() {
         clients="clients tools services pcs crm"
     fi
     run_all "tests/platforms/"{formats,rpm-compat} \
-        "SUITE="{bookworm,trixie}" tests/platforms/"{package,package-upgrade,migration,migration-remote,"$clients",guides}
+        "SUITE="{bookworm,trixie}" tests/platforms/"{package,observer,package-upgrade,migration,migration-remote,"$clients",guides}
+}
+
+suite_kolla() {
+    require_platform_lab
+    require_packages python3-venv curl:curl
+    build_release
+    run_all tests/kolla/{adoption,addresses,galera,masakari}
 }
 
 suite_portable() {
@@ -404,6 +414,18 @@ suite_openstack() {
     run_all "tests/openstack/run "{collapsed,mixed,segregated} tests/openstack/evacuation
 }
 
+suite_openstack_13() {
+    require_platform_lab
+    build_release
+    run_all tests/openstack/{nfs-volumes,ovn-gateway}
+}
+
+suite_settings() {
+    require_packages python3-venv
+    build
+    tests/openstack/settings
+}
+
 suite_whole_cloud() {
     require_service_packages
     require_packages mariadb-backup socat keystone glance-api cinder-{api,scheduler} placement-api \
@@ -417,6 +439,7 @@ suite_whole_cloud() {
         skip_suite "micromamba could not install RabbitMQ 4"
     build_release
     run_all tests/openstack/whole "tests/openstack/database-kinds "{replication,shared} \
+        "tests/openstack/queue-handover $tools/rabbitmq4/bin" \
         "tests/openstack/messaging $tools/rabbitmq4/bin $tools/oslo-messaging/bin/python"
 }
 
