@@ -420,7 +420,8 @@ fn an_outdated_node_that_serves_is_probed_before_its_peer_starts_anything() {
 fn the_status_warns_if_a_power_off_outlasts_the_turn() {
     let mut world = settled_world(vip_setup(2));
     world.set_property("fencing-turn", "5s");
-    let is_warned = (0..6).any(|_| {
+    // A slow BMC's delay is random, and only some delays lie between the turn and the device's timeout.
+    let is_warned = (0..30).any(|_| {
         world.hosts[1].card = BmcBehaviour::Slow;
         world.run_for(SECOND);
         world.schedule(0, SimEvent::Client(ClientAction::Fence(1)));
