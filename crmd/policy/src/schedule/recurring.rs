@@ -311,7 +311,12 @@ pub(crate) fn create_for_observers(world: &Assignment<'_>, acts: &mut Actions) {
         for nid in world.nodes.ids().filter(|nid| !taken.contains(nid)) {
             let rid = by_node.get(&(owner, nid)).and_then(|&child| instance_in(child).next());
             let rid = rid.unwrap_or(first);
-            if world.nodes[nid].maintenance || !is_discovery_enabled(world, rid, nid) {
+            // Without a working agent, each monitor would fail and call for another stop.
+            let ban = (owner, nid, BanReason::HardError);
+            let is_unusable =
+                world.constraints.bans.iter().any(|it| (it.rid, it.nid, it.reason) == ban);
+            let is_excluded = world.nodes[nid].maintenance || world.presence[nid].shutdown;
+            if is_unusable || is_excluded || !is_discovery_enabled(world, rid, nid) {
                 continue;
             }
             let ops = world.conf(rid).into_iter().flat_map(|conf| &conf.ops);
