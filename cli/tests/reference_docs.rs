@@ -1,4 +1,4 @@
-//! Generates the tables of `docs/properties.md` and `docs/agents.md`. `ROTA_BLESS=1` rewrites them.
+//! Generates the tables of `docs/reference/properties.md` and `docs/reference/agents.md`. `ROTA_BLESS=1` rewrites them.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use rota_runner::metadata::Metadata;
 
 /// Compares the text between `<!-- Generated: NAME -->` and `<!-- End -->` with each block.
 fn assert_current(page: &str, blocks: &[(&str, String)]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference").join(page);
     let mut text = std::fs::read_to_string(&path).unwrap();
     for (name, block) in blocks {
         let marker = format!("<!-- Generated: {name} -->\n");
@@ -20,7 +20,7 @@ fn assert_current(page: &str, blocks: &[(&str, String)]) {
         std::fs::write(&path, &text).unwrap();
     }
     let written = std::fs::read_to_string(path).unwrap();
-    assert!(written == text, "docs/{page} is out of date; set ROTA_BLESS=1");
+    assert!(written == text, "docs/reference/{page} is out of date; set ROTA_BLESS=1");
 }
 
 fn inline_code(text: &str) -> String {

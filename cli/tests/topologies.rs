@@ -1,4 +1,4 @@
-//! Applies each spec in docs/topologies, and compares the placement with Pacemaker's.
+//! Applies each spec in docs/openstack, and compares the placement with Pacemaker's.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ use rota_test_programs::skip;
 const TOPOLOGIES: [&str; 3] = ["collapsed", "mixed", "segregated"];
 
 fn doc_page(name: &str) -> String {
-    let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/topologies");
+    let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/openstack");
     fs::read_to_string(pages.join(format!("{name}.md"))).expect("it is there")
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # lib.sh sets the variables.
-# Runs the role rota_kolla as docs/kolla.md describes. Source lib.sh first.
+# Runs the role rota_kolla as docs/openstack/kolla.md describes. Source lib.sh first.
 
 # Builds the packages, and gives each host its BMC and second link in the inventory.
 prepare_role() {

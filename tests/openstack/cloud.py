@@ -1,4 +1,4 @@
-"""A control plane that is installed with the commands of docs/topologies/install.md."""
+"""A control plane that is installed with the commands of docs/openstack/install.md."""
 
 import csv
 import json
@@ -14,7 +14,7 @@ from site_files import INTERNAL, PASSWORDS, PUBLIC
 
 
 def documented_steps(page: str) -> dict[str, str]:
-    text = (ROOT / "docs/topologies" / page).read_text()
+    text = (ROOT / "docs/openstack" / page).read_text()
     return dict(re.findall(r"<!-- step: (\S+) -->\n```sh\n(.*?)```", text, re.DOTALL))
 
 

@@ -210,7 +210,7 @@ class Scenarios:
         self.cloud.topology_command("generate", "--apply")
 
     def add_hosts(self, number: int) -> None:
-        """The procedure of docs/topologies/changes.md."""
+        """The procedure of docs/openstack/changes.md."""
         new = [self.spares.pop(0) for _ in range(number)]
         in_parallel(self.hosts.power_on, new)
         self.cloud.roles["control"] += new

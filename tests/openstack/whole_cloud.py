@@ -152,7 +152,7 @@ class WholeCloud(Cloud):
         self.settle()
 
     def switch_to_active_active(self) -> None:
-        """The procedure of docs/topologies/changes.md."""
+        """The procedure of docs/openstack/changes.md."""
         self.rota("resource disable cinder-volume cinder-api-clone cinder-scheduler-clone --wait=600")
         self.rota("resource delete cinder-volume")
         self.running.remove("cinder")

@@ -1,4 +1,4 @@
-//! Stable error codes. `rota help errors` and `docs/errors.md` are generated from this table.
+//! Stable error codes. `rota help errors` and `docs/reference/errors.md` are generated from this table.
 
 pub use crate::compat::error_codes_aliases::*;
 
@@ -105,7 +105,7 @@ mod tests {
 <!-- Generated from cli/src/error/codes.rs. ROTA_BLESS=1 cargo test rewrites it. -->
 
 `rota` reports errors on standard error as `rota: [CODE] message`. Messages may change; codes are stable.
-`rota help errors` prints this table. The [compatibility tools](compatibility.md#tools-that-programs-call) use
+`rota help errors` prints this table. The [compatibility tools](../compatibility.md#tools-that-programs-call) use
 Pacemaker's messages and exit codes instead.
 
 | Code | Exit code | Meaning | What to do |
@@ -119,7 +119,7 @@ Pacemaker's messages and exit codes instead.
             format!("| `{name}` | {exit} | {meaning} | {} |\n", remedy.replace('\'', "`"))
         };
         let page = PAGE_HEADER.to_owned() + &ALL.iter().map(row).collect::<String>();
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/errors.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/errors.md");
         if std::env::var_os("ROTA_BLESS").is_some() {
             std::fs::write(path, &page).expect("a writable page");
         }

@@ -1,4 +1,4 @@
-//! Generates `docs/commands.md` from the command tree.
+//! Generates `docs/reference/commands.md` from the command tree.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ const PAGE_HEADER: &str = "\
 <!-- Generated from the command tree. ROTA_BLESS=1 cargo test rewrites it. -->
 
 `rota help COMMAND` and `man rota` have the same content. See also the [options](#options), the [error codes](errors.md)
-and the [differences from pcs](compatibility.md#commands-of-pcs).
+and the [differences from pcs](../compatibility.md#commands-of-pcs).
 
 Options may appear anywhere before `--`. Commands that edit the configuration also take `-f FILE`, `--force`,
 `--wait[=TIME]` and `--dry-run`. Every `cluster` command takes `--config DIR`.
@@ -44,12 +44,12 @@ fn command_reference_is_current() {
         assert!(!help.is_empty(), "{name} has no description");
         page += &format!("| `{name}` | {help} |\n");
     }
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/commands.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/commands.md");
     if std::env::var_os("ROTA_BLESS").is_some() {
         std::fs::write(path, &page).unwrap();
     }
     assert!(
         std::fs::read_to_string(path).unwrap() == page,
-        "docs/commands.md is out of date; set ROTA_BLESS=1"
+        "docs/reference/commands.md is out of date; set ROTA_BLESS=1"
     );
 }

@@ -1,4 +1,4 @@
-//! The example specs from docs/topologies.
+//! The example specs from docs/openstack.
 
 use crate::placement::Topology;
 

@@ -23,7 +23,7 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
     if site.cloud.release.is_none() {
         warnings.push(
             "'release' is not set, so redundant routers, DHCP servers and reply queues are not generated. \
-             Set it to the OpenStack release, such as \"zed\" or \"2025.1\"; see docs/topologies/changes.md"
+             Set it to the OpenStack release, such as \"zed\" or \"2025.1\"; see docs/openstack/changes.md"
                 .to_owned(),
         );
     }
@@ -40,7 +40,7 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
         warnings.push(
             "OpenStack's queues are not replicated, so queued requests are lost when a broker stops. \
              Set type = \"quorum\" in [queue]; a running cloud needs the migration in \
-             docs/topologies/changes.md"
+             docs/openstack/changes.md"
                 .to_owned(),
         );
     }
@@ -146,7 +146,7 @@ impl fmt::Display for Migration {
   2. For each backend: 'cinder-manage volume update_host --currenthost OLD@BACKEND --newhost \
                  NEW@BACKEND'. For Manila: 'manila-manage share update_host'.
   3. Run 'rota resource enable cinder-volume'.
-  If 'mode' in [volumes] has changed, follow docs/topologies/changes.md instead."
+  If 'mode' in [volumes] has changed, follow docs/openstack/changes.md instead."
             }
             Self::QueueType => {
                 "the queue type changes. RabbitMQ cannot convert queues, so restarted services fail \

@@ -99,7 +99,7 @@ impl Site {
     pub fn parse(text: &str) -> Result<Self, SpecError> {
         let spec: SpecDocument = toml::from_str(text).map_err(|error| {
             let problem = error.message().replace('\n', " ");
-            let remedy = "see 'rota topology example mixed' and docs/topologies/spec.md";
+            let remedy = "see 'rota topology example mixed' and docs/openstack/spec.md";
             SpannedError::new(error.span().unwrap_or(0..0), problem, remedy).resolve_line(text)
         })?;
         Self::new(spec, text).map_err(|found| found.resolve_line(text))

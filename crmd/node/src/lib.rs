@@ -2,8 +2,8 @@
 //!
 //! The daemon drives [`Node`] with real sockets, disks and agents, and the simulator with simulated ones. Data flows
 //! one way: [`internal::Input`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
-//! on the DC → logged operation request → executor → result, which is a proposal again. `docs/architecture.md`
-//! describes the layers.
+//! on the DC → logged operation request → executor → result, which is a proposal again.
+//! `docs/contributing/architecture.md` describes the layers.
 
 mod activity;
 mod cib;

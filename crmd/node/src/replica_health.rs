@@ -1,6 +1,6 @@
 //! Detects diverged replicas and stalled disks, and keeps such a node from leading.
 //!
-//! `docs/protocols.md` explains why the behaviour during a stall is safe.
+//! `docs/contributing/protocols.md` explains why the behaviour during a stall is safe.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

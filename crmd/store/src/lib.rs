@@ -1,7 +1,7 @@
 //! The raft log on disk.
 //!
 //! The daemon opens a [`LoadedLog`] and starts it as a [`BackgroundLog`], which survives failed and
-//! stalled writes. `docs/decisions/0002-storage.md` explains the design and the choice of database.
+//! stalled writes. `docs/contributing/decisions/0002-storage.md` explains the design and the choice of database.
 
 mod archive;
 mod background;

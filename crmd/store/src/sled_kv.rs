@@ -1,7 +1,7 @@
 //! A key-value store on sled 0.34, used only by the tests that show why sled cannot hold the Raft log.
 //!
 //! The store uses sled's safest known setup: `fdatasync` after each flush, no incomplete snapshot files, and the
-//! default segment size. docs/decisions/0002-storage.md lists the remaining problems.
+//! default segment size. docs/contributing/decisions/0002-storage.md lists the remaining problems.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};

@@ -60,7 +60,7 @@ fn every_setting_is_documented() {
 
 #[test]
 fn every_key_of_a_topology_spec_is_documented() {
-    assert_documented("docs/topologies/spec.md", &toml_keys("cli/topology/src/spec.rs"));
+    assert_documented("docs/openstack/spec.md", &toml_keys("cli/topology/src/spec.rs"));
 }
 
 #[test]

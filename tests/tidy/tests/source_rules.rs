@@ -13,7 +13,7 @@ use rota_test_programs::skip;
 
 use crate::source::{SourceFile, parse_source, parse_sources, repo_root, rust_files};
 
-/// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
+/// Crates without a clock, I/O or randomness of their own (docs/contributing/architecture.md), and what each may
 /// depend on beside them.
 const PURE_CRATES: [(&str, &[&str]); 19] = [
     ("membership/ids", &["serde", "smol_str"]),
@@ -238,8 +238,8 @@ fn overlong_functions() -> BTreeMap<String, usize> {
     long
 }
 
-/// The name of a field is part of the format (docs/decisions/0004-entries.md). One that is renamed compiles, passes
-/// all other tests, and is read as missing from every log that was written before.
+/// The name of a field is part of the format (docs/contributing/decisions/0004-entries.md). One that is renamed
+/// compiles, passes all other tests, and is read as missing from every log that was written before.
 #[test]
 fn serialized_formats_match_the_recorded_list() {
     let crates = [

@@ -26,7 +26,7 @@ pub(super) fn check(
         if let Some(new) = replacement.or_else(|| added().next().filter(|_| was_volume_service)) {
             return Err(Error::Refused(format!(
                 "the spec would add {} while {} stays configured, so {VOLUME_SERVICE} could run twice; follow \"Volume \
-                 mode\" in docs/topologies/changes.md, or delete the old resource first",
+                 mode\" in docs/openstack/changes.md, or delete the old resource first",
                 new.id(),
                 old.id()
             )));

@@ -114,10 +114,8 @@ fn check_queues(check: &mut HostCheck<'_>) {
         return;
     }
     let remedy = match check.placement.site.settings.queue_type {
-        QueueType::Classic => {
-            "Set type = \"quorum\" in [queue], and see docs/topologies/changes.md"
-        }
-        QueueType::Quorum => "Migrate them as described in docs/topologies/changes.md",
+        QueueType::Classic => "Set type = \"quorum\" in [queue], and see docs/openstack/changes.md",
+        QueueType::Quorum => "Migrate them as described in docs/openstack/changes.md",
     };
     let is_running = listeners(check).iter().any(|listener| listener.port == AMQP_PORT);
     if !is_running {

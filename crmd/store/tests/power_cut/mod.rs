@@ -90,8 +90,8 @@ fn redb_survives_every_power_cut() {
     assert!(report.detected_damage.is_empty(), "a power-cut costs the node its vote: {report}");
 }
 
-/// The counterexample in docs/decisions/0002-storage.md. If this test fails, sled has changed, and the decision can be
-/// revisited.
+/// The counterexample in docs/contributing/decisions/0002-storage.md. If this test fails, sled has changed, and the
+/// decision can be revisited.
 #[test]
 fn sled_loses_acknowledged_entries_even_with_fdatasync() {
     let work = Workload { steps: 5, scale: 20 };

@@ -134,7 +134,7 @@ async fn get_config(call: Call) -> Result<Map<String, Value>, RequestError> {
 mod tests {
     #[test]
     fn the_manual_has_the_current_openapi_description() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/openapi.json");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/openapi.json");
         let current = super::Api::new().description.render();
         if std::env::var_os("ROTA_BLESS").is_some() {
             std::fs::write(path, &current).unwrap();

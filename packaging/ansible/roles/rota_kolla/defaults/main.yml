@@ -1,4 +1,4 @@
-# docs/kolla.md describes these variables.
+# docs/openstack/kolla.md describes these variables.
 rota_kolla_state: present
 rota_kolla_bmc: {}
 rota_kolla_link_interfaces: ["{{ api_interface }}"]
