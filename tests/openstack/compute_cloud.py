@@ -13,7 +13,7 @@ from hosts import ROOT, Hosts, address, in_parallel, log, wait_until
 from keystoneauth1 import identity, session
 
 MEMBERS, COMPUTES = [CONTROLLER, "node2", "node3"], ["node4", "node5"]
-GUIDE = (ROOT / "docs/remote-nodes.md").read_text()
+GUIDE = (ROOT / "docs/openstack/evacuation.md").read_text()
 STEPS = dict(re.findall(r"<!-- step: (\S+) -->\n```\w+\n(.*?)```", GUIDE, re.DOTALL))
 
 

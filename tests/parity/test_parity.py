@@ -78,7 +78,7 @@ class Catalog(unittest.TestCase):
         self.assertEqual(Records(SUITE_DIR / "pacemaker.jsonl").stale_names(SCENARIOS), [], "use 'run --record'")
 
     def test_deliberate_differences_are_documented(self) -> None:
-        page = (SOURCE_DIR / "docs/compatibility.md").read_text()
+        page = (SOURCE_DIR / "docs/contributing/scheduler.md").read_text()
         for difference in catalog.DELIBERATE:
             self.assertTrue(difference.statement in page, difference.statement)
             for pattern in difference.patterns:

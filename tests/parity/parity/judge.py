@@ -32,7 +32,7 @@ class Finding(NamedTuple):
 
 
 class Difference(NamedTuple):
-    """Exempts some kinds of harm in some scenarios. `statement` quotes docs/compatibility.md."""
+    """Exempts some kinds of harm in some scenarios. `statement` quotes docs/contributing/scheduler.md."""
 
     statement: str
     harms: tuple[Harm, ...]

@@ -1,5 +1,5 @@
 //! Differences that are known, by seed and rule; each rule has its line in
-//! `docs/compatibility.md`.
+//! `docs/contributing/scheduler.md`.
 
 pub use crate::compat::known_differences_aliases::*;
 

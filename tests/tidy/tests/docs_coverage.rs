@@ -80,12 +80,13 @@ fn the_cluster_port_and_the_configuration_files_are_documented() {
 #[test]
 fn every_http_route_and_grpc_package_is_documented() {
     let routes = read("crmd/monitoring/src/web/routes.rs");
-    assert_documented("docs/api.md", &substrings_between(&routes, ".route(\"", '"'));
+    let page = "docs/contributing/interfaces.md";
+    assert_documented(page, &substrings_between(&routes, ".route(\"", '"'));
     let protos = fs::read_dir(repo_root().join("crmd/wire/proto")).unwrap().flatten();
     let protos = protos.map(|file| fs::read_to_string(file.path()).unwrap());
     let packages: Vec<_> =
         protos.flat_map(|proto| substrings_between(&proto, "\npackage ", ';')).collect();
-    assert_documented("docs/api.md", &packages);
+    assert_documented(page, &packages);
 }
 
 #[test]

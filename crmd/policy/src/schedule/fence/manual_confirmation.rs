@@ -1,7 +1,7 @@
 //! Scheduling when fencing is enabled without a device or watchdog, and so needs manual confirmation.
 //!
 //! Starts wait for the confirmation as usual. Meanwhile no resource is stopped to make room, so a lost node affects
-//! only its own resources ("Deliberate differences" in `docs/compatibility.md`).
+//! only its own resources ("Deliberate differences" in `docs/contributing/scheduler.md`).
 
 use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
