@@ -27,11 +27,20 @@ fn the_commands_of_the_tutorial_build_a_cluster_that_fails_over() {
     for host in lab.hosts() {
         host.sh(&format!("systemctl is-system-running --wait; dpkg -i {package}")).unwrap();
     }
-    let (setup, failover) = TUTORIAL.split_once("## 5. Test a failover").unwrap();
+    let (setup, failover) = TUTORIAL.split_once("## 7. Test a failover").unwrap();
     let mut token = String::new();
     for (host, command) in commands(setup) {
         let (host, boots) = (lab.host(host).unwrap(), lab.boot_counts());
-        let line = format!("echo {BMC_PASSWORD} | {}", command.replace("TOKEN", &token));
+        let mut line = format!("echo {BMC_PASSWORD} | {}", command.replace("TOKEN", &token));
+        if command.contains("config diff") {
+            // The file differs from the cluster.
+            line += "; [ $? = 2 ]";
+        }
+        if command == "rota health" {
+            // The fenced node has only just rejoined. After a timeout, the next call shows why.
+            let is_ok = || Ok(host.sh(command).is_ok());
+            wait_until("the cluster is healthy", REBOOT_TIMEOUT, is_ok).ok();
+        }
         let output = host.sh(&line).expect(command);
         if let Some(printed) = output.split_whitespace().find(|word| word.starts_with("rota1-")) {
             printed.clone_into(&mut token);
@@ -44,6 +53,9 @@ fn the_commands_of_the_tutorial_build_a_cluster_that_fails_over() {
             wait_until("the fenced node has rejoined", REBOOT_TIMEOUT, is_back).unwrap();
         }
     }
+
+    let applied = lab.host("node1").unwrap().sh("rota resource config vip").unwrap();
+    assert!(applied.contains("failure-timeout=60s"), "the file was applied: {applied}");
 
     let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().unwrap()).unwrap();
     let (holder, from) =
