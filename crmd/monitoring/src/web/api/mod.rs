@@ -1,4 +1,4 @@
-//! The HTTP API, which docs/http-api.md describes.
+//! The HTTP API, which docs/api.md describes.
 
 mod changes;
 mod events;
