@@ -109,3 +109,17 @@ fn the_required_rust_version_is_documented() {
         assert!(read(page).contains(&format!("Rust {version} or later")), "{page}");
     }
 }
+
+/// Counts as `cat docs/*.md docs/services/*.md | wc -w` does.
+#[test]
+fn the_user_manual_has_at_most_28000_words() {
+    let mut words = 0;
+    for directory in ["docs", "docs/services"] {
+        for entry in fs::read_dir(repo_root().join(directory)).unwrap().flatten() {
+            if entry.path().extension().is_some_and(|extension| extension == "md") {
+                words += fs::read_to_string(entry.path()).unwrap().split_whitespace().count();
+            }
+        }
+    }
+    assert!(words <= 28_000, "the user manual has {words} words; see the rules in CONTRIBUTING.md");
+}
