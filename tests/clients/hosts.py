@@ -1,14 +1,11 @@
 """Three hosts of the lab with Rota, and on the first our tools in the place of Pacemaker's."""
 
 import contextlib
-import pathlib
 import subprocess
-import sys
 
 from cluster_state import STATE
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "services"))
-from lab import NODES, Lab, built, wait_until
+from harness.lab import NODES, Lab, built
+from harness.polling import wait_until
 
 PROGRAMS, LAB_TOOL = built()
 

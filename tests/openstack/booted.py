@@ -1,4 +1,4 @@
-"""Controls the hosts that tests/platforms/lib.sh has booted, with the interface of the driver of tests/services."""
+"""Controls the hosts that tests/platforms/lib.sh has booted, with the interface of `harness.lab.Lab`."""
 
 import shlex
 import subprocess

@@ -1,9 +1,7 @@
-"""Lab hosts with systemd, through the driver of tests/services."""
+"""Lab hosts with systemd."""
 
-import importlib
 import os
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
@@ -11,10 +9,10 @@ from pathlib import Path
 from typing import Any
 
 from booted import BootedLab
+from harness import polling
+from harness.lab import Lab, built
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/services"))
-driver: Any = importlib.import_module("lab")
 #: The directory of the hosts that the script debian13 has booted, if this process runs under it.
 BOOTED_LAB = os.environ.get("ROTA_BOOTED_LAB")
 
@@ -34,7 +32,7 @@ def log(text: str) -> None:
 
 def wait_until(what: str, fact: Callable[[], object], limit: float = 600, interval: float = 3) -> None:
     """Polls until `fact` is true. An exception counts as false."""
-    driver.wait_until(what, limit, fact, interval)
+    polling.wait_until(what, limit, fact, interval)
 
 
 def in_parallel(action: Callable[[str], object], hosts: Iterable[str]) -> None:
@@ -46,8 +44,8 @@ class Hosts:
     """node1 and so on. The calling thread moves into the network of the lab's client."""
 
     def __init__(self, count: int) -> None:
-        self.programs, tool = driver.built()
-        self._lab: Any = BootedLab(Path(BOOTED_LAB)) if BOOTED_LAB else driver.Lab(tool, "systemd", hosts=count)
+        self.programs, tool = built()
+        self._lab: Any = BootedLab(Path(BOOTED_LAB)) if BOOTED_LAB else Lab(tool, "systemd", hosts=count)
         self.names = [f"node{index + 1}" for index in range(count)]
         self._lab.by_age = list(self.names)
         #: A directory that all hosts see.

@@ -4,7 +4,7 @@ import itertools
 import threading
 import time
 
-from lab import ADDRESSES
+from harness.lab import ADDRESSES
 
 
 class Writer(threading.Thread):

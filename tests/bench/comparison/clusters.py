@@ -4,8 +4,9 @@ import shutil
 from collections.abc import Callable
 from pathlib import Path
 
-import stacks
-from lab import NODES, Lab, built, wait_until
+from harness import stacks
+from harness.lab import NODES, Lab, built
+from harness.polling import wait_until
 
 VIRTUAL_IP = "10.10.0.100"
 SPARE = "node4"
@@ -108,7 +109,7 @@ class Cluster:
 class ResourceManager(Cluster, stacks.Stack):
     """The operations that are the same on Rota and Pacemaker."""
 
-    # The stacks of tests/services provide these.
+    # The classes of harness.stacks provide these.
     tools: str
     fence_agent: str
     words: Callable[[str], str]

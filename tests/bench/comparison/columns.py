@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from lab import built
+from harness.lab import built
 
 from .clusters import Cluster
 from .keepalived import Keepalived

@@ -5,7 +5,7 @@ import itertools
 import statistics
 import time
 
-from lab import wait_until
+from harness.polling import wait_until
 
 from .clusters import TIMEOUT_S, Cluster, ResourceManager
 from .measurement import Runs, Sizes

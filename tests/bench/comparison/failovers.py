@@ -3,7 +3,8 @@
 import random
 import time
 
-from lab import built, wait_until
+from harness.lab import built
+from harness.polling import wait_until
 
 from . import phases
 from .client import Client

@@ -1,6 +1,6 @@
 """Many remote nodes, as rota-remoted processes on the spare host. Each runs one instance of a clone."""
 
-from lab import wait_until
+from harness.polling import wait_until
 
 from .clusters import SPARE, TIMEOUT_S, address
 from .rota import Rota

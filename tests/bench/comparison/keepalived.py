@@ -1,6 +1,6 @@
 """Keepalived, with one VRRP instance for the virtual IP. It has neither quorum nor fencing."""
 
-from lab import wait_until
+from harness.polling import wait_until
 
 from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster, host_number
 

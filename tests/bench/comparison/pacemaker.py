@@ -4,7 +4,7 @@ import os
 import secrets
 from pathlib import Path
 
-import stacks
+from harness import stacks
 
 from .clusters import ResourceManager, address
 

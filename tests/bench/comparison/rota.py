@@ -4,8 +4,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-import stacks
-from lab import NODES
+from harness import stacks
+from harness.lab import NODES
 
 from .clusters import ResourceManager, address
 

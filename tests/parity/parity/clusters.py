@@ -8,8 +8,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from xml.etree.ElementTree import Element, fromstring
 
-import lab
-import stacks
+from harness import lab, stacks
 
 from . import cib, services, slow_bmc
 from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Pair, Primitive, Procedure

@@ -13,8 +13,8 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import switch
-from lab import CLONE_NEWNET, Lab
+from harness import switch
+from harness.lab import CLONE_NEWNET, Lab
 
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000
 

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from itertools import product
 from pathlib import Path
 
-import switch
-from switch import RINGS, Direction, both_ways
+from harness import switch
+from harness.switch import RINGS, Direction, both_ways
 
 from . import delay, services
 from .clusters import Cluster, LabError

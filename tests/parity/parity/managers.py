@@ -7,8 +7,7 @@ from pathlib import Path
 from typing import assert_never
 from xml.etree.ElementTree import fromstring
 
-import lab
-import stacks
+from harness import lab, stacks
 
 from . import SOURCE_DIR
 from .clusters import Cluster, address, require

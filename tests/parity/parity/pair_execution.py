@@ -5,8 +5,8 @@ from contextlib import ExitStack
 from dataclasses import replace
 from xml.etree.ElementTree import Element, ParseError
 
-import switch
-from switch import RINGS
+from harness import switch
+from harness.switch import RINGS
 
 from . import injection, judge, services, slow_bmc
 from . import scenario as steps

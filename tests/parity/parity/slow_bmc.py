@@ -5,7 +5,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from lab import Lab, built
+from harness.lab import Lab, built
 
 from . import SUITE_DIR, services
 from .services import SHARED

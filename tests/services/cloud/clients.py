@@ -3,7 +3,7 @@
 from kinds import sql
 from kinds.galera import GaleraOwn
 from kinds.plain import Vip
-from lab import ADDRESSES
+from harness.lab import ADDRESSES
 
 VIP = Vip.addresses[0]
 

@@ -8,8 +8,9 @@ from kinds.cinder import CinderVolume
 from kinds.guide import run_step
 from kinds.plain import Memcached
 from kinds.rabbitmq import RabbitMq, RabbitMqOwn
-from lab import NODES, wait_until
-from stacks import BOOT_S, Rota
+from harness.lab import NODES
+from harness.polling import wait_until
+from harness.stacks import BOOT_S, Rota
 
 SPEC = f"{os.path.dirname(os.path.realpath(__file__))}/spec.toml"
 GENERATE = f"rota topology generate collapsed --spec {SPEC}"

@@ -4,7 +4,7 @@ from kinds import sql
 from kinds.galera import GaleraOwn
 from kinds.guide import run_step
 from kinds.plain import NAMES, ask
-from lab import NODES
+from harness.lab import NODES
 
 PORT = 3307
 

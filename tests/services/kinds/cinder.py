@@ -6,7 +6,7 @@ import time
 
 from kinds.guide import append, run_step
 from kinds.service import Service
-from lab import ADDRESSES, NODES
+from harness.lab import ADDRESSES, NODES
 
 ROWS = "SELECT updated_at FROM services WHERE binary = 'cinder-volume' AND deleted = 0"
 

@@ -5,7 +5,7 @@ import itertools
 from kinds import sql
 from kinds.guide import run_step
 from kinds.service import Service
-from lab import ADDRESSES, NODES
+from harness.lab import ADDRESSES, NODES
 
 
 class Galera(Service):

@@ -3,7 +3,8 @@
 from kinds import sql
 from kinds.guide import run_step
 from kinds.service import Service
-from lab import NODES, wait_until
+from harness.lab import NODES
+from harness.polling import wait_until
 
 LOG = "/var/log/mysql/error.log"
 

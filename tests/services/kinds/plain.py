@@ -4,7 +4,7 @@ import socket
 
 from kinds.guide import append, run_step
 from kinds.service import Service
-from lab import ADDRESSES, NODES
+from harness.lab import ADDRESSES, NODES
 
 #: Each host of the lab tells its name here, on all its addresses.
 NAMES = 7777

@@ -7,7 +7,8 @@ import psycopg2
 from kinds.guide import POSTGRESQL_VERSION, append, run_step
 from kinds.plain import NAMES, ask
 from kinds.service import Service
-from lab import NODES, wait_until
+from harness.lab import NODES
+from harness.polling import wait_until
 
 CONFIG = f"/etc/postgresql/{POSTGRESQL_VERSION}/main"
 DATA = f"/var/lib/postgresql/{POSTGRESQL_VERSION}/main"

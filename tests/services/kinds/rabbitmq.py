@@ -7,7 +7,8 @@ import pika
 
 from kinds.guide import run_step
 from kinds.service import Service
-from lab import ADDRESSES, NODES, wait_until
+from harness.lab import ADDRESSES, NODES
+from harness.polling import wait_until
 
 USER, POLICY = "cinder", "short-queues"
 

@@ -4,7 +4,7 @@ import redis
 
 from kinds.guide import run_step
 from kinds.service import Service
-from lab import ADDRESSES, NODES
+from harness.lab import ADDRESSES, NODES
 
 
 class Redis(Service):

@@ -1,6 +1,6 @@
 """What every service must be able to tell."""
 
-from lab import ADDRESSES, NODES
+from harness.lab import ADDRESSES, NODES
 
 
 class Service:

@@ -9,8 +9,8 @@ from comparison.client import NAME_PORT
 from comparison.clusters import TIMEOUT_S, VIRTUAL_IP
 from comparison.processes import daemon_processes
 from comparison.rota import Rota
-from lab import wait_until
-from stacks import Stack
+from harness.polling import wait_until
+from harness.stacks import Stack
 
 MEMBERS = [f"node{number}" for number in range(1, 6)]
 REMOTES = ["node6", "node7"]

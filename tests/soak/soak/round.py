@@ -5,7 +5,7 @@ import time
 from collections import Counter
 
 from comparison.clusters import TIMEOUT_S
-from lab import wait_until
+from harness.polling import wait_until
 
 from .cluster import HOSTS, MEMBERS, SoakCluster
 

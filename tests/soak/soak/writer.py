@@ -7,7 +7,7 @@ from collections import defaultdict
 from typing import Self
 from xml.etree import ElementTree
 
-from lab import wait_until
+from harness.polling import wait_until
 
 from .cluster import MEMBERS, SoakCluster
 

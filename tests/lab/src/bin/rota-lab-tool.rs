@@ -3,7 +3,7 @@
 //! - `names PORT` sends the host name to each client.
 //! - `power SOCKET HOST WORDS...` forwards a BMC's power request to the lab.
 //! - `hostile COUNT SECONDS SEED TARGETS...` sends invalid heartbeats.
-//! - `up COUNT [rota|systemd]` runs a lab for other programs (`tests/services`) until standard input closes.
+//! - `up COUNT [rota|systemd]` runs a lab for other programs (`tests/harness`) until standard input closes.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;

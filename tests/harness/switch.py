@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from pathlib import Path
 
-from lab import Lab
+from .lab import Lab
 
 RINGS = ["ring0", "ring1"]
 #: The ports at which a frame enters and leaves the switch.

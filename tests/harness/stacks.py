@@ -3,7 +3,8 @@
 import secrets
 from xml.etree import ElementTree
 
-from lab import ADDRESSES, NODES, wait_until
+from .lab import ADDRESSES, NODES
+from .polling import wait_until
 
 #: From power to the cluster's daemon, in seconds. A host that is back at once would be found alive
 #: before anybody has taken over, which no real one is.

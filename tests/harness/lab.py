@@ -4,7 +4,6 @@ import ctypes
 import os
 import socket
 import subprocess
-import time
 
 NODES = ["node1", "node2", "node3"]
 ADDRESSES = {"node1": "10.10.0.11", "node2": "10.10.0.12", "node3": "10.10.0.13"}
@@ -111,19 +110,3 @@ class Lab:
         packed = self.run(source, f"tar cf - -C {directory} .")
         for target in targets:
             self.run(target, f"rm -rf {directory}; mkdir -p {directory}; tar xpf - -C {directory}", packed)
-
-
-def wait_until(what, limit_s, fact, every_s=0.2):
-    """Looks until `fact` holds. Whoever does not answer yet is asked again."""
-    begun = time.monotonic()
-    while True:
-        try:
-            if fact():
-                return
-        except Exception as error:
-            last = error
-        else:
-            last = None
-        if time.monotonic() - begun > limit_s:
-            raise TimeoutError(f"not within {limit_s} s: {what}") from last
-        time.sleep(every_s)

@@ -1,0 +1,3 @@
+"""The name under which the fault modules import `harness.switch`."""
+
+from harness.switch import *  # noqa: F403
