@@ -2,8 +2,9 @@
 
 import shlex
 import subprocess
-import time
 from pathlib import Path
+
+from harness.polling import poll
 
 ENVIRONMENT = "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8".split()
 #: Only ends a test that hangs.
@@ -43,11 +44,8 @@ class BootedLab:
 
     def _switch(self, host: str, is_on: bool) -> None:
         (self._directory / "switch").write_text(f"{host} {int(is_on)}\n")
-        deadline = time.monotonic() + POWER_TIMEOUT
-        while not self._has_switched(host, is_on):
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"{host} did not switch {'on' if is_on else 'off'}")
-            time.sleep(0.1)
+        if not poll(lambda: self._has_switched(host, is_on), POWER_TIMEOUT, 0.1):
+            raise TimeoutError(f"{host} did not switch {'on' if is_on else 'off'}")
 
     def _has_switched(self, host: str, is_on: bool) -> bool:
         if not is_on:

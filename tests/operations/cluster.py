@@ -6,10 +6,11 @@ import os
 import signal
 import subprocess
 import tempfile
-import time
 import tomllib
 import unittest
 from pathlib import Path
+
+from harness.polling import poll
 
 NODES = ["n1", "n2", "n3"]
 AGENT = "ocf:rota-sandbox:web"
@@ -41,10 +42,13 @@ class ClusterTest(unittest.TestCase):
         return self.sandbox("exec", node, *arguments)
 
     def wait_for(self, read, condition=bool):
-        deadline = time.monotonic() + TIMEOUT_S
-        while not condition(value := read()):
-            self.assertLess(time.monotonic(), deadline, value)
-            time.sleep(1)
+        value = None
+
+        def holds():
+            nonlocal value
+            return condition(value := read())
+
+        self.assertTrue(poll(holds, TIMEOUT_S, 1), value)
         return value
 
     def address(self, node="n1"):

@@ -5,6 +5,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from harness.polling import poll
+
 STARTED = time.monotonic()
 
 
@@ -25,10 +27,7 @@ def require(condition: object, message: str) -> None:
 
 def until(what: str, condition: Callable[[], object], interval: float = 2) -> None:
     """Waits for a condition. The limit only ends a scenario that hangs: emulated guests are slow."""
-    deadline = time.monotonic() + 400
-    while not condition():
-        require(time.monotonic() < deadline, f"timed out waiting until {what}")
-        time.sleep(interval)
+    require(poll(condition, 400, interval), f"timed out waiting until {what}")
 
 
 def guide_commands(guide: str, heading: str) -> str:

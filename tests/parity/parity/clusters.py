@@ -9,6 +9,7 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element, fromstring
 
 from harness import lab, stacks
+from harness.polling import poll
 
 from . import cib, services, slow_bmc
 from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Pair, Primitive, Procedure
@@ -34,15 +35,6 @@ WantedBy=default.target
 
 class LabError(RuntimeError):
     """The scenario could not be run, so it has no outcome."""
-
-
-def poll(condition: Callable[[], object], limit_s: float, every_s: float = POLL_S) -> bool:
-    deadline = time.monotonic() + limit_s
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(every_s)
-    return True
 
 
 def require(what: str, condition: Callable[[], object], every_s: float = POLL_S) -> None:

@@ -5,9 +5,11 @@ from dataclasses import replace
 from typing import assert_never
 from xml.etree.ElementTree import fromstring
 
+from harness.polling import poll
+
 from . import cib, injection, judge, roles, services
 from . import scenario as steps
-from .clusters import MONITOR_S, Cluster, LabError, poll, require
+from .clusters import MONITOR_S, POLL_S, Cluster, LabError, require
 from .outcome import Checkpoint, Outcome
 from .scenario import ADMIN, GATEWAY, HOME, MACHINE, VIRTUAL_IP, Scenario
 from .services import CONTROL, STATE, Instance
@@ -83,7 +85,7 @@ class Execution:
                 poll(lambda: node in self.cluster.shown_members(), 30 if node in self.cluster.voters else 3, 1)
             case steps.Disturb(command, seconds):
                 self.cluster.run(command.format(unit=self.cluster.units_of(HOME)), HOME, check=False)
-                poll(lambda: not services.has_power(HOME), seconds)
+                poll(lambda: not services.has_power(HOME), seconds, POLL_S)
             case steps.CutPower(with_bmc, node):
                 self.cluster.set_bmc_blocked(with_bmc)
                 for host in [node] + [HOME] * (Instance(MACHINE, node) in services.instances()):
@@ -188,7 +190,7 @@ class Execution:
             self.cluster.run("systemctl kill --signal=KILL recorder", node)
             time.sleep(MONITOR_S)
         elif step.monitored:
-            poll(lambda: any(one[:2] == (node, step.service) for one in services.events()[first:]), MONITOR_S)
+            poll(lambda: any(one[:2] == (node, step.service) for one in services.events()[first:]), MONITOR_S, POLL_S)
 
     def repair(self) -> None:
         was_broken = any(CONTROL.glob("broken.*"))
