@@ -10,20 +10,12 @@ from typing import Any
 
 from booted import BootedLab
 from harness import polling
+from harness.addresses import address as address
 from harness.lab import Lab, built
 
 ROOT = Path(__file__).resolve().parents[2]
 #: The directory of the hosts that the script debian13 has booted, if this process runs under it.
 BOOTED_LAB = os.environ.get("ROTA_BOOTED_LAB")
-
-
-def number(host: str) -> int:
-    return int(host.removeprefix("node"))
-
-
-def address(host: str, network: int = 0) -> str:
-    """Networks 0 and 1 are the cluster's links, and 9 has the BMCs."""
-    return f"10.10.{network}.{10 + number(host)}"
 
 
 def log(text: str) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from harness import stacks
+from harness.addresses import bmc_address
 from harness.lab import NODES, Lab, built
 from harness.polling import wait_until
 
@@ -12,15 +13,6 @@ VIRTUAL_IP = "10.10.0.100"
 SPARE = "node4"
 TIMEOUT_S = 240
 BOOT_PIPE = "/run/boot"
-
-
-def host_number(host: str) -> int:
-    return int(host.removeprefix("node"))
-
-
-def address(host: str, network: int = 0) -> str:
-    """Networks 0 and 1 are the cluster's links. On network 9, this is the address of the host's BMC."""
-    return f"10.10.{network}.{10 + host_number(host)}"
 
 
 class Cluster:
@@ -178,7 +170,7 @@ class ResourceManager(Cluster, stacks.Stack):
 
     def add_fence_device(self, host: str) -> None:
         self.command(
-            f"rota stonith create fence-{host} {self.fence_agent} ip={address(host, 9)} {stacks.BMC} "
+            f"rota stonith create fence-{host} {self.fence_agent} ip={bmc_address(host)} {stacks.BMC} "
             f"pcmk_host_list={host} op monitor interval=60s"
         )
 

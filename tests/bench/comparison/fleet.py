@@ -1,8 +1,9 @@
 """Many remote nodes, as rota-remoted processes on the spare host. Each runs one instance of a clone."""
 
+from harness.addresses import address
 from harness.polling import wait_until
 
-from .clusters import SPARE, TIMEOUT_S, address
+from .clusters import SPARE, TIMEOUT_S
 from .rota import Rota
 
 FIRST_PORT = 20000

@@ -1,8 +1,9 @@
 """Keepalived, with one VRRP instance for the virtual IP. It has neither quorum nor fencing."""
 
+from harness.addresses import host_number
 from harness.polling import wait_until
 
-from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster, host_number
+from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster
 
 #: A backup takes over after this many advertisement intervals, plus a skew that shrinks as its priority nears 255.
 MISSED_ADVERTISEMENTS = 3

@@ -5,8 +5,9 @@ import secrets
 from pathlib import Path
 
 from harness import stacks
+from harness.addresses import address
 
-from .clusters import ResourceManager, address
+from .clusters import ResourceManager
 
 
 class Pacemaker(ResourceManager, stacks.Pacemaker):

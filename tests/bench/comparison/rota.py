@@ -5,9 +5,11 @@ from pathlib import Path
 from typing import Any
 
 from harness import stacks
+from harness.addresses import address
+from harness.bootstrap import member_command
 from harness.lab import NODES
 
-from .clusters import ResourceManager, address
+from .clusters import ResourceManager
 
 AGENTS = "/usr/lib/ocf/resource.d"
 PRIVATE_AGENTS = "/var/lib/lab-agents"
@@ -56,19 +58,18 @@ class Rota(ResourceManager, stacks.Rota):
                 self.lab.write(host, f"{PRIVATE_AGENTS}/{name}", script)
             self.lab.run(host, f"set -e; chmod -R 755 {PRIVATE_AGENTS}; {self.boot_setup(host)}")
         founder, *others = self.member_hosts
-        self._start_member(founder, "init lab")
+        self._start_member(founder, None)
         if self.detection_ms:
             self.command(f"rota cluster timing {self.detection_ms}ms")
         for node in others:
-            self._start_member(node, "join " + self.command("rota cluster token").split()[-1])
+            self._start_member(node, self.command("rota cluster token"))
         # This covers only the first three members.
         self._fence()
         for node in self.member_hosts[len(NODES) :]:
             self.add_fence_device(node)
 
-    def _start_member(self, node: str, action: str) -> None:
-        links = f"--link {address(node, 0)} --link {address(node, 1)}"
-        self.lab.run(node, self.words(f"rota cluster {action} --no-start --node {node} {links}"))
+    def _start_member(self, node: str, token_output: str | None) -> None:
+        self.lab.run(node, self.words(member_command(node, token_output)))
         self.enable_daemon(node, self.words(f"rotad {self.daemon_arguments}"), self.boot_setup(node))
         self.wait_online(node)
 

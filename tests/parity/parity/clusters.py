@@ -9,6 +9,7 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element, fromstring
 
 from harness import lab, stacks
+from harness.addresses import address, bmc_address
 from harness.polling import poll
 
 from . import cib, services, slow_bmc
@@ -312,14 +313,6 @@ class Cluster(ABC):
 
 def is_in_baseline(resource: Element) -> bool:
     return resource.attrib["id"].startswith("fence-") or resource.attrib["id"] in (HOME, MACHINE)
-
-
-def address(node: str, link: int = 0) -> str:
-    return f"10.10.{link}.1{node[-1]}"
-
-
-def bmc_address(node: str) -> str:
-    return f"10.10.9.1{node[-1]}"
 
 
 #: The resources that make HOME a node.

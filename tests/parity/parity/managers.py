@@ -8,9 +8,11 @@ from typing import assert_never
 from xml.etree.ElementTree import fromstring
 
 from harness import lab, stacks
+from harness.addresses import address
+from harness.bootstrap import member_command
 
 from . import SOURCE_DIR
-from .clusters import Cluster, address, require
+from .clusters import Cluster, require
 from .scenario import ADMIN, HOME, MACHINE, TIE_BREAKER, Kind, Layout, Procedure
 from .services import SHARED
 
@@ -58,9 +60,8 @@ class Rota(Cluster):
         unit = (SOURCE_DIR / "packaging/rotad.service").read_text()
         self.run(f"ln -sf {SHARED}/bin/rota {SHARED}/bin/rotad /usr/sbin", node)
         self.run("cat >/etc/systemd/system/rotad.service", node, unit)
-        action = "init lab" if node == ADMIN else "join " + self.run("rota cluster token").split()[-1]
-        links = " ".join(f"--link {address(node, link)}" for link in range(self.layout.links))
-        self.run(f"rota cluster {action} --no-start --node {node} {links}", node)
+        token_output = None if node == ADMIN else self.run("rota cluster token")
+        self.run(member_command(node, token_output, self.layout.links), node)
         self.start_node(node)
         self.wait_for_members()
 

@@ -6,11 +6,12 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element, ParseError
 
 from harness import switch
+from harness.addresses import bmc_address
 from harness.switch import RINGS
 
 from . import injection, judge, services, slow_bmc
 from . import scenario as steps
-from .clusters import Cluster, LabError, bmc_address
+from .clusters import Cluster, LabError
 from .execution import Execution
 from .outcome import Checkpoint, Outcome
 from .scenario import PAIR, Scenario
