@@ -4,9 +4,9 @@ import contextlib
 import subprocess
 from collections.abc import Iterable, Iterator
 from itertools import product
-from pathlib import Path
 
 from .lab import Lab
+from .processes import network_namespace
 
 RINGS = ["ring0", "ring1"]
 #: The ports at which a frame enters and leaves the switch.
@@ -69,9 +69,5 @@ def _table(lab: Lab, name: str, sets: str, matches: list[str]) -> Iterator[None]
 
 
 def namespace(lab: Lab) -> str:
-    """The network namespace with the bridges, which a child of rota-lab-tool holds."""
-    tool = lab._holder.pid
-    for child in Path(f"/proc/{tool}/task/{tool}/children").read_text().split():
-        if "br-ring0" in Path(f"/proc/{child}/net/dev").read_text():
-            return f"/proc/{child}/ns/net"
-    raise RuntimeError("could not find the lab's switch")
+    """The network namespace with the bridges."""
+    return network_namespace(lab, "dev", "br-ring0")

@@ -7,6 +7,8 @@ import re
 import time
 from pathlib import Path
 
+from harness.processes import pid_namespace, processes
+
 from .clusters import Cluster
 
 
@@ -23,14 +25,12 @@ def daemons(cluster: Cluster, host: str) -> set[int]:
 
 def daemon_processes(cluster: Cluster, host: str) -> set[int]:
     """The pids of all processes on a host that run one of the stack's daemon programs."""
-    namespace = Path(f"/proc/{cluster.lab.init_pid(host)}/ns/pid").readlink()
     pids = set()
-    for process in Path("/proc").glob("[0-9]*"):
+    for pid in processes(pid_namespace(cluster.lab, host)):
         # The process may have exited.
         with contextlib.suppress(OSError):
-            on_host = (process / "ns/pid").readlink() == namespace
-            if on_host and (process / "exe").readlink().name.startswith(cluster.daemon_prefixes):
-                pids.add(int(process.name))
+            if Path(f"/proc/{pid}/exe").readlink().name.startswith(cluster.daemon_prefixes):
+                pids.add(pid)
     return pids
 
 

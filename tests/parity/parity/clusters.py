@@ -8,11 +8,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from xml.etree.ElementTree import Element, fromstring
 
-from harness import lab, stacks
+from harness import lab, slow_bmc, stacks
 from harness.addresses import address, bmc_address
 from harness.polling import poll
 
-from . import cib, services, slow_bmc
+from . import cib, services
 from .scenario import ADMIN, HOME, MACHINE, Kind, Layout, Pair, Primitive, Procedure
 from .services import CONTROL, EVENTS, SHARED, STATE
 
@@ -149,7 +149,7 @@ class Cluster(ABC):
         agent, _, options = self.fence_agent.partition(" ")
         hosts = [node for node in self.hosts if self.equipment.has_fencing and not self.is_guest(node)]
         if delay_s := self.equipment.power_off_s:
-            self.slow_bmcs = [slow_bmc.start(self.lab, node, bmc_address(node), delay_s) for node in hosts]
+            self.slow_bmcs = [slow_bmc.start(self.lab, node, delay_s, SHARED) for node in hosts]
             options += f" ipport={slow_bmc.PORT}"
         params = {node: f"ip={bmc_address(node)} pcmk_host_list={node} {stacks.BMC} {options}" for node in hosts}
         devices = [Primitive(f"fence-{node}", params[node], operations=(), agent=f"stonith:{agent}") for node in hosts]

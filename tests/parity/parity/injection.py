@@ -2,13 +2,12 @@
 
 import contextlib
 import os
-import signal
 import time
 from collections.abc import Iterator
 from itertools import product
-from pathlib import Path
 
 from harness import switch
+from harness.processes import paused
 from harness.switch import RINGS, Direction, both_ways
 
 from . import delay, services
@@ -73,7 +72,7 @@ def lasting(cluster: Cluster, effect: Effect, node: str) -> Iterator[None]:
     is_hung = effect == Effect.HANG
     with (
         switch.dropping(cluster.lab, switch.at(switch.ports([node], RINGS + ["bmc"] * is_hung))),
-        paused(cluster, node) if is_hung else contextlib.nullcontext(),
+        paused(cluster.lab, node) if is_hung else contextlib.nullcontext(),
     ):
         yield
 
@@ -103,41 +102,8 @@ def change_during_black_hole(cluster: Cluster, node: str, seconds: float) -> boo
 
 
 def pause(cluster: Cluster, node: str, seconds: float) -> None:
-    with paused(cluster, node) as began:
+    with paused(cluster.lab, node) as began:
         time.sleep(max(0, began + seconds - time.monotonic()))
         lasted = time.monotonic() - began
     if lasted > seconds + OVERRUN_S:
         raise LabError(f"the machine is too busy: a pause of {seconds} s took {lasted:.1f} s")
-
-
-@contextlib.contextmanager
-def paused(cluster: Cluster, node: str) -> Iterator[float]:
-    """Stops all processes of a host, and yields the time at which the first one stopped."""
-    namespace = os.readlink(f"/proc/{cluster.lab.init_pid(node)}/ns/pid")
-    # A descriptor cannot refer to another process after the host has been fenced.
-    stopped: dict[int, int] = {}
-    found, began = processes(namespace), time.monotonic()
-    try:
-        # A process may fork before it stops.
-        while found:
-            for pid in found:
-                with contextlib.suppress(ProcessLookupError):
-                    stopped[pid] = os.pidfd_open(pid)
-                    signal.pidfd_send_signal(stopped[pid], signal.SIGSTOP)
-            found = [pid for pid in processes(namespace) if pid not in stopped]
-        yield began
-    finally:
-        for descriptor in stopped.values():
-            with contextlib.suppress(ProcessLookupError):
-                signal.pidfd_send_signal(descriptor, signal.SIGCONT)
-            os.close(descriptor)
-
-
-def processes(namespace: str) -> list[int]:
-    found = []
-    for directory in Path("/proc").glob("[0-9]*"):
-        # The process may have exited.
-        with contextlib.suppress(OSError):
-            if os.readlink(directory / "ns/pid") == namespace:
-                found.append(int(directory.name))
-    return found

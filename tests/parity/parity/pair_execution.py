@@ -7,9 +7,10 @@ from xml.etree.ElementTree import Element, ParseError
 
 from harness import switch
 from harness.addresses import bmc_address
+from harness.processes import paused
 from harness.switch import RINGS
 
-from . import injection, judge, services, slow_bmc
+from . import judge, services
 from . import scenario as steps
 from .clusters import Cluster, LabError
 from .execution import Execution
@@ -60,7 +61,7 @@ class PairExecution(Execution):
                 self.is_split = True
                 self.isolated.add(node)
                 if hangs:
-                    self.faults.enter_context(injection.paused(cluster, node))
+                    self.faults.enter_context(paused(cluster.lab, node))
                     self.hung.add(node)
             case steps.LoseBmc(node):
                 self.drop([f"ip daddr {bmc_address(node)}"])
@@ -116,7 +117,7 @@ class PairExecution(Execution):
 
     def has_recovered(self) -> bool:
         running = self.running()
-        if services.is_locked("busy") or any(map(slow_bmc.is_switching, PAIR)):
+        if services.is_locked("busy") or any(services.is_locked(f"switching/{node}") for node in PAIR):
             return False
         if self.writer in running and self.is_write_pending():
             return False
