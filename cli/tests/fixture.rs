@@ -2,26 +2,18 @@
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+pub use rota_test_programs::internal::Daemon;
+use rota_test_programs::internal::{LoopbackHost, wait_until};
 use rota_test_programs::{reserve_port, rotad_beside, write_program};
 
 pub const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 
 const INIT_ARGS: &[&str] = &["init", "--node", "n1"];
-
-/// A daemon process that is killed on drop.
-pub struct Daemon(pub Child);
-
-impl Drop for Daemon {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
 
 /// Each host is a subdirectory. All daemons end with the test. Constructors return `None` if `rotad` is not built.
 pub struct Cluster {
@@ -84,20 +76,17 @@ impl Cluster {
     fn configure_node(command: &[&str]) -> Option<Self> {
         let cluster = Self::new(1)?;
         let link = format!("127.0.0.1:{}", cluster.ports[0]);
-        let init = Command::new(ROTA)
-            .arg("cluster")
-            .args(command)
-            .args(["--link", &link, "--no-start", "--config"])
-            .arg(cluster.path("etc"))
-            .output()
-            .unwrap();
-        assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
+        cluster.loopback_host().configure(&[&["cluster"][..], command].concat(), &link);
         Some(cluster)
     }
 
+    fn loopback_host(&self) -> LoopbackHost {
+        LoopbackHost::new(Path::new(ROTA), self.directory.path(), "etc")
+    }
+
     pub fn daemon_command(&self, program: &Path) -> Command {
-        let mut daemon = Command::new(program);
-        daemon.arg("--config").arg(self.path("etc")).stdout(Stdio::piped());
+        let mut daemon = self.loopback_host().daemon(program);
+        daemon.stdout(Stdio::piped());
         daemon
     }
 
@@ -116,10 +105,7 @@ impl Cluster {
 
     #[track_caller]
     pub fn wait_for_quorum(&self, deadline: Instant) {
-        while !self.has_quorum() {
-            assert!(Instant::now() < deadline, "timed out waiting for quorum");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_until("there is quorum", deadline, Duration::from_millis(20), || self.has_quorum());
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -128,11 +114,10 @@ impl Cluster {
 
     /// Runs `rota` in the cluster's directory. Returns the exit code and the combined output.
     pub fn run(&self, args: &str) -> (i32, String) {
-        let done = Command::new(ROTA)
+        let done = self
+            .loopback_host()
+            .rota()
             .args(args.split_whitespace())
-            .current_dir(self.directory.path())
-            .env("ROTA_SOCKET", self.path("etc/run/rota.sock"))
-            .env_remove("CIB_file")
             // A test may provide its own agents.
             .envs(self.path("agent-root").canonicalize().map(|root| ("OCF_ROOT", root)))
             .output()
@@ -167,10 +152,9 @@ impl Cluster {
             .unwrap();
         assert!(install.status.success());
         let deadline = Instant::now() + Duration::from_secs(30);
-        while cluster.run_as_agent("crm_node -q") != (0, "1\n".to_owned()) {
-            assert!(Instant::now() < deadline, "crm_node reports no quorum after 30 s");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        wait_until("crm_node reports quorum", deadline, Duration::from_millis(50), || {
+            cluster.run_as_agent("crm_node -q") == (0, "1\n".to_owned())
+        });
         Some(cluster)
     }
 
@@ -184,7 +168,7 @@ impl Cluster {
         let output = Command::new("/bin/bash")
             .args(["-c", line])
             .env("PATH", path)
-            .env("ROTA_SOCKET", self.path("etc/run/rota.sock"))
+            .env("ROTA_SOCKET", self.loopback_host().socket())
             .env("OCF_ROOT", "/usr/lib/ocf")
             // The library calls some tools by this path, and not by PATH.
             .env("HA_SBIN_DIR", self.tools_dir())

@@ -1,6 +1,9 @@
 //! Test helpers for writing programs, running the daemon and capturing logs.
 
 mod compat;
+#[doc(hidden)]
+pub mod internal;
+mod loopback;
 pub mod skip;
 
 use std::io::Write;

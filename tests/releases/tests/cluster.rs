@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use rota_cib::Cib;
@@ -13,6 +13,7 @@ use rota_cib::change::{Change, Configure, diff};
 use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
 use rota_store::{Key, Store};
+use rota_test_programs::internal::{self, Daemon, LoopbackHost};
 use rota_test_programs::reserve_port;
 use rota_wire::admin::ChangeRequest;
 use rota_wire::admin::admin_client::AdminClient;
@@ -30,19 +31,16 @@ pub struct Cluster {
     pub bin_dir: PathBuf,
     /// Gives node `nN` the address `PREFIX.N`; without it, each gets a free port.
     pub address_prefix: Option<String>,
-    daemons: BTreeMap<String, Child>,
-    arbiter: Option<Child>,
+    daemons: BTreeMap<String, Daemon>,
+    arbiter: Option<Daemon>,
     root: tempfile::TempDir,
 }
 
 /// Waits for a condition; the limit only keeps a broken test from hanging.
 #[track_caller]
-pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
+pub fn wait_until(description: &str, condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
-    while !condition() {
-        assert!(Instant::now() < deadline, "timed out waiting until {description}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    internal::wait_until(description, deadline, Duration::from_millis(100), condition);
 }
 
 /// An edit that adds the items of a `<configuration>` element's content.
@@ -87,11 +85,8 @@ impl Cluster {
             "n1" => "cluster init test".to_owned(),
             _ => self.run_rota("n1", "cluster token").replace("rota cluster", "cluster"),
         };
-        let config = self.path(node).display().to_string();
-        self.run_rota(
-            node,
-            &format!("{command} --node {node} --link {link} --no-start --config {config}"),
-        );
+        let args: Vec<&str> = command.split_whitespace().chain(["--node", node]).collect();
+        self.loopback_host(node).configure(&args, &link);
         let root = self.root.path().display();
         self.edit_settings(node, |old| {
             let old: Vec<&str> =
@@ -150,9 +145,9 @@ impl Cluster {
     pub fn spawn(&mut self, node: &str) {
         let log = self.path(&format!("{node}.log"));
         let log = File::options().create(true).append(true).open(log).unwrap();
-        let mut rotad = Command::new(self.bin_dir.join(daemon_name(node)));
-        rotad.arg("--config").arg(self.path(node)).stderr(log.try_clone().unwrap()).stdout(log);
-        assert!(self.daemons.insert(node.to_owned(), rotad.spawn().unwrap()).is_none());
+        let mut rotad = self.loopback_host(node).daemon(&self.bin_dir.join(daemon_name(node)));
+        rotad.stderr(log.try_clone().unwrap()).stdout(log);
+        assert!(self.daemons.insert(node.to_owned(), Daemon(rotad.spawn().unwrap())).is_none());
     }
 
     /// Starts daemons, and waits until all running ones are online and the members vote.
@@ -176,12 +171,12 @@ impl Cluster {
     pub fn start_arbiter(&mut self, address: &str) {
         let mut rota = Command::new(self.bin_dir.join("rota"));
         rota.args(["arbiter", "serve", address, "--directory"]).arg(self.path(ARBITER));
-        self.arbiter = Some(rota.spawn().unwrap());
+        self.arbiter = Some(Daemon(rota.spawn().unwrap()));
         wait_until("the arbiter listens", || TcpStream::connect(address).is_ok());
     }
 
     pub fn signal(&self, node: &str, signal: nix::sys::signal::Signal) {
-        let pid = nix::unistd::Pid::from_raw(self.daemons[node].id().try_into().unwrap());
+        let pid = nix::unistd::Pid::from_raw(self.daemons[node].0.id().try_into().unwrap());
         nix::sys::signal::kill(pid, signal).unwrap();
     }
 
@@ -199,19 +194,18 @@ impl Cluster {
     #[track_caller]
     pub fn await_exit(&mut self, node: &str) {
         let daemon = self.daemons.get_mut(node).unwrap();
-        wait_until(&format!("rotad on {node} exits"), || daemon.try_wait().unwrap().is_some());
+        wait_until(&format!("rotad on {node} exits"), || daemon.0.try_wait().unwrap().is_some());
         self.daemons.remove(node);
     }
 
-    fn socket(&self, node: &str) -> PathBuf {
-        self.path(node).join("run/rota.sock")
+    fn loopback_host(&self, node: &str) -> LoopbackHost {
+        LoopbackHost::new(&self.bin_dir.join("rota"), self.root.path(), node)
     }
 
     /// Runs `rota` on a node: its output, or its error message.
     pub fn try_rota(&self, node: &str, line: &str) -> Result<String, String> {
-        let mut rota = Command::new(self.bin_dir.join("rota"));
-        rota.args(line.split_whitespace()).current_dir(&self.root);
-        rota.env("ROTA_SOCKET", self.socket(node)).env("OCF_ROOT", self.path("ocf"));
+        let mut rota = self.loopback_host(node).rota();
+        rota.args(line.split_whitespace()).env("OCF_ROOT", self.path("ocf"));
         let output = rota.output().expect("rota is built");
         let text = |bytes| String::from_utf8(bytes).unwrap();
         if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
@@ -234,7 +228,7 @@ impl Cluster {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let request = ChangeRequest { change: change.encode().unwrap() };
         let reply = runtime.block_on(async {
-            let socket = format!("unix://{}", self.socket(node).display());
+            let socket = format!("unix://{}", self.loopback_host(node).socket().display());
             let channel = tonic::transport::Endpoint::try_from(socket).unwrap().connect().await;
             AdminClient::new(channel.unwrap()).change(request).await
         });
@@ -244,7 +238,7 @@ impl Cluster {
 
     /// The status report, or null while the daemon does not answer.
     pub fn status(&self, node: &str) -> Value {
-        let listens = UnixStream::connect(self.socket(node)).ok();
+        let listens = UnixStream::connect(self.loopback_host(node).socket()).ok();
         let json = listens.and_then(|_| self.try_rota(node, "status --output-format json").ok());
         json.map(|json| serde_json::from_str(&json).unwrap()).unwrap_or_default()
     }
@@ -280,9 +274,8 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for daemon in self.daemons.values_mut().chain(&mut self.arbiter) {
-            let _ = daemon.kill().and_then(|()| daemon.wait());
-        }
+        self.daemons.clear();
+        self.arbiter = None;
         for node in
             ["n1", "n2", "n3", "n4", REMOTE_NODE].into_iter().filter(|_| std::thread::panicking())
         {
