@@ -494,7 +494,7 @@ suite_side_by_side() {
     require_packages pacemaker corosync keepalived
     require_pacemaker_remote
     build_release
-    tests/bench/side-by-side rota rota-quorum pacemaker{,-tuned} keepalived{,-tuned}
+    tests/bench/side-by-side rota{,-tuned,-suspicion} pacemaker{,-tuned} keepalived{,-tuned}
 }
 
 suite_soak() {

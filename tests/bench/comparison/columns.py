@@ -8,7 +8,7 @@ from harness.lab import built
 from .clusters import Cluster
 from .keepalived import Keepalived
 from .pacemaker import Pacemaker, TunedPacemaker
-from .rota import Rota, SuspicionRota
+from .rota import Rota, SuspicionRota, TunedRota
 
 ROTA_SUSPICION_MS = 400
 #: Keepalived's detection time with advert_int 0.1.
@@ -20,9 +20,12 @@ def for_column(column: str, detection_ms: int | None, with_remote: bool) -> Clus
     programs, lab_tool = built()
     name, _, directory = column.partition("=")
     cluster: Cluster
-    if column in ("rota", "rota-suspicion") or (name and directory):
+    if column in ("rota", "rota-tuned", "rota-suspicion") or (name and directory):
         programs = os.path.realpath(directory or programs)
-        cluster = (SuspicionRota if name.endswith("-suspicion") else Rota)(programs, detection_ms)
+        if name.endswith("-tuned"):
+            cluster = TunedRota(programs, detection_ms or ROTA_SUSPICION_MS)
+        else:
+            cluster = (SuspicionRota if name.endswith("-suspicion") else Rota)(programs, detection_ms)
     elif column == "pacemaker":
         cluster = Pacemaker()
     elif column == "pacemaker-tuned":

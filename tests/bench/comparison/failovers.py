@@ -84,7 +84,8 @@ def remote(cluster: ResourceManager, sizes: Sizes) -> Runs:
     """A remote node with the virtual IP loses power. Its daemon's memory is read while it holds the address.
 
     Pacemaker detects the loss at its next connection monitor, so its outage depends on the moment of the cut. One
-    run, halfway through the monitor interval, gives the average case. Further runs would only repeat the timers."""
+    run, halfway through the monitor interval, gives the average case. Further runs would only repeat the timers. The
+    tuned Pacemaker's interval is short, so it gets random moments like Rota."""
     cluster.add_remote(SPARE)
     interval = cluster.remote_monitor_s
     cut = time.monotonic() + interval / 2 if interval else 0

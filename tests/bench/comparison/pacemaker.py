@@ -7,14 +7,15 @@ from pathlib import Path
 from harness import stacks
 from harness.addresses import address
 
-from .clusters import ResourceManager
+from .clusters import TIMEOUT_S, ResourceManager
 
 
 class Pacemaker(ResourceManager, stacks.Pacemaker):
     daemon_prefixes = ("corosync", "pacemaker")
     vip_agent = "ocf:heartbeat:IPaddr2"
     #: The interval of the monitor that pcs adds to a connection resource.
-    remote_monitor_s = 60
+    remote_monitor_s: int | None = 60
+    connection_operations = ""
     remoted = os.environ.get("ROTA_PACEMAKER_REMOTE", "") + "/usr/sbin/pacemaker-remoted"
 
     def required_programs(self, with_remote: bool) -> list[str]:
@@ -30,17 +31,28 @@ class Pacemaker(ResourceManager, stacks.Pacemaker):
         self.lab.run(host, f"cat >{daemon} && chmod 755 {daemon}", Path(self.remoted).read_bytes())
         self.enable_daemon(host, f"env PCMK_logfacility=none {daemon}")
         # 'pcs cluster node add-remote' needs pcsd, which the lab does not run.
-        self.command(f"pcs resource create {host} ocf:pacemaker:remote server={address(host)} --force")
+        options = f"server={address(host)} {self.connection_operations}"
+        self.command(f"pcs resource create {host} ocf:pacemaker:remote {options} --force")
         monitor = self.command(f"""cibadmin --query --xpath '//primitive[@id="{host}"]//op[@name="monitor"]'""")
-        if f'interval="{self.remote_monitor_s}s"' not in monitor:
+        if self.remote_monitor_s and f'interval="{self.remote_monitor_s}s"' not in monitor:
             raise RuntimeError(f"expected a {self.remote_monitor_s} s connection monitor, but pcs created {monitor}")
 
 
 class TunedPacemaker(Pacemaker):
-    """Detects a lost member in the given time, and does not pause after a power command."""
+    """Detects a lost member in the given time and a lost remote node in seconds. Does not pause when it fences."""
 
     fence_agent = f"{Pacemaker.fence_agent} power_wait=0"
+    # After a failed monitor, Pacemaker tries to reconnect from each member, so the start timeout counts too.
+    connection_operations = "op monitor interval=2s timeout=8s op start timeout=5s"
+    remote_monitor_s = None
 
     def __init__(self, detection_ms: int) -> None:
         super().__init__()
         self.totem = f" token: {detection_ms}\n token_coefficient: 0\n"
+
+    def finish_boot(self, host: str) -> None:
+        super().finish_boot(host)
+        if host in self.spare_hosts:
+            # The connection's starts have failed meanwhile, and are repeated only after a cleanup.
+            self.settle(TIMEOUT_S)
+            self.command(f"crm_resource --cleanup --resource {host}")

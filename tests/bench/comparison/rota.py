@@ -1,4 +1,4 @@
-"""Rota, with its defaults or configured like Keepalived."""
+"""Rota, with its defaults, tuned, or configured like Keepalived."""
 
 import json
 from pathlib import Path
@@ -80,6 +80,10 @@ class Rota(ResourceManager, stacks.Rota):
 
     def status(self, member: str) -> dict[str, Any]:
         return json.loads(self.lab.run(member, self.words("rota status --output-format json")))
+
+
+class TunedRota(Rota):
+    """Has a short failure detection time."""
 
 
 class SuspicionRota(Rota):

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from . import costs, failovers, growth
 from .clusters import Cluster, ResourceManager
 from .measurement import Runs, Sizes
-from .rota import Rota, SuspicionRota
+from .rota import Rota, SuspicionRota, TunedRota
 
 
 class Row(NamedTuple):
@@ -26,6 +26,8 @@ class Scenario(NamedTuple):
 
     def applies_to(self, cluster: Cluster) -> bool:
         is_repetition = isinstance(cluster, SuspicionRota) and not self.depends_on_fencing
+        # The scenarios that run only on Rota compare builds and sizes, not settings.
+        is_repetition |= isinstance(cluster, TunedRota) and self.cluster_type is Rota
         return isinstance(cluster, self.cluster_type) and not is_repetition
 
 
