@@ -27,8 +27,9 @@ class Cluster:
     #: A boot lasts until `finish_boot`, so that a returning host never disturbs the failover that is being measured.
     boot_delay = f"mkfifo {BOOT_PIPE}; read -r _ <{BOOT_PIPE}"
 
-    def required_programs(self, with_remote: bool) -> list[str]:
-        raise NotImplementedError
+    def required_programs(self, scenarios: set[str]) -> list[str]:
+        """What the machine needs for these scenarios."""
+        return []
 
     def deploy(self) -> None:
         """Forms the cluster and starts the virtual IP."""
@@ -44,6 +45,14 @@ class Cluster:
     def recover(self, host: str) -> None:
         """Waits until a host is back in the cluster after a power cut."""
         raise NotImplementedError
+
+    def await_reset(self, host: str) -> None:
+        """Returns when a host that is dead but powered on has lost its power."""
+        wait_until(f"{host} is fenced", TIMEOUT_S, lambda: self.was_reset(host))
+
+    def crash_hook(self) -> str:
+        """The command with which a crash kernel tells the other members that its host is dead."""
+        return "true"
 
     def hosts(self) -> list[str]:
         return self.member_hosts + self.spare_hosts
@@ -77,9 +86,13 @@ class Cluster:
         self.lab.run(host, f"echo >{BOOT_PIPE}")
         self._init_pids[host] = self.lab.init_pid(host)
 
+    def was_reset(self, host: str) -> bool:
+        """Whether a host has lost power since its daemon was last allowed to start."""
+        return bool(self.lab.init_pid(host) != self._init_pids[host])
+
     def check_no_reboots(self) -> None:
-        for host, pid in self._init_pids.items():
-            if self.lab.init_pid(host) != pid:
+        for host in self.hosts():
+            if self.was_reset(host):
                 raise RuntimeError(f"{host} was fenced unexpectedly")
 
     def enable_daemon(self, host: str, command: str, setup: str = "") -> None:
@@ -110,11 +123,16 @@ class ResourceManager(Cluster, stacks.Stack):
 
     vip_agent: str
     vip_options = ""
+    waits_for_fencing = True
     #: How often the connection to a remote node is monitored, if its loss is detected only then.
     remote_monitor_s: int | None = None
 
     def __init__(self, programs: str | None = None) -> None:
         super().__init__(None, programs)
+
+    def required_programs(self, scenarios: set[str]) -> list[str]:
+        rota_bmc = str(Path(built()[1]).with_name("rota-bmc"))
+        return super().required_programs(scenarios) + [rota_bmc] * ("slow-bmc" in scenarios)
 
     def connect_remote(self, host: str) -> None:
         raise NotImplementedError

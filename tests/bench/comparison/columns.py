@@ -15,7 +15,7 @@ ROTA_SUSPICION_MS = 400
 VRRP_TUNED_DETECTION_MS = 300
 
 
-def for_column(column: str, detection_ms: int | None, with_remote: bool) -> Cluster:
+def for_column(column: str, detection_ms: int | None, scenarios: set[str]) -> Cluster:
     """Returns a cluster that is not yet started. Raises ValueError if the column is unknown or lacks a program."""
     programs, lab_tool = built()
     name, _, directory = column.partition("=")
@@ -36,7 +36,7 @@ def for_column(column: str, detection_ms: int | None, with_remote: bool) -> Clus
         cluster = Keepalived(detection_ms or VRRP_TUNED_DETECTION_MS)
     else:
         raise ValueError(f"unknown column '{column}'; see --help")
-    for program in [lab_tool, *cluster.required_programs(with_remote)]:
+    for program in [lab_tool, *cluster.required_programs(scenarios)]:
         if not shutil.which(program):
             raise ValueError(f"column {name}: could not find {program}; see --help")
     return cluster

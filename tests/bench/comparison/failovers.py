@@ -1,13 +1,16 @@
 """The scenarios in which a client sees an outage."""
 
+import contextlib
 import random
 import time
+from pathlib import Path
 
+from harness import slow_bmc
 from harness.lab import built
 from harness.polling import wait_until
 
-from . import phases
-from .client import Client
+from . import faults, phases
+from .client import Client, Outage
 from .clusters import SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
 from .measurement import Runs, Sizes
 from .processes import daemons, memory_mib
@@ -16,6 +19,7 @@ from .rota import Rota
 SERVICE_PORT = 7778
 #: The service's monitor interval, and the longest heartbeat interval of any column.
 PERIOD_S = 1
+SLOW_BMC_S = 5
 
 
 def power_cut(cluster: Cluster, sizes: Sizes) -> Runs:
@@ -38,20 +42,55 @@ def dc_loss(cluster: ResourceManager, sizes: Sizes) -> Runs:
 
 def cut_power(cluster: Cluster, node: str, not_before: float = 0) -> dict[str, float]:
     """Cuts the power of the node that has the virtual IP, and returns when that node is back."""
-    with Client(VIRTUAL_IP) as client:
-        wait_until(f"the virtual IP answers from {node}", 30, lambda: client.steady_host() == node)
-        time.sleep(max(0, not_before - time.monotonic()))
-        # Otherwise each cut would come at the same point between two heartbeats.
-        time.sleep(random.uniform(0, PERIOD_S))
-        cut = time.time()
-        cluster.lab.power_off(node)
-        wait_until("the virtual IP fails over", TIMEOUT_S, lambda: client.steady_host(cut) not in (None, node))
-    outage = client.outage_since(cut)
+    outage = fail_over(cluster, node, faults.power_cut, not_before)
     figures = {"outage": outage.seconds}
     if isinstance(cluster, Rota) and node in cluster.member_hosts:
         figures |= phases.split(cluster, node, outage)
     cluster.recover(node)
     return figures
+
+
+def fail_over(cluster: Cluster, node: str, fault: faults.Fault, not_before: float = 0) -> Outage:
+    """Injects a fault into the node that has the virtual IP. The caller recovers the node."""
+    # The client ends before the fault does.
+    with contextlib.ExitStack() as lasting, Client(VIRTUAL_IP) as client:
+        wait_until(f"the virtual IP answers from {node}", 30, lambda: client.steady_host() == node)
+        time.sleep(max(0, not_before - time.monotonic()))
+        # Otherwise each fault would come at the same point between two heartbeats.
+        time.sleep(random.uniform(0, PERIOD_S))
+        began = time.time()
+        lasting.enter_context(fault(cluster, node))
+        wait_until("the virtual IP fails over", TIMEOUT_S, lambda: client.steady_host(began) not in (None, node))
+    return client.outage_since(began)
+
+
+def _repeat(cluster: Cluster, sizes: Sizes, fault: faults.Fault) -> Runs:
+    for _ in range(sizes.runs):
+        node = cluster.prepare_failover()
+        outage = fail_over(cluster, node, fault)
+        cluster.recover(node)
+        yield {"outage": outage.seconds}
+
+
+def panic(cluster: Cluster, sizes: Sizes) -> Runs:
+    return _repeat(cluster, sizes, faults.panic)
+
+
+def hang(cluster: Cluster, sizes: Sizes) -> Runs:
+    return _repeat(cluster, sizes, faults.hang)
+
+
+def hang_with_slow_bmc(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    """The fault is a hang, because after a power cut the BMC has nothing to switch off."""
+    with contextlib.ExitStack() as bmcs:
+        for host in cluster.member_hosts:
+            bmcs.callback(slow_bmc.stop, slow_bmc.start(cluster.lab, host, SLOW_BMC_S, Path(cluster.lab.files)))
+        for host in cluster.member_hosts:
+            cluster.command(f"rota stonith update fence-{host} ipport={slow_bmc.PORT}")
+        for figures in hang(cluster, sizes):
+            if cluster.waits_for_fencing and figures["outage"] < SLOW_BMC_S:
+                raise RuntimeError("the virtual IP moved before the slow BMC could have cut the power")
+            yield figures
 
 
 def killed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:

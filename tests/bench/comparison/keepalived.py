@@ -18,8 +18,8 @@ class Keepalived(Cluster):
             # Only VRRP version 3 has intervals below a second, in hundredths.
             self._version, self._interval_s = 3, round(detection_ms / MISSED_ADVERTISEMENTS / 1000, 2)
 
-    def required_programs(self, with_remote: bool) -> list[str]:
-        return ["keepalived"]
+    def required_programs(self, scenarios: set[str]) -> list[str]:
+        return [*super().required_programs(scenarios), "keepalived"]
 
     def deploy(self) -> None:
         for host in self.member_hosts:
@@ -60,6 +60,10 @@ class Keepalived(Cluster):
 
     def prepare_failover(self) -> str:
         return self._holder()
+
+    def await_reset(self, host: str) -> None:
+        """Nothing fences the host, so this cuts its power."""
+        self.lab.power_off(host)
 
     def recover(self, host: str) -> None:
         self.lab.power_on(host)

@@ -18,8 +18,10 @@ class Pacemaker(ResourceManager, stacks.Pacemaker):
     connection_operations = ""
     remoted = os.environ.get("ROTA_PACEMAKER_REMOTE", "") + "/usr/sbin/pacemaker-remoted"
 
-    def required_programs(self, with_remote: bool) -> list[str]:
-        return ["corosync", "pacemakerd", "pcs", "fence_ipmilan", "ipmitool"] + [self.remoted] * with_remote
+    def required_programs(self, scenarios: set[str]) -> list[str]:
+        own = ["corosync", "pacemakerd", "pcs", "fence_ipmilan", "ipmitool"]
+        own += [self.remoted] * ("remote" in scenarios)
+        return own + super().required_programs(scenarios)
 
     def connect_remote(self, host: str) -> None:
         key = secrets.token_hex(128)

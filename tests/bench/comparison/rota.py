@@ -26,15 +26,15 @@ def timed_agent(program: str, name: str) -> str:
 class Rota(ResourceManager, stacks.Rota):
     daemon_prefixes = ("rotad", "rota-remoted")
     vip_agent = "ocf:rota:vip"
-    waits_for_fencing = True
     daemon_arguments = ""
 
     def __init__(self, programs: str, detection_ms: int | None) -> None:
         super().__init__(programs)
         self.detection_ms = detection_ms
 
-    def required_programs(self, with_remote: bool) -> list[str]:
-        return [f"{self.programs}/{name}" for name in ["rota", "rotad", "rota-agent", "rota-remoted"]]
+    def required_programs(self, scenarios: set[str]) -> list[str]:
+        own = [f"{self.programs}/{name}" for name in ["rota", "rotad", "rota-agent", "rota-remoted"]]
+        return own + super().required_programs(scenarios)
 
     def agents(self) -> dict[str, str]:
         """The scripts that each host has in addition to the machine's agents, by provider and name."""
@@ -77,6 +77,9 @@ class Rota(ResourceManager, stacks.Rota):
         join = self.command(f"rota cluster node add-remote {host} {address(host)}")
         self.lab.run(host, self.words(join))
         self.enable_daemon(host, self.words(f"rota-remoted {self.daemon_arguments}"), self.boot_setup(host))
+
+    def crash_hook(self) -> str:
+        return self.words("rotad last-message")
 
     def status(self, member: str) -> dict[str, Any]:
         return json.loads(self.lab.run(member, self.words("rota status --output-format json")))

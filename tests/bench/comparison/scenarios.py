@@ -38,6 +38,14 @@ def outage_rows(event: str, figure: str = "outage") -> list[Row]:
 SCENARIOS = {
     "power-cut": Scenario(failovers.power_cut, Cluster, outage_rows("Power cut of a member"), True),
     "ipaddr2": Scenario(failovers.power_cut_with_ipaddr2, Rota, outage_rows("Power cut of a member, with IPaddr2")),
+    "panic": Scenario(failovers.panic, Cluster, outage_rows("Panic, with an instant crash kernel"), True),
+    "hang": Scenario(failovers.hang, Cluster, outage_rows("Silent hang"), True),
+    "slow-bmc": Scenario(
+        failovers.hang_with_slow_bmc,
+        ResourceManager,
+        outage_rows(f"Silent hang, with a BMC that takes {failovers.SLOW_BMC_S} s"),
+        True,
+    ),
     "dc-loss": Scenario(failovers.dc_loss, ResourceManager, outage_rows("Power cut of the DC"), True),
     "killed-service": Scenario(failovers.killed_service, ResourceManager, outage_rows("Killed service")),
     "remote": Scenario(
