@@ -29,7 +29,7 @@ class Cluster:
 
     def required_programs(self, scenarios: set[str]) -> list[str]:
         """What the machine needs for these scenarios."""
-        return []
+        return ["nft"] * ("blip" in scenarios)
 
     def deploy(self) -> None:
         """Forms the cluster and starts the virtual IP."""

@@ -36,7 +36,7 @@ class Report:
     def print(self) -> None:
         columns = list(self._results)
         self._table(
-            f"Medians, unless stated otherwise. Lower is better. Ratios are relative to {columns[0]}.",
+            f"Unless stated otherwise, medians, and lower is better. Ratios are relative to {columns[0]}.",
             ["Measurement", *columns, "Runs"],
             self._comparison(),
         )

@@ -4,7 +4,7 @@ import statistics
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from . import costs, failovers, growth
+from . import blips, costs, failovers, growth
 from .clusters import Cluster, ResourceManager
 from .measurement import Runs, Sizes
 from .rota import Rota, SuspicionRota, TunedRota
@@ -36,6 +36,15 @@ def outage_rows(event: str, figure: str = "outage") -> list[Row]:
 
 
 SCENARIOS = {
+    "blip": Scenario(
+        blips.longest_harmless,
+        Cluster,
+        [
+            Row("harmless", "Longest blip without harm (s), higher is better", max),
+            Row("harmful", "Shortest blip with harm (s), higher is better", min),
+        ],
+        True,
+    ),
     "power-cut": Scenario(failovers.power_cut, Cluster, outage_rows("Power cut of a member"), True),
     "ipaddr2": Scenario(failovers.power_cut_with_ipaddr2, Rota, outage_rows("Power cut of a member, with IPaddr2")),
     "panic": Scenario(failovers.panic, Cluster, outage_rows("Panic, with an instant crash kernel"), True),
