@@ -60,7 +60,7 @@ clients           full           pcs, crmsh, crm_mon, and a takeover from Pacema
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
-side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker and Keepalived
+side-by-side      full           blips, failovers, latency, memory and CPU, compared with Pacemaker and Keepalived
 soak              full           lab: an hour of mixed faults on five members and two remote nodes, under a writer
 model             full           the models of instances, remote nodes and votes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
@@ -493,6 +493,7 @@ suite_side_by_side() {
     require_root
     require_packages pacemaker corosync keepalived
     require_pacemaker_remote
+    require_sbd
     build_release
     tests/bench/side-by-side rota{,-tuned,-suspicion} pacemaker{,-tuned} keepalived{,-tuned}
 }

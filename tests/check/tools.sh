@@ -165,6 +165,16 @@ require_pacemaker_remote() {
     dpkg -x "$scratch"/pacemaker-remote_*.deb "$ROTA_PACEMAKER_REMOTE"
 }
 
+# Once installed, sbd would be required by Corosync's unit on every lab host with systemd.
+require_sbd() {
+    [ -z "${ROTA_SBD:-}" ] || return 0
+    export ROTA_SBD=$scratch/sbd
+    require_packages libaio1
+    apt_update
+    env -C "$scratch" apt-get download -qq sbd
+    dpkg -x "$scratch"/sbd_*.deb "$ROTA_SBD"
+}
+
 # Installing Debian's package would start a Prometheus server, so it is unpacked instead.
 require_promtool() {
     PATH=$PATH:$tools/prometheus/usr/bin

@@ -132,9 +132,14 @@ class ResourceManager(Cluster, stacks.Stack):
 
     def required_programs(self, scenarios: set[str]) -> list[str]:
         rota_bmc = str(Path(built()[1]).with_name("rota-bmc"))
-        return super().required_programs(scenarios) + [rota_bmc] * ("slow-bmc" in scenarios)
+        own = [rota_bmc] * ("slow-bmc" in scenarios) + ["nft", "cc"] * ("watchdog" in scenarios)
+        return own + super().required_programs(scenarios)
 
     def connect_remote(self, host: str) -> None:
+        raise NotImplementedError
+
+    def enable_watchdogs(self, devices: dict[str, Path]) -> None:
+        """Restarts the members' daemons with these devices, and turns watchdog fencing on."""
         raise NotImplementedError
 
     def deploy(self) -> None:

@@ -15,6 +15,7 @@ from .clusters import SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
 from .measurement import Runs, Sizes
 from .processes import daemons, memory_mib
 from .rota import Rota
+from .watchdogs import Watchdogs
 
 SERVICE_PORT = 7778
 #: The service's monitor interval, and the longest heartbeat interval of any column.
@@ -70,6 +71,23 @@ def _repeat(cluster: Cluster, sizes: Sizes, fault: faults.Fault) -> Runs:
         outage = fail_over(cluster, node, fault)
         cluster.recover(node)
         yield {"outage": outage.seconds}
+
+
+def power_cut_with_watchdog(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    """The BMC is dead too, so only the watchdog's timeout can fence the node."""
+    with Watchdogs(cluster) as watchdogs:
+        cluster.enable_watchdogs(watchdogs.devices)
+        for _ in range(sizes.runs):
+            wait_until("all watchdogs are armed", TIMEOUT_S, watchdogs.are_armed)
+            node = cluster.prepare_failover()
+            outage = fail_over(cluster, node, faults.power_cut_with_bmc)
+            cluster.recover(node)
+            if watchdogs.expired != {node}:
+                raise RuntimeError(f"expected only the watchdog of {node} to expire, not {sorted(watchdogs.expired)}")
+            watchdogs.expired.clear()
+            # The monitor of the node's fence device may have failed.
+            cluster.command(f"{cluster.tools}crm_resource --cleanup")
+            yield {"outage": outage.seconds}
 
 
 def panic(cluster: Cluster, sizes: Sizes) -> Runs:

@@ -6,10 +6,12 @@ import signal
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from harness import switch
+from harness.addresses import bmc_address
 from harness.polling import wait_until
 from harness.processes import paused
 
-from .clusters import VIRTUAL_IP, Cluster
+from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
 from .processes import daemon_processes
 
 Fault = Callable[[Any, str], contextlib.AbstractContextManager[None]]
@@ -21,6 +23,16 @@ CRASH_HOOK_S = 5
 def power_cut(cluster: Cluster, host: str) -> Iterator[None]:
     cluster.lab.power_off(host)
     yield
+
+
+@contextlib.contextmanager
+def power_cut_with_bmc(cluster: ResourceManager, host: str) -> Iterator[None]:
+    """The BMC loses power too, and both get it back when the cluster counts the host as fenced."""
+    with switch.dropping(cluster.lab, [f"ip daddr {bmc_address(host)}"]):
+        cluster.lab.power_off(host)
+        yield
+        wait_until(f"{host} counts as fenced", TIMEOUT_S, lambda: cluster.is_fenced(host), 0.5)
+    cluster.lab.power_on(host)
 
 
 @contextlib.contextmanager

@@ -9,6 +9,13 @@ from harness.addresses import address
 
 from .clusters import TIMEOUT_S, ResourceManager
 
+#: sbd's default. Pacemaker's own choice of stonith-watchdog-timeout is twice as long.
+SBD_TIMEOUT_S = 5
+STOP = [
+    "pacemakerd --shutdown; while pidof pacemakerd; do sleep 0.3; done",
+    "kill $(cat /run/corosync.pid); while pidof corosync; do sleep 0.3; done",
+]
+
 
 class Pacemaker(ResourceManager, stacks.Pacemaker):
     daemon_prefixes = ("corosync", "pacemaker")
@@ -17,10 +24,11 @@ class Pacemaker(ResourceManager, stacks.Pacemaker):
     remote_monitor_s: int | None = 60
     connection_operations = ""
     remoted = os.environ.get("ROTA_PACEMAKER_REMOTE", "") + "/usr/sbin/pacemaker-remoted"
+    sbd = os.environ.get("ROTA_SBD", "") + "/usr/sbin/sbd"
 
     def required_programs(self, scenarios: set[str]) -> list[str]:
         own = ["corosync", "pacemakerd", "pcs", "fence_ipmilan", "ipmitool"]
-        own += [self.remoted] * ("remote" in scenarios)
+        own += [self.remoted] * ("remote" in scenarios) + [self.sbd] * ("watchdog" in scenarios)
         return own + super().required_programs(scenarios)
 
     def connect_remote(self, host: str) -> None:
@@ -38,6 +46,31 @@ class Pacemaker(ResourceManager, stacks.Pacemaker):
         monitor = self.command(f"""cibadmin --query --xpath '//primitive[@id="{host}"]//op[@name="monitor"]'""")
         if self.remote_monitor_s and f'interval="{self.remote_monitor_s}s"' not in monitor:
             raise RuntimeError(f"expected a {self.remote_monitor_s} s connection monitor, but pcs created {monitor}")
+
+    def enable_watchdogs(self, devices: dict[str, Path]) -> None:
+        """Diskless sbd, as the only means of fencing. So Pacemaker spends no time on the dead BMC."""
+        for host, device in devices.items():
+            self.lab.run(host, "install -D /dev/stdin /var/lib/sbd/sbd", Path(self.sbd).read_bytes())
+            # The hosts must stay in their control groups, and may lack the right to lock memory (-R).
+            start = f"""export SBD_WATCHDOG_DEV={device} SBD_WATCHDOG_TIMEOUT={SBD_TIMEOUT_S}
+                export SBD_PACEMAKER=yes SBD_SYNC_RESOURCE_STARTUP=yes SBD_MOVE_TO_ROOT_CGROUP=no
+                /var/lib/sbd/sbd -R -p /run/sbd.pid watch || exit 1
+            """
+            self.lab.write(host, "/etc/rota-lab/sbd", start)
+            self.lab.run(host, "sed -i '/^corosync /a . /etc/rota-lab/sbd' /etc/rota-lab/boot")
+        # Pacemaker looks for sbd only when it starts.
+        for command in STOP:
+            for host in devices:
+                self.lab.run(host, command, timeout=TIMEOUT_S)
+        for host in devices:
+            self.start_daemon(host)
+            self.finish_boot(host)
+        for host in devices:
+            self.wait_online(host)
+        # pcs would refuse, because it asks systemd whether sbd is enabled.
+        self.command(f"crm_attribute --type crm_config --name stonith-watchdog-timeout --update {2 * SBD_TIMEOUT_S}s")
+        for host in devices:
+            self.command(f"pcs stonith delete fence-{host}")
 
 
 class TunedPacemaker(Pacemaker):

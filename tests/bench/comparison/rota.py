@@ -9,7 +9,7 @@ from harness.addresses import address
 from harness.bootstrap import member_command
 from harness.lab import NODES
 
-from .clusters import ResourceManager
+from .clusters import TIMEOUT_S, ResourceManager
 
 AGENTS = "/usr/lib/ocf/resource.d"
 PRIVATE_AGENTS = "/var/lib/lab-agents"
@@ -77,6 +77,15 @@ class Rota(ResourceManager, stacks.Rota):
         join = self.command(f"rota cluster node add-remote {host} {address(host)}")
         self.lab.run(host, self.words(join))
         self.enable_daemon(host, self.words(f"rota-remoted {self.daemon_arguments}"), self.boot_setup(host))
+
+    def enable_watchdogs(self, devices: dict[str, Path]) -> None:
+        for host, device in devices.items():
+            self.lab.write(host, "/etc/rota/rotad.toml.d/watchdog.toml", f'watchdog = "{device}"\n')
+            self.lab.run(host, self.words("rotad reload"))
+            self.wait_online(host)
+            self.settle(TIMEOUT_S)
+        # The shortest wait that Rota accepts, or the one that it selects itself.
+        self.command(f"rota property set stonith-watchdog-timeout={'10s' if self.detection_ms else '-1'}")
 
     def crash_hook(self) -> str:
         return self.words("rotad last-message")

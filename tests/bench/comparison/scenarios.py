@@ -47,6 +47,12 @@ SCENARIOS = {
     ),
     "power-cut": Scenario(failovers.power_cut, Cluster, outage_rows("Power cut of a member"), True),
     "ipaddr2": Scenario(failovers.power_cut_with_ipaddr2, Rota, outage_rows("Power cut of a member, with IPaddr2")),
+    "watchdog": Scenario(
+        failovers.power_cut_with_watchdog,
+        ResourceManager,
+        outage_rows("Power cut with a dead BMC and a watchdog"),
+        True,
+    ),
     "panic": Scenario(failovers.panic, Cluster, outage_rows("Panic, with an instant crash kernel"), True),
     "hang": Scenario(failovers.hang, Cluster, outage_rows("Silent hang"), True),
     "slow-bmc": Scenario(
