@@ -12,12 +12,14 @@ from harness.polling import wait_until
 from . import faults, phases
 from .client import Client, Outage
 from .clusters import SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
+from .keepalived import Keepalived
 from .measurement import Runs, Sizes
 from .processes import daemons, memory_mib
 from .rota import Rota
 from .watchdogs import Watchdogs
 
 SERVICE_PORT = 7778
+PID_FILE = "/run/service.pid"
 #: The service's monitor interval, and the longest heartbeat interval of any column.
 PERIOD_S = 1
 SLOW_BMC_S = 5
@@ -111,29 +113,48 @@ def hang_with_slow_bmc(cluster: ResourceManager, sizes: Sizes) -> Runs:
             yield figures
 
 
-def killed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:
-    """A process behind the virtual IP is killed. A monitor detects that, and the process restarts on the same node."""
-    node, pid_file = cluster.prepare_failover(), "/run/service.pid"
+def killed_service(cluster: ResourceManager | Keepalived, sizes: Sizes) -> Runs:
+    """A process behind the virtual IP is killed."""
+    return _tracked_service(cluster, sizes) if isinstance(cluster, Keepalived) else _managed_service(cluster, sizes)
+
+
+def _tracked_service(cluster: Keepalived, sizes: Sizes) -> Runs:
+    """Keepalived restarts nothing. The process runs on every member, and the virtual IP moves."""
+    start = f"setsid {built()[1]} names {SERVICE_PORT} </dev/null >/dev/null 2>&1 & echo $! >{PID_FILE}"
+    for host in cluster.member_hosts:
+        cluster.lab.run(host, start)
+    cluster.track_process(PID_FILE, PERIOD_S)
+    for _ in range(sizes.failovers):
+        # A member is eligible again after its next check, and an election may follow the reload.
+        time.sleep(5 * PERIOD_S)
+        node = cluster.prepare_failover()
+        yield {"outage": _kill_service(cluster, node, random.uniform(0, PERIOD_S))}
+        cluster.lab.run(node, start)
+
+
+def _managed_service(cluster: ResourceManager, sizes: Sizes) -> Runs:
+    """A monitor detects the failure, and the process restarts on the same node."""
+    node = cluster.prepare_failover()
     cluster.command(f"rota constraint location vip prefers {node}")
     cluster.command(
-        f"rota resource create service ocf:heartbeat:anything binfile={built()[1]} pidfile={pid_file} "
+        f"rota resource create service ocf:heartbeat:anything binfile={built()[1]} pidfile={PID_FILE} "
         f"cmdline_options='names {SERVICE_PORT}' op monitor interval={PERIOD_S}s timeout=20s"
     )
     cluster.command("rota constraint colocation add service with vip")
     for run in range(sizes.failovers):
         cluster.settle(TIMEOUT_S)
         # Each restart resets the monitor's timer, so these delays cover its interval evenly.
-        yield {"outage": _kill_service(cluster, node, pid_file, PERIOD_S * run / sizes.failovers)}
+        yield {"outage": _kill_service(cluster, node, PERIOD_S * run / sizes.failovers)}
 
 
-def _kill_service(cluster: ResourceManager, node: str, pid_file: str, delay_s: float) -> float:
+def _kill_service(cluster: Cluster, node: str, delay_s: float) -> float:
     with Client(VIRTUAL_IP, SERVICE_PORT) as client:
         wait_until(f"the service answers from {node}", 30, lambda: client.steady_host() == node)
         time.sleep(delay_s)
         before = time.time()
-        cluster.lab.run(node, f"kill -KILL $(cat {pid_file})")
+        cluster.lab.run(node, f"kill -KILL $(cat {PID_FILE})")
         killed = time.time()
-        wait_until("the service restarts", TIMEOUT_S, lambda: client.steady_host(killed))
+        wait_until("the service answers again", TIMEOUT_S, lambda: client.steady_host(killed))
     return client.outage_since(before).seconds
 
 

@@ -7,6 +7,7 @@ from .clusters import TIMEOUT_S, VIRTUAL_IP, Cluster
 
 #: A backup takes over after this many advertisement intervals, plus a skew that shrinks as its priority nears 255.
 MISSED_ADVERTISEMENTS = 3
+CONFIGURATION = "/etc/keepalived/keepalived.conf"
 
 
 class Keepalived(Cluster):
@@ -23,16 +24,19 @@ class Keepalived(Cluster):
 
     def deploy(self) -> None:
         for host in self.member_hosts:
-            self.lab.write(host, "/etc/keepalived/keepalived.conf", self._configuration(host))
+            self.lab.write(host, CONFIGURATION, self._configuration(host))
             self.enable_daemon(host, "keepalived --dont-fork --log-console --no-syslog --vrrp")
             self._wait_running(host)
         wait_until("one host has the virtual IP", TIMEOUT_S, self._holder)
 
-    def _configuration(self, host: str) -> str:
+    def _configuration(self, host: str, script: str = "") -> str:
+        tracking = "track_script {\nservice\n}" if script else ""
         return f"""
             global_defs {{
                 vrrp_version {self._version}
+                script_user root
             }}
+            {script}
             vrrp_instance vip {{
                 state BACKUP
                 nopreempt
@@ -43,8 +47,16 @@ class Keepalived(Cluster):
                 virtual_ipaddress {{
                     {VIRTUAL_IP}/24
                 }}
+                {tracking}
             }}
         """
+
+    def track_process(self, pid_file: str, interval_s: int) -> None:
+        """Makes a member give up the virtual IP while this process is dead."""
+        script = f'vrrp_script service {{\nscript "/usr/bin/pgrep --pidfile {pid_file}"\ninterval {interval_s}\n}}'
+        for host in self.member_hosts:
+            self.lab.write(host, CONFIGURATION, self._configuration(host, script))
+            self.lab.run(host, "kill -HUP $(cat /run/keepalived.pid)")
 
     def _wait_running(self, host: str) -> None:
         wait_until(f"VRRP runs on {host}", TIMEOUT_S, lambda: self.lab.run(host, "cat /run/vrrp.pid"))

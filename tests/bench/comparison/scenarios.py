@@ -62,7 +62,7 @@ SCENARIOS = {
         True,
     ),
     "dc-loss": Scenario(failovers.dc_loss, ResourceManager, outage_rows("Power cut of the DC"), True),
-    "killed-service": Scenario(failovers.killed_service, ResourceManager, outage_rows("Killed service")),
+    "killed-service": Scenario(failovers.killed_service, Cluster, outage_rows("Killed service")),
     "remote": Scenario(
         failovers.remote,
         ResourceManager,
