@@ -327,6 +327,7 @@ impl Executor {
             }
             self.cancel_monitor(instance);
         }
+        self.cancel_abandoned_migration(instance);
         let is_busy = self.persistent.jobs.contains_key(instance)
             || self.uncommitted_reports().any(|report| report.instance == *instance);
         let Some(slot) = self.slots.get_mut(instance) else { return };
@@ -518,6 +519,18 @@ impl Executor {
         self.outputs.push(Output::Report(Box::new(report.clone())));
         self.persistent.reports.push_back(report);
         self.is_dirty = true;
+    }
+
+    /// Cancels a `migrate_to` that the instance table no longer tracks, because nothing would notice its arrival.
+    fn cancel_abandoned_migration(&mut self, instance: &Text) {
+        let job = self.persistent.jobs.get(instance).and_then(|jobs| jobs.front());
+        let Some((job, slot)) = job.zip(self.slots.get(instance)) else { return };
+        if job.is_migrating()
+            && self.permit != ExecutionPermit::Nothing
+            && slot.row.intent(job.request.id.into()).is_none()
+        {
+            self.outputs.push(Output::Cancel(job.run));
+        }
     }
 
     fn cancel_monitor(&mut self, instance: &Text) {

@@ -80,6 +80,11 @@ impl Job {
         Self { request: action, op, run, was_running: instance.was_running, was_inactive, stage }
     }
 
+    /// Whether the current call of the agent is a `migrate_to`.
+    pub const fn is_migrating(&self) -> bool {
+        matches!((self.op, &self.stage), (Op::MigrateTo(_), JobStage::Act(_)))
+    }
+
     /// The current call of the agent.
     pub fn current_call(&self) -> ResourceOp {
         let call = self.op_for_definition(self.definition().as_deref());

@@ -278,13 +278,16 @@ impl InstanceTable {
         self.rows_on(node).map(|(key, _)| key.clone()).collect()
     }
 
-    pub(crate) fn on_node_joined(&mut self, node: NodeId, boot: BootId) {
+    /// Returns the instances that a migration may have delivered to a new boot, or may still deliver.
+    pub(crate) fn on_node_joined(&mut self, node: NodeId, boot: BootId) -> Vec<Key> {
         let Some(host) = self.hosts.get_mut(&node).filter(|host| host.boot == boot) else {
-            return self.on_node_rebooted(node, boot);
+            self.on_node_rebooted(node, boot);
+            return self.keys_on(node);
         };
         if std::mem::take(&mut host.has_departed) {
             self.keys_on(node).iter().for_each(|key| self.reset(key, ProbeCause::Refresh));
         }
+        Vec::new()
     }
 
     /// Clears a host's instances when it joins in a new boot. A migration addresses the host and not its boot, so an
@@ -339,6 +342,23 @@ impl InstanceTable {
     pub(crate) fn on_node_powered_off(&mut self, node: NodeId) {
         self.hosts.remove(&node);
         self.keys_on(node).iter().for_each(|key| self.remove(key));
+    }
+
+    /// Also abandons the migrations to the node, so that their sources cancel them. An agent that kept trying could
+    /// reach the host's next boot, which may never join.
+    pub(crate) fn on_node_fenced(&mut self, node: NodeId) {
+        let sources = self.rows_on(node).filter_map(|(key, row)| match row.migration {
+            Some(Migration::Receiving(source)) => Some(key.with_node(source)),
+            _ => None,
+        });
+        let sources: Vec<Key> = sources.collect();
+        self.on_node_powered_off(node);
+        for key in sources {
+            let mut pending = self.get(&key).into_iter().flat_map(|row| &row.pending);
+            if let Some(id) = pending.find(|it| it.op == Op::MigrateTo(node)).map(|it| it.id) {
+                self.apply_event(&key, Event::Abandoned(id));
+            }
+        }
     }
 
     pub(crate) fn abandon_intents(&mut self, node: NodeId) {

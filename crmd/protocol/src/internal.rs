@@ -21,6 +21,12 @@ pub const VALIDATION_BEFORE_COMMIT: u32 = 34;
 /// From this feature level on, a deleted resource keeps its ordering and the options of its stop until it has stopped.
 pub const ORDERED_DELETION: u32 = 34;
 
+/// From this feature level on, fencing ends the migrations to a node, and an unnoticed reboot of their target does not.
+pub const MIGRATION_ACROSS_BOOTS: u32 = 34;
+
+/// From this feature level on, the only member of a cluster does not trust its record of remote nodes after a reboot.
+pub const SOLE_MEMBER_REBOOT: u32 = 34;
+
 /// Whether the DC validates committed parameters, and keeps an instance as it is if its agent rejects them.
 pub const fn validates_after_commit(level: u32) -> bool {
     level >= crate::level::DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT

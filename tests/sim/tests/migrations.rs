@@ -396,3 +396,43 @@ fn a_migration_waits_while_its_target_is_suspect() {
         it.active_hosts("vm") == [target]
     });
 }
+
+/// The target is fenced, and boots without its daemon. An agent that kept trying would deliver there.
+#[test]
+fn fencing_the_target_cancels_a_migration() {
+    let vm = ResourceSpec { timeout_s: 60, ..migratable_vm() };
+    let (mut world, _, target) = begin_migration(cluster(vec![vm], Vec::new()), AgentFault::Slow);
+    world.run_for(SECOND);
+    world.power_off(target);
+    assert_within(&mut world, 30 * SECOND, "the target did not boot", |w| {
+        w.hosts[target].daemon.is_some()
+    });
+    world.crash(target, 3_600 * SECOND);
+    // The simulated agent reaches only a host that was on when it began.
+    world.hosts[target].on_since = 0;
+    world.run_for(90 * SECOND);
+    assert_no_violation(&world);
+    assert_ne!(sole_host(&world, "vm"), target);
+}
+
+/// The target rejoins in a new boot before the resource arrives, and its probe then finds no agent.
+#[test]
+fn a_probe_without_an_agent_does_not_clear_a_rebooted_target() {
+    let vm = ResourceSpec { timeout_s: 60, ..migratable_vm() };
+    let (mut world, source, target) =
+        begin_migration(cluster(vec![vm], Vec::new()), AgentFault::Slow);
+    let since = world.now;
+    world.run_for(SECOND);
+    world.power_off(target);
+    world.power_on(target, 100 * MS);
+    world.run_for(20 * SECOND);
+    world.hosts[target].on_since = 0;
+    world.inject_one_shot_fault(target, "vm", "monitor", AgentFault::Missing);
+    assert_within(&mut world, 40 * SECOND, "it did not arrive", |w| {
+        is_logged(w, since, "vm migrates from")
+    });
+    world.power_off(source);
+    world.run_for(90 * SECOND);
+    assert_no_violation(&world);
+    assert!(world.active_hosts("vm").len() <= 1, "{}", log_tail(&world));
+}

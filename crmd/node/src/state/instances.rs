@@ -17,7 +17,7 @@ use rota_transition::{OpKey, ResourceOp};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::protocol::entry::{DispatchRequest, Member};
-use crate::protocol::internal::validates_after_commit;
+use crate::protocol::internal::{MIGRATION_ACROSS_BOOTS, validates_after_commit};
 use crate::protocol::level::{DEFINITION_LIFECYCLE, STRICT_MIGRATION_PROBES};
 use crate::table::{Event, InstanceTable, Key, Role};
 
@@ -62,17 +62,23 @@ impl<'a> Instances<'a> {
     }
 
     pub fn on_host_event(&mut self, node: NodeId, event: HostEvent) {
+        let spans_boots = self.feature_level >= MIGRATION_ACROSS_BOOTS;
         let Ok(table) = self.table_mut() else { return };
+        let mut arrivals = Vec::new();
         match event {
-            HostEvent::Joined(boot) => table.on_node_joined(node, boot),
+            HostEvent::Joined(boot) => arrivals = table.on_node_joined(node, boot),
             HostEvent::Lost => table.on_node_lost(node),
             HostEvent::Departed => table.on_node_departed(node),
+            HostEvent::PoweredOff if spans_boots => table.on_node_fenced(node),
             HostEvent::PoweredOff => table.on_node_powered_off(node),
         }
         debug_assert!(
             !matches!(event, HostEvent::Departed | HostEvent::PoweredOff)
                 || !table.is_present(node)
         );
+        if spans_boots {
+            arrivals.iter().for_each(|key| self.require_proof_of_absence(key));
+        }
     }
 
     /// Checks an operation request and queues it in the instance table. `is_target_lost` says whether a migration's
