@@ -5,29 +5,27 @@
 
 mod codec;
 mod dialer;
+mod local_stops;
 mod message;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, OpKind, Text, strip_instance_suffix};
-use rota_instance::{Op, ProbeCause};
-use rota_transition::{OpKey, ResourceOp};
+use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text, strip_instance_suffix};
+use rota_instance::ProbeCause;
+use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::action_request::FencingToken;
 use crate::agent::{AgentOutcome, Now, RunId};
 pub use crate::compat::remote_aliases::*;
 use crate::executor::{ExecutionPermit, Executor, Output};
 use crate::persistent_state::PersistentState;
 use dialer::{DialDecision, Dialer};
+use local_stops::LocalStops;
 pub use message::{
     DownstreamMessage, Gateway, GatewayDirectory, GatewayNotice, Hello, IDLE_TIMEOUT,
     PING_INTERVAL, TicketDeadline, UnmanagedResources, UpstreamMessage,
 };
-
-/// The timeout of a stop that no DC has scheduled.
-const LOCAL_STOP_TIMEOUT_MS: u32 = 60_000;
 
 /// A node that is shutting down stops its managed resources itself after this time without a gateway.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -44,6 +42,8 @@ pub struct RemoteSavedState {
     unmanaged: UnmanagedResources,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     ticket_deadlines: Vec<TicketDeadline>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    stop_stages: BTreeMap<Text, u32>,
 }
 
 /// An effect that `rota-remoted` must perform. Effects must be performed in the order they are returned.
@@ -114,6 +114,8 @@ pub struct RemoteNode {
     detached_since: Option<Moment>,
     unmanaged: UnmanagedResources,
     ticket_deadlines: Vec<TicketDeadline>,
+    stop_stages: BTreeMap<Text, u32>,
+    local_stops: LocalStops,
     /// From when the deadlines are enforced; none while the node has a session.
     next_ticket_check: Option<Moment>,
     /// Whether the cluster's session count differs from this node's, as after a recovery from an older state.
@@ -132,7 +134,7 @@ impl RemoteNode {
         version: Text,
     ) -> Self {
         let was_lost = saved.is_none() && incarnation.start.0 > 1;
-        let RemoteSavedState { executor, reprobe, unmanaged, ticket_deadlines } =
+        let RemoteSavedState { executor, reprobe, unmanaged, ticket_deadlines, stop_stages } =
             saved.unwrap_or_default();
         let last_run = RunId(u64::from(incarnation.start.0) << 32);
         Self {
@@ -148,6 +150,8 @@ impl RemoteNode {
             detached_since: None,
             unmanaged,
             ticket_deadlines,
+            stop_stages,
+            local_stops: LocalStops::default(),
             next_ticket_check: None,
             has_epoch_changed: false,
             version,
@@ -214,7 +218,7 @@ impl RemoteNode {
             }
             DownstreamMessage::Fenced => {
                 (self.is_registered, self.is_fenced) = (false, true);
-                self.stop_resources(now, &UnmanagedResources::None);
+                self.local_stops.add(&self.executor, &UnmanagedResources::None, |_| true);
                 self.on_refused(now, RemoteLogEvent::Fenced);
             }
         }
@@ -230,6 +234,10 @@ impl RemoteNode {
             GatewayNotice::TicketDeadlines(deadlines) => {
                 self.is_dirty |= self.ticket_deadlines != deadlines;
                 self.ticket_deadlines = deadlines;
+            }
+            GatewayNotice::StopStages(stages) => {
+                self.is_dirty |= self.stop_stages != stages;
+                self.stop_stages = stages;
             }
         }
     }
@@ -264,7 +272,8 @@ impl RemoteNode {
         {
             self.is_registered = false;
             self.request_refresh();
-            self.stop_resources(now, kept);
+            self.local_stops.add(&self.executor, kept, |_| true);
+            self.local_stops.advance(now, &self.stop_stages, &mut self.executor);
         }
     }
 
@@ -293,6 +302,7 @@ impl RemoteNode {
             self.stop_locally(now, &self.unmanaged.clone());
         }
         self.enforce_tickets(now);
+        self.local_stops.advance(now, &self.stop_stages, &mut self.executor);
         if self.dialer.has_timed_out(now.moment) {
             self.effects.push(RemoteEffect::Disconnect);
             self.on_disconnected(now);
@@ -321,6 +331,7 @@ impl RemoteNode {
                 reprobe: self.reprobe,
                 unmanaged: self.unmanaged.clone(),
                 ticket_deadlines: self.ticket_deadlines.clone(),
+                stop_stages: self.stop_stages.clone(),
             };
             self.effects.insert(0, RemoteEffect::Save(Box::new(saved)));
         }
@@ -329,7 +340,7 @@ impl RemoteNode {
     }
 
     fn may_exit(&self) -> bool {
-        let is_idle = self.executor.unlogged_requests().next().is_none();
+        let is_idle = self.local_stops.is_idle(&self.executor);
         match self.shutdown_mode {
             ShutdownMode::NotRequested => false,
             // Exit once the cluster has shut this node down or refused it; nothing waits for a refused node.
@@ -354,6 +365,11 @@ impl RemoteNode {
         self.is_registered = self.shutdown_mode != ShutdownMode::StopLocally;
         (self.epoch, self.is_attached, self.has_epoch_changed) = (epoch, true, false);
         self.on_notice(GatewayNotice::Unmanaged(UnmanagedResources::None));
+        if self.is_registered {
+            // The DC decides again what stops, and the gateway sends the order.
+            self.local_stops = LocalStops::default();
+            self.on_notice(GatewayNotice::StopStages(BTreeMap::new()));
+        }
         self.effects.extend(
             self.dialer.on_accepted().map(|it| RemoteEffect::Log(RemoteLogEvent::Attached(it))),
         );
@@ -394,39 +410,8 @@ impl RemoteNode {
                     && (!it.promoted_only || state.may_be_promoted(instance))
             })
         };
-        let mut due = self.instances_to_stop(&self.unmanaged);
-        due.retain(has_ended);
-        for instance in due {
-            if self.executor.persistent_state().may_be_promoted(&instance) {
-                self.run_locally(now, (Op::Demote, OpKind::Demote), instance.clone());
-            }
-            self.run_locally(now, (Op::Stop, OpKind::Stop), instance);
+        if self.local_stops.add(&self.executor, &self.unmanaged, has_ended) {
             self.next_ticket_check = Some(now.moment + TICKET_STOP_RETRY);
         }
-    }
-
-    fn stop_resources(&mut self, now: Now, kept: &UnmanagedResources) {
-        for instance in self.instances_to_stop(kept) {
-            self.run_locally(now, (Op::Stop, OpKind::Stop), instance);
-        }
-    }
-
-    /// The instances that may be running, except those in `kept` and those that this node is already stopping.
-    fn instances_to_stop(&self, kept: &UnmanagedResources) -> Vec<Text> {
-        let stopping = self.executor.unlogged_requests().filter_map(|order| order.operation());
-        let stopping: BTreeSet<&Text> = stopping.map(|op| &op.resource).collect();
-        let running = self.executor.persistent_state().running.keys();
-        running.filter(|it| !kept.contains(it) && !stopping.contains(it)).cloned().collect()
-    }
-
-    fn run_locally(&mut self, now: Now, (op, kind): (Op, OpKind), resource: Text) {
-        let request = ResourceOp {
-            key: OpKey { resource: resource.clone(), operation: kind.into(), interval: 0 },
-            resource,
-            operation: kind.into(),
-            timeout_ms: LOCAL_STOP_TIMEOUT_MS,
-            ..ResourceOp::default()
-        };
-        self.executor.run_unlogged(now, op, request, FencingToken::default());
     }
 }

@@ -9,6 +9,7 @@ mod maintenance;
 mod network_checks;
 mod report_validation;
 mod settings;
+mod stop_order;
 mod supervisor;
 
 use std::collections::BTreeSet;
@@ -256,7 +257,10 @@ impl Remotes {
 
     fn advance(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
         self.read_configuration(cx);
-        self.awaits_hosts = self.awaits_hosts && self.supervisor.awaits_hosts(&cx.state);
+        // The membership that admits this node can make the hosts unknown.
+        let is_joining = cx.state.remotes().len() > 0 && !cx.is_member();
+        self.awaits_hosts =
+            self.awaits_hosts && (is_joining || self.supervisor.awaits_hosts(&cx.state));
         if self.needs_enrolment
             && self.phase == Phase::Supervising
             && !cx.proposals.has_pending(ProposalPurpose::Remotes)

@@ -104,6 +104,10 @@ pub enum GatewayNotice {
     Unmanaged(UnmanagedResources),
     /// The resources that the node must stop if it is without the cluster when their tickets end.
     TicketDeadlines(Vec<TicketDeadline>),
+    /// The order in which the node stops resources without the cluster: the stage of each primitive that has to wait
+    /// for those of lower stages. Other primitives have stage 0. A session starts with none.
+    #[doc(hidden)]
+    StopStages(BTreeMap<Text, u32>),
 }
 
 /// The time until which a ticket lets a resource run.

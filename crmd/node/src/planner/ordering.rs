@@ -171,6 +171,14 @@ impl OrderingRelations {
             .flat_map(|rule| &rule.then)
     }
 
+    /// The order constraints between stops and demotions: which resources come first, and which follow.
+    pub(crate) fn stop_orderings(&self) -> impl Iterator<Item = (&[Text], &[Text])> {
+        let rules = self.rules.iter();
+        rules
+            .filter(|rule| is_deactivation(rule.first_action) && is_deactivation(rule.then_action))
+            .map(|rule| (&rule.first[..], &rule.then[..]))
+    }
+
     /// Whether `candidate` must wait because operations on a guest node's parent resource, on its connection and inside
     /// the guest must not overlap.
     fn waits_for_guest(&self, candidate: &NodeOperation, in_flight: &NodeOperation) -> bool {

@@ -15,7 +15,7 @@ use rota_executor::remote::{
     UnmanagedResources, UpstreamMessage,
 };
 use rota_fencing::lifecycle::NodeState;
-use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
+use rota_ids::{Incarnation, Moment, NodeId, Term, Text, strip_instance_suffix};
 
 use super::gateway_ranking::GatewayPreferences;
 use super::network_checks::NetworkChecks;
@@ -68,6 +68,9 @@ struct Session {
     unmanaged: UnmanagedResources,
     /// None until the first notice, because the node keeps those of its previous session.
     ticket_deadlines: Option<Vec<TicketDeadline>>,
+    stop_stages: BTreeMap<Text, u32>,
+    /// The version of the configuration that `stop_stages` is from.
+    stop_order_version: Option<(u64, u64)>,
     uncommitted: usize,
     is_leaving: bool,
 }
@@ -156,6 +159,9 @@ impl Gateway {
                 session.unmanaged = unmanaged.clone();
                 outputs.push(Output::NotifyRemote(stream.id, GatewayNotice::Unmanaged(unmanaged)));
             }
+            if session.stop_order_version != settings.version {
+                send_stop_stages((stream.id, session), *node, (state, settings), outputs);
+            }
             if session.ticket_deadlines != deadlines {
                 session.ticket_deadlines.clone_from(&deadlines);
                 outputs.extend(
@@ -223,6 +229,8 @@ impl Gateway {
                 directory,
                 unmanaged: UnmanagedResources::None,
                 ticket_deadlines: None,
+                stop_stages: BTreeMap::new(),
+                stop_order_version: None,
                 uncommitted: 0,
                 is_leaving: false,
             };
@@ -280,6 +288,14 @@ impl Gateway {
                 reporter.filter(|(from, it)| *from == node && it.incarnation == session.daemon);
             session.uncommitted = session.uncommitted.saturating_sub(own.iter().len());
             let committed = own.map(|(_, it)| (it.instance.clone(), it.sequence));
+            let is_new = |key: &&Key| {
+                context.settings.stop_order.covers(&key.name)
+                    && !session.stop_stages.contains_key(strip_instance_suffix(&key.name))
+            };
+            if keys.iter().any(is_new) {
+                let source = (context.state, context.settings);
+                send_stop_stages((*id, session), node, source, context.outputs);
+            }
             let rows = keys.into_iter().map(|key| (key.name.clone(), table.get(key).cloned()));
             send(*id, DownstreamMessage::Rows { rows: rows.collect(), committed }, context);
         }
@@ -380,6 +396,20 @@ impl Gateway {
 
 fn send(stream: StreamId, message: DownstreamMessage, context: &mut GatewayContext<'_>) {
     context.outputs.push(Output::Remote { stream, message });
+}
+
+fn send_stop_stages(
+    (id, session): (StreamId, &mut Session),
+    node: NodeId,
+    (state, settings): (&ClusterState, &RemoteSettings),
+    outputs: &mut Vec<Output>,
+) {
+    let stages = settings.stop_order.stages_on(node, state);
+    session.stop_order_version = settings.version;
+    if session.stop_stages != stages {
+        session.stop_stages.clone_from(&stages);
+        outputs.push(Output::NotifyRemote(id, GatewayNotice::StopStages(stages)));
+    }
 }
 
 fn send_directory(

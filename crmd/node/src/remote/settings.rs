@@ -12,6 +12,7 @@ use rota_ids::{NodeName, Text, WallTime};
 use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
 
 use super::maintenance::Maintenance;
+use super::stop_order::StopOrder;
 use crate::cib;
 use crate::protocol::internal::Timers;
 use crate::protocol::level::{REMOTES, TICKET_LIFECYCLE};
@@ -36,6 +37,7 @@ pub struct RemoteSettings {
     /// The `remote-fencing-rate` property: how many remote nodes may be fenced per minute.
     pub fencings_per_minute: usize,
     pub maintenance: Maintenance,
+    pub stop_order: StopOrder,
     ticket_dependents: BTreeSet<TicketDependent>,
 }
 
@@ -68,6 +70,7 @@ impl RemoteSettings {
         self.fencings_per_minute = property("remote-fencing-rate").parse(number);
         if !self.definitions.is_empty() || state.remotes().len() > 0 {
             self.maintenance = Maintenance::read(state, now, zone);
+            self.stop_order = StopOrder::read(&state.cib);
             self.ticket_dependents = ticket_dependents(&state.cib, now, zone);
         }
         true
