@@ -6,12 +6,15 @@ use rota_node::ClientRequest;
 use rota_node::remotes::LossResponse;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_sim::client::ClientAction;
-use rota_sim::clock::{SECOND, wall_clock};
+use rota_sim::clock::{MS, SECOND, wall_clock};
 use rota_sim::remotes::{MaintenanceScope, RemoteFleet};
 use rota_sim::resources::{ResourceKind, ResourceSpec};
+use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
-use crate::common::{add_constraints, assert_no_violation, assert_within, cluster, log_tail};
+use crate::common::{
+    add_constraints, assert_no_violation, assert_within, cluster, log_tail, settled_world,
+};
 use crate::remotes::{
     assert_no_disruption, assert_recovers, cluster_with, remote_state, two_hosts,
 };
@@ -134,6 +137,120 @@ fn a_recovered_cluster_probes_or_fences_its_remote_nodes_before_it_starts_anythi
         assert_eq!(world.remotes.fenced, usize::from(is_isolated), "{}", log_tail(&world));
         assert_eq!(world.active_nodes("svc1"), ["r1".into()], "{}", log_tail(&world));
         assert_eq!(world.active_nodes("in1"), ["g1".into()], "{}", log_tail(&world));
+    }
+}
+
+#[test]
+fn a_daemon_that_stops_without_the_cluster_stops_its_resources_in_order() {
+    for is_group in [false, true] {
+        let mut world = cluster_with(RemoteFleet { promotable: true, ..two_hosts() }, true);
+        let node = world.promoted_nodes("rdb")[0].clone();
+        let primitives = ["a", "c", "b"]
+            .map(|id| format!("<primitive id='{id}' class='ocf' provider='sim' type='Service'/>"));
+        let at = |id| format!("<rsc_location id='{id}-at' rsc='{id}' node='{node}' score='100'/>");
+        let (resources, constraints) = match is_group {
+            true => (format!("<group id='g'>{}</group>", primitives.concat()), at("g")),
+            false => (primitives.concat(), ["a", "b", "c"].map(at).concat()),
+        };
+        world.configure_xml(&format!(
+            "<resources>{resources}</resources><constraints>{constraints}</constraints>"
+        ));
+        world.run_for(10 * SECOND);
+        // These orders follow the starts, so the node cannot infer them.
+        let set = "<rsc_order id='set'><resource_set id='acb'><resource_ref id='a'/><resource_ref id='c'/>\
+                   <resource_ref id='b'/></resource_set></rsc_order>";
+        let promotion = "<rsc_order id='db' first='rdb-clone' first-action='promote' then='a' then-action='start'/>";
+        add_constraints(&mut world, &[if is_group { "" } else { set }, promotion].concat());
+        world.run_for(5 * SECOND);
+        let (host, since) = (world.remote_index(node.as_str()), world.now);
+        (0..3).for_each(|member| world.power_off(member));
+        world.crash_remote(host, SECOND);
+        world.run_for(2 * SECOND);
+        world.shut_down_remote(host);
+        let mut stopped = Vec::new();
+        world.run_until_true(40 * SECOND, |world| {
+            for id in ["a", "b", "c", "rdb"] {
+                if !stopped.contains(&id) && !world.remotes.hosts[host].services.active.contains(id)
+                {
+                    stopped.push(id);
+                }
+            }
+            false
+        });
+        assert_eq!(stopped, ["b", "c", "a", "rdb"], "{}", log_tail(&world));
+        let demotes =
+            |(at, line): &(u64, String)| *at > since && line.contains("begins rdb_demote");
+        assert!(world.story.iter().any(demotes), "{}", log_tail(&world));
+    }
+}
+
+fn sole_member(fleet: &RemoteFleet) -> World {
+    let mut world = settled_world(ClusterSetup {
+        hosts: 1,
+        ..ClusterSetup::from_resources(Vec::new(), Vec::new())
+    });
+    world.planning_max = 10 * MS;
+    world.add_remotes(fleet);
+    assert_converges(&mut world);
+    world.run_for(15 * SECOND);
+    world
+}
+
+/// Stops the only member, and with it the remote nodes, and powers it off.
+fn shut_down_sole_member(world: &mut World) {
+    world.schedule(0, SimEvent::Client(ClientAction::Leave(0)));
+    assert_within(world, 60 * SECOND, "it did not stop", |w| w.hosts[0].daemon.is_none());
+    world.power_off(0);
+}
+
+#[test]
+fn the_reboot_of_a_sole_member_disturbs_no_remote_node() {
+    let mut world = sole_member(&RemoteFleet { guests: 0, ..with_guest() });
+    let promoted = world.promoted_nodes("rdb");
+    assert_no_disruption(&mut world, |w| {
+        w.power_off(0);
+        w.power_on(0, 20 * SECOND);
+    });
+    assert_eq!(world.promoted_nodes("rdb"), promoted);
+    shut_down_sole_member(&mut world);
+    world.power_off_remote(1);
+    world.power_on(0, SECOND);
+    world.run_for(90 * SECOND);
+    assert_no_violation(&world);
+    assert_eq!((world.promoted_nodes("rdb"), world.remotes.fenced), (vec!["r1".into()], 0));
+}
+
+#[test]
+fn a_sole_member_from_an_old_disk_image_probes_or_fences_its_remote_nodes_first() {
+    for (is_cold, is_isolated) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut world = sole_member(&with_guest());
+        let promote_on = |world: &mut World, node: &str, score: u32| {
+            let location = format!("rsc='rdb-clone' role='Promoted' node='{node}' score='{score}'");
+            add_constraints(world, &format!("<rsc_location id='promote-{node}' {location}/>"));
+            world.run_for(20 * SECOND);
+            assert_eq!(world.promoted_nodes("rdb"), [node.into()], "{}", log_tail(world));
+        };
+        promote_on(&mut world, "r1", 1_000);
+        if is_cold {
+            shut_down_sole_member(&mut world);
+        }
+        let image = world.hosts[0].disk.log.backup();
+        world.power_on(0, SECOND);
+        world.run_for(30 * SECOND);
+        promote_on(&mut world, "r2", 10_000);
+        prefer(&mut world, "svc1", "r2");
+
+        world.remotes.hosts[1].cut = [is_isolated; 2];
+        world.restore_sole_member(image);
+        world.run_for(120 * SECOND);
+
+        assert_no_violation(&world);
+        let outcome =
+            (world.promoted_nodes("rdb"), world.active_nodes("svc1"), world.remotes.fenced);
+        let expected = (vec!["r1".into()], vec!["r1".into()], usize::from(is_isolated));
+        assert_eq!(outcome, expected, "cold: {is_cold}\n{}", log_tail(&world));
+        world.remotes.hosts[1].cut = [false; 2];
+        assert_converges(&mut world);
     }
 }
 

@@ -10,15 +10,13 @@ use rota_ids::{Incarnation, NodeId, ViewId, WallTime};
 use super::cib_store::CibStore;
 use super::credentials::Credentials;
 use super::lifecycle::Lifecycle;
+use super::remotes::LOST_SESSIONS_MAX;
 use super::rules::changes::change_cib_all;
 use super::rules::{operations, remote_nodes, tickets};
 use super::{ClusterState, ResumeError, Watchdogs};
 use crate::cib;
 use crate::protocol::entry::{CodecError, Member};
 use crate::protocol::extension::ExtendedProposal;
-
-/// More sessions than a remote node can have opened in the part of the Raft log that a survivor lacks.
-const LOST_SESSIONS_MAX: u64 = 1 << 32;
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]

@@ -23,6 +23,9 @@ pub const FIRST_REMOTE_ID: NodeId = NodeId(1_000_001);
 /// The start number of an incarnation that the cluster has not seen. Daemons count their starts from 1.
 pub(crate) const UNSEEN_START: StartId = StartId(0);
 
+/// More sessions than a remote node can have opened in the part of the Raft log that was lost.
+pub(super) const LOST_SESSIONS_MAX: u64 = 1 << 32;
+
 /// Stands for whatever runs on a host whose state became unknown at this time, so that it can be fenced.
 pub(crate) const fn unseen_incarnation(at: WallTime) -> Incarnation {
     Incarnation { boot: BootId::new(MachineDigest(0), at.0.unsigned_abs()), start: UNSEEN_START }
@@ -90,6 +93,18 @@ impl RemoteNodes {
             remote.networks.clear();
         }
         copy
+    }
+
+    /// Records that no node has had a session since the members started.
+    pub fn clear_gateways(&mut self) {
+        self.by_id.values_mut().for_each(|remote| remote.gateway = None);
+    }
+
+    /// Ends a node's session, and numbers its next one after any that the log may lack.
+    pub fn skip_lost_sessions(&mut self, node: NodeId) -> Result<(), RemoteError> {
+        let remote = self.get_mut(node)?;
+        (remote.epoch, remote.loss) = (remote.epoch + LOST_SESSIONS_MAX, None);
+        Ok(())
     }
 
     pub fn is_unused(&self) -> bool {

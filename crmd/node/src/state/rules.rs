@@ -9,6 +9,7 @@ pub(crate) mod node_list;
 pub(crate) mod operations;
 pub(super) mod remote_nodes;
 mod scheduled_attributes;
+mod sole_member;
 pub(super) mod tickets;
 
 use rota_fencing::lifecycle::ManualFenceRequest;

@@ -10,6 +10,7 @@ use rota_node::state::ClusterState;
 use rota_replica::Replica;
 
 use crate::clock::{self, MS, SECOND};
+use crate::setup::edits_from_xml;
 use crate::world::World;
 
 /// The setting that puts a remote or guest node in maintenance.
@@ -171,6 +172,25 @@ impl World {
         self.remotes.hosts.iter_mut().for_each(|host| host.services.activated.clear());
         (1..self.hosts.len()).for_each(|host| self.on_node_removed(host));
         self.power_on(0, SECOND);
+    }
+
+    /// Powers off the only member, and boots it with an earlier log.
+    #[doc(hidden)]
+    pub fn restore_sole_member(&mut self, log: crate::disk::SimDisk) {
+        self.log("* administrator: the member is restored from a disk image".into());
+        self.power_off(0);
+        self.hosts[0].disk.log = log;
+        // The checkers remember the lost entries, and the earlier table knows of no later start.
+        self.checks = crate::checks::SafetyChecker::new(&self.setup);
+        self.remotes.hosts.iter_mut().for_each(|host| host.services.activated.clear());
+        self.power_on(0, SECOND);
+    }
+
+    /// Adds the contents of a `configuration` element.
+    #[doc(hidden)]
+    pub fn configure_xml(&mut self, xml: &str) {
+        let edits = edits_from_xml(&format!("<cib><configuration>{xml}</configuration></cib>"));
+        self.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
     }
 
     fn install_recovered_log(&mut self, state: &[u8]) -> Result<(), Box<dyn std::error::Error>> {

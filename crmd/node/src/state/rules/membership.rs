@@ -8,7 +8,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 use rota_membership::{View, ViewChange};
 
 use super::changes::change_cib_all;
-use super::{fencing, node_list, tickets};
+use super::{fencing, node_list, sole_member, tickets};
 use crate::cib;
 use crate::protocol::level::REMOTE_LIFECYCLE;
 use crate::state::attributes::Attributes;
@@ -65,6 +65,9 @@ pub(crate) fn install(
         .find(|(node, incarnation)| state.is_on_other_hardware(*node, *incarnation))
     {
         return Err(ApplyError::DifferentHardware { node: *node });
+    }
+    if change.joined.iter().any(|(node, it)| sole_member::has_rebooted(state, *node, *it)) {
+        sole_member::on_reboot(state, at)?;
     }
     Lifecycle::new(state).set_membership(view);
     for (node, incarnation) in &change.lost {

@@ -13,7 +13,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_instance::RoleSet;
 
 use super::changes::{change_cib, change_cib_all};
-use super::{membership, operations};
+use super::{membership, operations, sole_member};
 use crate::cib;
 use crate::protocol::level::{REMOTE_LIFECYCLE, REMOTES};
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteLoss};
@@ -64,6 +64,7 @@ fn apply_event(
             (node, RemoteChange::Admitted)
         }
         RemoteEvent::Connected { node, gateway, address, hello } => {
+            sole_member::on_session_request(state, (*node, hello), at, state_changes)?;
             (node, connect(state, (*node, *gateway), *address, hello, (at, state_changes))?)
         }
         RemoteEvent::Lost { node, epoch, response } => {
