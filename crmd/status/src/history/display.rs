@@ -92,6 +92,9 @@ impl fmt::Display for HistoryEvent {
             }
             Self::Altered { words: descriptions } => f.write_str(descriptions),
             Self::FenceAsked { target, by } => write!(f, "{by} requested fencing of {target}"),
+            Self::Attribute { node, name, value: Some(value) } if value.contains(' ') => {
+                write!(f, "attribute {name} of {node} is \"{value}\"")
+            }
             Self::Attribute { node, name, value: Some(value) } => {
                 write!(f, "attribute {name} of {node} is {value}")
             }
