@@ -3,8 +3,8 @@
 import time
 from itertools import product
 
-import switch
-from switch import RINGS, Direction, at, between, both_ways, port_names, ports
+from harness import switch
+from harness.switch import RINGS, Direction, at, between, both_ways, port_names, ports
 
 from .cluster import HOSTS, MEMBERS
 from .round import Round

@@ -5,10 +5,10 @@ import os
 import signal
 import time
 
-import switch
 from comparison.clusters import TIMEOUT_S
 from comparison.processes import daemon_processes
-from lab import wait_until
+from harness import switch
+from harness.polling import wait_until
 
 from .cluster import HOSTS, MEMBERS, service_of
 from .round import Round

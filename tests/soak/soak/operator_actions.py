@@ -5,7 +5,7 @@ import signal
 
 from comparison.clusters import TIMEOUT_S
 from comparison.processes import daemon_processes
-from lab import wait_until
+from harness.polling import wait_until
 
 from .cluster import HOSTS, MEMBERS, service_of
 from .round import Round
