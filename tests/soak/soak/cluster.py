@@ -67,7 +67,8 @@ class SoakCluster(Rota):
         self.wait_healthy()
 
     def create_service(self, name: str, options: str = "") -> None:
-        self.command(f"rota resource create {name} {AGENT} directory={self.locks} op monitor interval=3s {options}")
+        parameters = f"name={name} directory={self.locks}"
+        self.command(f"rota resource create {name} {AGENT} {parameters} op monitor interval=3s {options}")
 
     def path(self, host: str, path: str) -> Path:
         """A host's file as seen from outside, until the host reboots."""

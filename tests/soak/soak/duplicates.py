@@ -14,7 +14,7 @@ def check(cluster: SoakCluster) -> None:
 
 def verify_detection(cluster: SoakCluster) -> None:
     """Starts a service on two hosts, outside the cluster, to prove that the check would fail."""
-    agent = f"OCF_RESOURCE_INSTANCE=calibration OCF_RESKEY_directory={cluster.locks} {AGENTS}/soak/exclusive"
+    agent = f"OCF_RESKEY_name=calibration OCF_RESKEY_directory={cluster.locks} {AGENTS}/soak/exclusive"
     check(cluster)
     cluster.lab.run(MEMBERS[0], f"{agent} start")
     cluster.lab.run(REMOTES[0], f"! {agent} start")
