@@ -4,7 +4,7 @@ import contextlib
 
 from comparison.rota import AGENTS
 
-from .cluster import MEMBERS, REMOTES, SoakCluster
+from .cluster import SoakCluster
 
 
 def check(cluster: SoakCluster) -> None:
@@ -15,10 +15,11 @@ def check(cluster: SoakCluster) -> None:
 def verify_detection(cluster: SoakCluster) -> None:
     """Starts a service on two hosts, outside the cluster, to prove that the check would fail."""
     agent = f"OCF_RESKEY_name=calibration OCF_RESKEY_directory={cluster.locks} {AGENTS}/soak/exclusive"
+    first, *_, last = cluster.hosts()
     check(cluster)
-    cluster.lab.run(MEMBERS[0], f"{agent} start")
-    cluster.lab.run(REMOTES[0], f"! {agent} start")
-    cluster.lab.run(MEMBERS[0], f"{agent} stop")
+    cluster.lab.run(first, f"{agent} start")
+    cluster.lab.run(last, f"! {agent} start")
+    cluster.lab.run(first, f"{agent} stop")
     try:
         check(cluster)
     except AssertionError:

@@ -6,7 +6,6 @@ from itertools import product
 from harness import switch
 from harness.switch import RINGS, Direction, at, between, both_ways, port_names, ports
 
-from .cluster import HOSTS, MEMBERS
 from .round import Round
 
 
@@ -29,41 +28,42 @@ def isolation(round_: Round) -> None:
 
 
 def brief_isolation(round_: Round) -> None:
-    _blip(round_, both_ways(port_names([round_.pick(harmless=True)], RINGS), port_names(HOSTS, RINGS)))
+    _blip(round_, both_ways(port_names([round_.pick(harmless=True)], RINGS), port_names(round_.hosts, RINGS)))
 
 
 def brief_one_way_loss(round_: Round) -> None:
-    ends = [port_names([round_.pick(harmless=True)], RINGS), port_names(HOSTS, RINGS)]
+    ends = [port_names([round_.pick(harmless=True)], RINGS), port_names(round_.hosts, RINGS)]
     senders, receivers = round_.rng.sample(ends, 2)
     _blip(round_, list(product(senders, receivers)))
 
 
 def brief_disconnected_pair(round_: Round) -> None:
-    one, other = (port_names([round_.pick(MEMBERS, harmless=True)], RINGS) for _ in range(2))
+    one, other = (port_names([round_.pick(round_.members, harmless=True)], RINGS) for _ in range(2))
     _blip(round_, both_ways(one, other))
 
 
 def brief_switch_outage(round_: Round) -> None:
     """All hosts lose each other, but not the BMCs."""
-    _blip(round_, both_ways(port_names(HOSTS, RINGS), port_names(HOSTS, RINGS)))
+    _blip(round_, both_ways(port_names(round_.hosts, RINGS), port_names(round_.hosts, RINGS)))
 
 
 def partition(round_: Round) -> None:
-    minority = [round_.pick(MEMBERS), round_.pick(MEMBERS)]
+    minority = [round_.pick(round_.members), round_.pick(round_.members)]
     round_.allow_reboot(*minority)
-    _drop(round_, between(ports(minority, RINGS), ports((host for host in HOSTS if host not in minority), RINGS)))
+    others = [host for host in round_.hosts if host not in minority]
+    _drop(round_, between(ports(minority, RINGS), ports(others, RINGS)))
 
 
 def disconnected_pair(round_: Round) -> None:
     """Two members lose each other, but reach everything else."""
-    one, other = round_.pick(MEMBERS), round_.pick(MEMBERS)
+    one, other = round_.pick(round_.members), round_.pick(round_.members)
     round_.allow_reboot(one, other, count=1)
     _drop(round_, between(ports([one], RINGS), ports([other], RINGS)))
 
 
 def link_failure(round_: Round) -> None:
-    _drop(round_, at(ports([round_.pick(MEMBERS, harmless=True)], [round_.rng.choice(RINGS)])))
+    _drop(round_, at(ports([round_.pick(round_.members, harmless=True)], [round_.rng.choice(RINGS)])))
 
 
 def packet_loss(round_: Round) -> None:
-    _drop(round_, at(ports([round_.pick(MEMBERS, harmless=True)], [round_.rng.choice(RINGS)]), percent=30))
+    _drop(round_, at(ports([round_.pick(round_.members, harmless=True)], [round_.rng.choice(RINGS)]), percent=30))

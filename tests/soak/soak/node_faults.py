@@ -10,7 +10,7 @@ from comparison.processes import daemon_processes
 from harness import switch
 from harness.polling import wait_until
 
-from .cluster import HOSTS, MEMBERS, service_of
+from .cluster import service_of
 from .round import Round
 
 
@@ -19,7 +19,7 @@ def power_cut(round_: Round) -> None:
 
 
 def power_cut_of_two(round_: Round) -> None:
-    _cut_power(round_, round_.pick(MEMBERS), round_.pick())
+    _cut_power(round_, round_.pick(round_.members), round_.pick())
 
 
 def _cut_power(round_: Round, *hosts: str) -> None:
@@ -31,13 +31,17 @@ def _cut_power(round_: Round, *hosts: str) -> None:
 
 def full_outage(round_: Round) -> None:
     """All members lose power. The remote nodes keep running."""
-    round_.allow_reboot(*MEMBERS)
-    # The lab cuts the power host by host, and the last hosts must not fence the first meanwhile.
-    with switch.dropping(round_.lab, switch.at(switch.ports(MEMBERS, [*switch.RINGS, "bmc"]))):
-        for host in MEMBERS:
-            round_.lab.power_off(host)
-    for host in MEMBERS:
+    cut_power_of_members(round_)
+    for host in round_.members:
         round_.lab.power_on(host)
+
+
+def cut_power_of_members(round_: Round) -> None:
+    round_.allow_reboot(*round_.members)
+    # The lab cuts the power host by host, and the last hosts must not fence the first meanwhile.
+    with switch.dropping(round_.lab, switch.at(switch.ports(round_.members, [*switch.RINGS, "bmc"]))):
+        for host in round_.members:
+            round_.lab.power_off(host)
 
 
 def hung_daemon(round_: Round) -> None:
@@ -68,8 +72,11 @@ def killed_daemon(round_: Round) -> None:
 
 
 def killed_service(round_: Round) -> None:
-    host = round_.pick(HOSTS, harmless=True)
-    pid_file = f"/run/soak-{round_.rng.choice([service_of(host), 'database'])}.pid"
+    host = round_.pick(harmless=True)
+    service = round_.rng.choice([service_of(host), "database"])
+    if service == "database":
+        round_.allow_stops("database-clone")
+    pid_file = f"/run/soak-{service}.pid"
     pid = round_.lab.run(host, f"cat {pid_file}; kill -KILL $(cat {pid_file})")
     wait_until("the service restarts", TIMEOUT_S, lambda: round_.lab.run(host, f"cat {pid_file}") != pid)
 

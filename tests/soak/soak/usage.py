@@ -7,7 +7,7 @@ import statistics
 from collections import defaultdict
 from pathlib import Path
 
-from .cluster import HOSTS, STATE_DIRECTORY, SoakCluster
+from .cluster import STATE_DIRECTORY, SoakCluster
 
 MIB = 1 << 20
 MEMORY, DESCRIPTORS, DISK = "memory (MiB)", "descriptors", "disk (MiB)"
@@ -37,13 +37,17 @@ class Usage:
     def __init__(self, cluster: SoakCluster, spared: list[str]) -> None:
         self._cluster, self._spared = cluster, spared
         self._samples: defaultdict[tuple[str, str], list[float]] = defaultdict(list)
+        self._pids: dict[str, int] = {}
 
     def sample(self) -> None:
-        for host in HOSTS:
+        for host in self._cluster.hosts():
             self._samples[host, DISK].append(self._uncapped_disk_mib(host))
         # A restart would hide a leak, so only the daemons that no fault restarts are measured.
         for host in self._spared:
-            process = Path(f"/proc/{self._cluster.daemon_pid(host)}")
+            pid = self._cluster.daemon_pid(host)
+            if self._pids.setdefault(host, pid) != pid:
+                raise AssertionError(f"the daemon on {host} restarted, so its memory and descriptors prove nothing")
+            process = Path(f"/proc/{pid}")
             kib = re.findall(r"^(?:RssAnon|VmSwap):\s+(\d+)", (process / "status").read_text(), re.MULTILINE)
             self._samples[host, MEMORY].append(sum(map(int, kib)) / 1024)
             self._samples[host, DESCRIPTORS].append(len(os.listdir(process / "fd")))

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 from harness.polling import wait_until
 
-from .cluster import MEMBERS, SoakCluster
+from .cluster import SoakCluster
 
 PAUSE_S = 0.2
 WRITE_TIMEOUT_S = 60
@@ -43,8 +43,9 @@ class Writer:
             self.attempted += 1
             number, name = self._round, f"change-{self.attempted}"
             command = f"crm_attribute --type crm_config --set-name soak-{number} --name {name} --update written"
+            member = self._rng.choice(self._cluster.member_hosts)
             try:
-                self._cluster.lab.run(self._rng.choice(MEMBERS), self._cluster.tool(command), timeout=WRITE_TIMEOUT_S)
+                self._cluster.lab.run(member, self._cluster.tool(command), timeout=WRITE_TIMEOUT_S)
             except (RuntimeError, subprocess.TimeoutExpired):
                 # A change that was not acknowledged may or may not take effect.
                 continue
@@ -58,7 +59,7 @@ class Writer:
         wait_until("a change is acknowledged", 2 * WRITE_TIMEOUT_S, lambda: self.acknowledged > before)
         with self._lock:
             expected = set().union(*self._names_by_round.values())
-        for member in MEMBERS:
+        for member in self._cluster.member_hosts:
             self._check_member(member, expected)
         self._round += 1
         self._delete_before(self._round - ROUNDS_KEPT)
@@ -80,7 +81,7 @@ class Writer:
         with self._lock:
             for number in [number for number in self._names_by_round if number < oldest]:
                 del self._names_by_round[number]
-        for property_set in self._properties(MEMBERS[0]):
+        for property_set in self._properties(self._cluster.member_hosts[0]):
             prefix, _, suffix = property_set.attrib["id"].partition("-")
             if prefix == "soak" and int(suffix) < oldest:
                 self._delete(property_set.attrib["id"])
