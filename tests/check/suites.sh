@@ -61,7 +61,7 @@ client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
 side-by-side      full           blips, failovers, latency, memory and CPU, compared with Pacemaker and Keepalived
-soak              full           lab: an hour of mixed faults on five members and two remote nodes, under a writer
+soak              full           lab: mixed faults under a writer and applies; two hours on five members and two remote nodes, one on a pair
 model             full           the models of instances, remote nodes and votes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           9,000 simulator seeds, and 1,000 with remote nodes
@@ -501,7 +501,8 @@ suite_side_by_side() {
 suite_soak() {
     require_root
     build_release
-    tests/soak/run --seconds "${ROTA_SOAK_SECONDS:-3600}" --seed "${ROTA_SOAK_SEED:-1}"
+    local run="tests/soak/run --seed ${ROTA_SOAK_SEED:-1}"
+    run_all "$run --seconds ${ROTA_SOAK_SECONDS:-7200}" "$run --pair --seconds ${ROTA_SOAK_SECONDS:-3600}"
 }
 
 suite_sweep() {
