@@ -1,5 +1,6 @@
 //! Commits the outcome of a command to the cluster or a file, and waits for its effects.
 
+mod attempts;
 mod attribute_fallback;
 mod file;
 pub(crate) mod judgement;
@@ -15,6 +16,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 pub use crate::compat::transaction_aliases::*;
+pub(crate) use attempts::Attempts;
 pub use file::CibFile;
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
@@ -86,16 +88,23 @@ pub(crate) fn commit_with_goal(
     }
     // Keep messages across attempts: a deletion's stop phase removes constraints that the next attempt cannot report.
     let mut earlier_messages = Vec::new();
-    for attempt in 1..=MAX_ATTEMPTS {
+    let mut attempts = Attempts::default();
+    while attempts.begin() {
         let ((mut outcome, goal), cib) = match evaluate_on_excerpt(client, request)? {
             Some(evaluated) => evaluated,
             None => evaluate_on_full_cib(client, request)?,
         };
         outcome.messages.retain(|message| !earlier_messages.contains(message));
         outcome.messages.splice(..0, earlier_messages.iter().cloned());
-        if stop_before_delete(client, &goal, &outcome, &cib)? {
-            earlier_messages = outcome.messages;
-            continue;
+        match stop_before_delete(client, &goal, &outcome, &cib) {
+            Ok(false) => {}
+            Ok(true) => {
+                attempts.record_stop();
+                earlier_messages = outcome.messages;
+                continue;
+            }
+            Err(Error::Stale(_)) => continue,
+            Err(error) => return Err(error),
         }
         if !outcome.remove_when_settled.is_empty() {
             // Disable the timeout: temporary constraints that commit after it would stay until they expire.
@@ -103,7 +112,7 @@ pub(crate) fn commit_with_goal(
         }
         let mut changes = outcome.changes_to_commit(&cib, Author::default());
         // On the last attempt, replace the version-checked first change with individual attribute changes.
-        if let Some(new_config) = outcome.config.as_ref().filter(|_| attempt == MAX_ATTEMPTS)
+        if let Some(new_config) = outcome.config.as_ref().filter(|_| attempts.is_last())
             && let Some(attributes) = attribute_fallback::to_attribute_changes(&cib, new_config)
         {
             changes.splice(..1, attributes);
@@ -114,11 +123,12 @@ pub(crate) fn commit_with_goal(
         match changes.into_iter().try_for_each(|change| client.commit_step(change)).err() {
             None => return Ok((outcome, goal, cib)),
             // Another client committed first.
-            Some(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
+            Some(Error::Stale(_)) if !attempts.is_last() => {}
+            Some(error @ Error::Stale(_)) => return Err(attempts.exhausted(error)),
             Some(error) => return Err(error),
         }
     }
-    Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
+    Err(attempts.exhausted(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned())))
 }
 
 /// An empty change that is refused as stale if the configuration has changed. Only the leader can confirm a no-op,

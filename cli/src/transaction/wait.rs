@@ -137,7 +137,7 @@ fn report_unclean_nodes(client: &mut Client, reported: &mut BTreeSet<NodeName>) 
 /// configuration.
 ///
 /// # Errors
-/// When a resource does not stop, in which case it is not deleted.
+/// When `cib` is stale, or a resource does not stop, in which case it is not deleted.
 pub fn stop_before_delete(
     client: &mut Client,
     goal: &Goal,
@@ -147,15 +147,8 @@ pub fn stop_before_delete(
     let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
     let Some(report) = check_stoppable(client, &outcome.deleted)? else { return Ok(false) };
     let (base, edits) = (Some(cib.header.version), diff(&cib.config, stopped));
-    match client.commit_step(Change::Configure(Configure {
-        base,
-        edits,
-        force: true,
-        author: Author::default(),
-    })) {
-        Err(Error::Stale(_)) => return Ok(true),
-        result => result?,
-    };
+    let stop = Configure { base, edits, force: true, author: Author::default() };
+    client.commit_step(Change::Configure(stop))?;
     let before = verify::StateBeforeCommand { cib, fenced: Some(report.fencing_history.clone()) };
     let check = |client: &mut Client| verify::print_verdict(client, goal, &before);
     let ended = wait_until_stopped(client, &outcome.deleted, super::wait_timeout(outcome), &check);
@@ -166,11 +159,16 @@ pub fn stop_before_delete(
     }
     let reason =
         ended.err().map_or_else(|| "the resource still runs".to_owned(), |error| error.to_string());
-    Err(Error::Unsettled(format!(
+    Err(incomplete_deletion(&reason))
+}
+
+/// The error of a deletion that has disabled its resources, but has not removed them.
+pub(super) fn incomplete_deletion(reason: &str) -> Error {
+    Error::Unsettled(format!(
         "{reason}. The deletion is incomplete: the resource is now disabled and has no constraints, but is still \
          configured. Fix the cause and repeat the deletion, or run 'rota history undo' to keep the resource. With \
          --force, a failed stop can get the node fenced; preview that with --dry-run"
-    )))
+    ))
 }
 
 /// Checks that the cluster can stop the resources that a command will delete. Returns the status, unless they are all

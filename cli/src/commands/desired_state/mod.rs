@@ -21,7 +21,7 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::host::input;
 use crate::transaction::verify::{StateBeforeCommand, verify_goal};
-use crate::transaction::{CibFile, MAX_ATTEMPTS};
+use crate::transaction::{Attempts, CibFile};
 use deletion::Deletion;
 use file::Declaration;
 use output::Format;
@@ -131,15 +131,26 @@ impl<'a> DesiredState<'a> {
         let mut client = Client::connect()?;
         client.set_write_timeout(self.args.wait_timeout()?);
         client.catch_up()?;
-        for attempt in 1..=MAX_ATTEMPTS {
+        let mut attempts = Attempts::default();
+        while attempts.begin() {
             let (plan, cib) = self.plan_live(&mut client)?;
-            if attempt == 1 {
+            if attempts.is_first() {
                 self.print(&plan);
             }
-            let deletion = Deletion::prepare(&mut client, &plan.outcome, &cib).inspect_err(|_| {
-                eprintln!("The file was not applied. Only 'rota resource delete --force' deletes a resource that does not stop.");
-            });
-            let Some(deletion) = deletion? else { continue };
+            let deletion = match Deletion::prepare(&mut client, &plan.outcome, &cib) {
+                Ok(Some(deletion)) => deletion,
+                Ok(None) => {
+                    attempts.record_stop();
+                    continue;
+                }
+                Err(Error::Stale(_)) => continue,
+                Err(error) => {
+                    eprintln!(
+                        "The file was not applied. Only 'rota resource delete --force' deletes a resource that does not stop."
+                    );
+                    return Err(error);
+                }
+            };
             let changes = plan.outcome.changes_to_commit(&cib, Author::default());
             match changes.into_iter().try_for_each(|change| client.commit_step(change)) {
                 Err(Error::Stale(_)) => {}
@@ -147,7 +158,7 @@ impl<'a> DesiredState<'a> {
                 Ok(()) => return self.finish(&mut client, &plan, &deletion, &cib),
             }
         }
-        Err(Error::Stale("the file was not applied, because other clients keep changing the configuration; try again".to_owned()))
+        Err(attempts.exhausted(Error::Stale("the file was not applied, because other clients keep changing the configuration; try again".to_owned())))
     }
 
     fn finish(
