@@ -6,6 +6,8 @@
 
 - name: Reconcile the configuration
   vars:
+    # Ansible would write the input, with its passwords, to the host's journal.
+    ansible_no_target_syslog: true
     rota_desired: "{{ lookup('template', 'desired.j2', convert_data=false) }}"
     rota_existing: "{{ (rota_current.stdout | from_json).resources.primitives | map(attribute='id') | list }}"
     rota_new_arguments: >-

@@ -57,6 +57,9 @@
       ansible.builtin.command:
         argv: "{{ ['rota', 'cluster', 'join', '-'] + rota_identity + (['--witness'] if rota_witness else []) }}"
         stdin: "{{ rota_token.stdout.split() | last }}"
+      vars:
+        # Ansible would write the input, with its token, to the host's journal.
+        ansible_no_target_syslog: true
       changed_when: true
       throttle: 1
 

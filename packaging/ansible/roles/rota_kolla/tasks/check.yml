@@ -59,6 +59,20 @@
           bmc: "{{ rota_kolla_bmc }}"
       no_log: true
 
+- name: Check that no two hosts have the same fence device
+  ansible.builtin.assert:
+    that: twins | length == 0
+    fail_msg: "{{ inventory_hostname }} has the same rota_kolla_bmc as {{ twins | join(', ') }}; Rota would power off the wrong host"
+    quiet: true
+  vars:
+    credentials: [username, password, login, passwd]
+    own: "{{ rota_kolla_bmc | dict2items | rejectattr('key', 'in', credentials) | items2dict }}"
+    twins: >-
+      {{ dict(rota_kolla_nodes | zip(rota_kolla_nodes | map('extract', hostvars, ['rota_kolla_host', 'bmc'])
+              | map('dict2items') | map('rejectattr', 'key', 'in', credentials) | map('list') | map('items2dict')))
+         | dict2items | selectattr('value', 'eq', own) | map(attribute='key') | reject('eq', inventory_hostname) | list }}
+  when: rota_kolla_present and inventory_hostname in rota_kolla_nodes and 'pcmk_host_map' not in rota_kolla_bmc
+
 - name: Group the members
   ansible.builtin.group_by:
     key: rota_kolla_cluster

@@ -26,27 +26,10 @@
         label: "{{ item.item }}"
       changed_when: true
 
-    - name: Compare the configuration
-      ansible.builtin.command:
-        cmd: rota config diff - --owner kolla
-        stdin: "{{ desired }}"
-      register: rota_kolla_drift
-      failed_when: rota_kolla_drift.rc not in [0, 2]
-      changed_when: ansible_check_mode and rota_kolla_drift.rc == 2
-      check_mode: false
-      when: rota_kolla_present
-
-    - name: Show the difference and the resulting actions
-      ansible.builtin.debug:
-        var: rota_kolla_drift.stdout_lines
-      when: rota_kolla_drift.rc | default(0) == 2
-
-    - name: Apply the configuration
-      ansible.builtin.command:
-        cmd: rota config apply - --owner kolla
-        stdin: "{{ desired }}"
-      when: rota_kolla_drift.rc | default(0) == 2
-      changed_when: true
+    - name: Configure the resources
+      ansible.builtin.import_tasks: apply.yml
+      vars:
+        owner: kolla
 
     - name: Restart the notifier with its new credentials
       ansible.builtin.command: rota resource restart kolla-masakari-notifier

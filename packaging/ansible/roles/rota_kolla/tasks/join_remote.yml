@@ -31,6 +31,9 @@
       ansible.builtin.command:
         cmd: rota-remoted join - --force
         stdin: "{{ rota_kolla_token.stdout | regex_search('(?<=rota-remoted join )\\S+') }}"
+      vars:
+        # Ansible would write the input, with its token, to the host's journal.
+        ansible_no_target_syslog: true
       when: not ansible_check_mode
       changed_when: true
 

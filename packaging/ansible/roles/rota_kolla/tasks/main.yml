@@ -18,7 +18,11 @@
 - name: Read the cluster's status
   ansible.builtin.import_tasks: status.yml
 
-- name: Hand the addresses back to Keepalived
+- name: Set up fencing
+  ansible.builtin.include_tasks: fence_devices.yml
+  when: rota_kolla_present and rota_kolla_status.rc == 0
+
+- name: Leave the addresses to Keepalived, because enable_keepalived is true
   ansible.builtin.include_tasks: start_keepalived.yml
   when: enable_keepalived | bool and inventory_hostname in groups['loadbalancer']
 
