@@ -51,10 +51,12 @@ class Pacemaker(ResourceManager, stacks.Pacemaker):
         """Diskless sbd, as the only means of fencing. So Pacemaker spends no time on the dead BMC."""
         for host, device in devices.items():
             self.lab.run(host, "install -D /dev/stdin /var/lib/sbd/sbd", Path(self.sbd).read_bytes())
+            # Pacemaker recognises sbd only at its packaged path.
             # The hosts must stay in their control groups, and may lack the right to lock memory (-R).
             start = f"""export SBD_WATCHDOG_DEV={device} SBD_WATCHDOG_TIMEOUT={SBD_TIMEOUT_S}
                 export SBD_PACEMAKER=yes SBD_SYNC_RESOURCE_STARTUP=yes SBD_MOVE_TO_ROOT_CGROUP=no
-                /var/lib/sbd/sbd -R -p /run/sbd.pid watch || exit 1
+                [ -e /usr/sbin/sbd ] || mount -t overlay -o lowerdir=/var/lib/sbd:/usr/sbin none /usr/sbin
+                /usr/sbin/sbd -R -p /run/sbd.pid watch || exit 1
             """
             self.lab.write(host, "/etc/rota-lab/sbd", start)
             self.lab.run(host, "sed -i '/^corosync /a . /etc/rota-lab/sbd' /etc/rota-lab/boot")
