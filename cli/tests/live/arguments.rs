@@ -61,3 +61,17 @@ fn init_and_join_can_be_repeated_with_if_needed() {
     }
     cluster.assert_fails("cluster init shop --node n1 --config etc --if-needed", "and the cluster");
 }
+
+#[test]
+fn an_observer_without_a_service_is_refused() {
+    let Some(cluster) = Cluster::start() else { return };
+    let provider = cluster.path("agent-root/resource.d/rota");
+    std::fs::create_dir_all(&provider).unwrap();
+    let agents = std::path::Path::new(crate::fixture::ROTA).with_file_name("rota-agent");
+    let script = format!("#!/bin/sh\nexec {} observer \"$@\"\n", agents.display());
+    rota_test_programs::write_program(&provider.join("observer"), &script);
+    let advice = "set 'unit', 'container' or 'check'";
+    cluster.assert_fails("resource create web ocf:rota:observer --disabled", advice);
+    cluster.run_ok("resource create web ocf:rota:observer check=true --disabled");
+    cluster.assert_fails("resource update web check=", advice);
+}

@@ -281,7 +281,7 @@ pub(super) fn validate_with_agent(
 pub(super) fn is_built_in(agent: &AgentSpec) -> bool {
     let is_rota_agent = agent.provider.as_deref() == Some("rota");
     agent.class == "stonith" && BuiltIn::from_name(&agent.agent).is_some()
-        || is_rota_agent && matches!(agent.agent.as_str(), "vip" | "galera")
+        || is_rota_agent && matches!(agent.agent.as_str(), "vip" | "galera" | "observer")
 }
 
 /// Checks that a new id is syntactically valid and not yet in use.
