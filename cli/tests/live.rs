@@ -6,6 +6,7 @@ mod arguments;
 mod backup;
 mod concurrent_writes;
 mod deletion;
+mod deletion_conflicts;
 mod edit_equivalence;
 mod error_advice;
 mod history;
