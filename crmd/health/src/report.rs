@@ -15,15 +15,15 @@ pub struct HealthReport {
     pub cluster: String,
     /// The node that made the check.
     pub reported_by: String,
-    /// Whether there is quorum, no node awaits fencing, and all enabled services are available.
+    /// Whether there is quorum, no node awaits fencing, and all wanted services are available.
     pub serving: bool,
     /// Whether no action or fencing is pending.
     pub settled: bool,
     /// Whether the whole cluster is in maintenance mode.
     pub maintenance_mode: bool,
-    /// The number of enabled services.
+    /// The number of wanted services.
     pub services: usize,
-    /// The enabled services that are unavailable now.
+    /// The wanted services that are unavailable now.
     pub unavailable: Vec<UnavailableService>,
     /// The current problems, most severe first.
     pub problems: Vec<Problem>,

@@ -261,8 +261,7 @@ pub struct ResourceOp {
     pub interval: Interval,
     /// Milliseconds until the agent is killed.
     pub timeout_ms: u32,
-    /// Milliseconds to wait before a recurring operation runs first (`start-delay`,
-    /// `interval-origin`).
+    /// Milliseconds to wait before a recurring operation runs first (`start-delay`).
     pub start_delay_ms: u64,
     /// The exit code that means success here (0; 7 for a probe of a stopped resource; 8 for a
     /// monitor of a promoted one).

@@ -186,7 +186,7 @@ pub const CLUSTER: &[OptionSpec] = &[
         "node-pending-timeout",
         Duration,
         "0",
-        "How long a node may take to join before it is fenced; 0 is unlimited",
+        "Accepted for compatibility; a node joins through the Raft log",
     ),
     OptionSpec::new("cluster-delay", Duration, "60s", "Accepted for compatibility; has no effect"),
     OptionSpec::new(
@@ -287,7 +287,7 @@ pub const CLUSTER: &[OptionSpec] = &[
         "cluster-infrastructure",
         Text,
         "corosync",
-        "The membership layer (set by the cluster)",
+        "The membership layer. A new cluster sets it to 'rota'; the default applies only to a CIB without it",
     ),
     OptionSpec::new("dc-version", Text, "none", "Version of the DC (set by the cluster)"),
     OptionSpec::new(

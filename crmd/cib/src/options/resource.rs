@@ -152,7 +152,12 @@ pub const OPERATION: &[OptionSpec] = &[
         "0",
         "Delay before the first run of a recurring operation",
     ),
-    OptionSpec::new("interval-origin", Text, "", "A time to which the interval is aligned"),
+    OptionSpec::new(
+        "interval-origin",
+        Text,
+        "",
+        "Accepted for compatibility; intervals count from the operation's first run",
+    ),
     OptionSpec::new(
         "requires",
         Choice(&["nothing", "quorum", "fencing", "unfencing"]),
