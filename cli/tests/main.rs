@@ -21,3 +21,4 @@ mod recipes;
 mod reference_docs;
 mod sandbox;
 mod topologies;
+mod topology_install;

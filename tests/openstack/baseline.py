@@ -73,7 +73,7 @@ def replace_rota(cloud: WholeCloud) -> None:
     def configure(host: str) -> None:
         hosts.write(host, "/etc/keepalived/keepalived.conf", KEEPALIVED)
         hosts.write(host, "/etc/systemd/system/galera-health.service", health_unit(host))
-        hosts.run(host, "systemctl daemon-reload")
+        hosts.run(host, "systemctl unmask haproxy mariadb rabbitmq-server && systemctl daemon-reload")
 
     in_parallel(configure, CONTROLLERS)
     # Nothing has written since OpenStack stopped, so each server has all data.

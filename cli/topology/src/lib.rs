@@ -14,6 +14,9 @@ mod error;
 mod example;
 mod files;
 mod host_range;
+mod host_units;
+#[doc(hidden)]
+pub mod internal;
 mod notices;
 pub mod placement;
 mod services;

@@ -12,6 +12,7 @@ const GLANCE_CONFIG: &str = "/etc/glance/glance-api.conf";
 struct MockHost {
     files: BTreeMap<String, String>,
     units: BTreeMap<&'static str, UnitFileState>,
+    active_unit: &'static str,
     missing_program: &'static str,
     loopback_name: &'static str,
     queues: &'static str,
@@ -65,12 +66,16 @@ impl HostInspector for MockHost {
     }
 
     fn unit(&self, name: &str) -> Result<UnitFileState, String> {
-        let usual = if name == "openvswitch-switch" {
-            UnitFileState::Enabled
-        } else {
-            UnitFileState::Disabled
+        let usual = match name {
+            "openvswitch-switch" => UnitFileState::Enabled,
+            "mariadb" => UnitFileState::Masked,
+            _ => UnitFileState::Disabled,
         };
         Ok(self.units.get(name).copied().unwrap_or(usual))
+    }
+
+    fn is_unit_active(&self, name: &str) -> bool {
+        name == self.active_unit
     }
 
     fn resolve(&self, name: &str) -> Vec<IpAddr> {
@@ -89,6 +94,7 @@ fn a_correct_host_has_no_problems() {
     let ceph = "[DEFAULT]\nenabled_backends = fast:rbd\nbind_host = 10.3.1.11\n";
     for host in [
         MockHost::installed().with_listener("0B01030A:1388"),
+        MockHost { active_unit: "keystone", ..MockHost::installed() },
         MockHost { queues, ..MockHost::installed() }.with_listener("0B01030A:1628"),
         MockHost::installed()
             .with_file("/proc/mounts", "/dev/sda / ext4 rw 0 0\n")
@@ -159,7 +165,11 @@ fn each_fault_is_reported_once() {
         (without_file, "/etc/default/keystone is missing"),
         (file("/etc/haproxy/haproxy.cfg", "global"), "haproxy.cfg differs"),
         (unit("nova-api", UnitFileState::Missing), "nova-api is missing"),
-        (unit("mariadb", UnitFileState::Enabled), "mariadb starts at boot"),
+        (unit("mariadb", UnitFileState::Missing), "mariadb is missing"),
+        (unit("haproxy", UnitFileState::Enabled), "haproxy starts at boot"),
+        (unit("mariadb", UnitFileState::Enabled), "mariadb is not masked"),
+        (unit("mariadb", UnitFileState::Disabled), "mariadb is not masked"),
+        (MockHost { active_unit: "mariadb", ..MockHost::installed() }, "mariadb is running"),
         (unit("openvswitch-switch", UnitFileState::Disabled), "Open vSwitch does not start"),
         (MockHost { missing_program: "keepalived", ..MockHost::installed() }, "need keepalived"),
         (file("/etc/neutron/neutron.conf", "[DEFAULT]\nl3_ha = False"), "sets 'l3_ha'"),
@@ -194,5 +204,18 @@ fn each_fault_is_reported_once() {
     ] {
         let found = host.problems();
         assert!(matches!(&found[..], [one] if one.contains(expected)), "{expected}: {found:?}");
+    }
+}
+
+#[test]
+fn a_unit_of_another_tier_must_be_masked_or_missing() {
+    use UnitFileState::{Disabled, Enabled, Masked, Missing};
+    for (state, is_reported) in
+        [(Enabled, true), (Disabled, true), (Masked, false), (Missing, false)]
+    {
+        let host = MockHost { units: [("keystone", state)].into(), ..MockHost::default() };
+        let problems = find_problems(Topology::Mixed, example(Topology::Mixed), "net1", &host);
+        let problems = problems.unwrap().unwrap().join("\n");
+        assert_eq!(problems.contains("the unit keystone"), is_reported, "{state:?}: {problems}");
     }
 }

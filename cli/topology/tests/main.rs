@@ -6,5 +6,6 @@
 mod check;
 mod cloud;
 mod compatibility;
+mod masks;
 mod settings;
 mod spec;

@@ -32,7 +32,7 @@ pub fn check_host(spec: &SpecFile<'_>, host: &str) -> Result<(), Error> {
     Ok(())
 }
 
-struct LocalSystem;
+pub(super) struct LocalSystem;
 
 impl HostInspector for LocalSystem {
     fn read(&self, path: &str) -> Result<Option<String>, String> {
@@ -72,6 +72,15 @@ impl HostInspector for LocalSystem {
         } else {
             UnitFileState::Disabled
         })
+    }
+
+    fn is_unit_active(&self, name: &str) -> bool {
+        let state = capture_stdout("systemctl", &["show", "--property=ActiveState", name]);
+        let state = state.unwrap_or_default();
+        matches!(
+            state.trim().strip_prefix("ActiveState="),
+            Some("active" | "activating" | "reloading")
+        )
     }
 
     fn resolve(&self, name: &str) -> Vec<IpAddr> {

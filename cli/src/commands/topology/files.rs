@@ -11,7 +11,7 @@ use nix::unistd::Group;
 use rota_atomic_file::AtomicFile;
 use rota_topology::{DeploymentPlan, GeneratedFile, is_generated, migrations};
 
-use super::{EXAMPLE_PASSWORD, SpecFile, example_password_error, render_script};
+use super::{EXAMPLE_PASSWORD, SpecFile, example_password_error, masks, render_script};
 use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::host::files::write_private;
@@ -92,7 +92,7 @@ pub fn write_tree(directory: &Path, plan: &DeploymentPlan, dry_run: bool) -> Res
     Ok(())
 }
 
-/// Runs `rota topology install`, which writes this host's generated files without restarting any service.
+/// Runs `rota topology install`, which writes this host's generated files and masks units. It stops and restarts nothing.
 pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Result<(), Error> {
     let plan = spec.generate_plan()?;
     let files: Vec<&GeneratedFile> = plan.files.iter().filter(|file| file.host == host).collect();
@@ -112,8 +112,10 @@ pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Resul
         return Err(example_password_error());
     }
     let updates = pending_updates(files.iter().copied(), |_| PathBuf::from("/"))?;
+    let mask_changes = masks::pending_changes(spec, host, args.has_option("--dry-run"))?;
     if args.has_option("--dry-run") {
         updates.iter().for_each(|update| out!("would write {}", update.path.display()));
+        mask_changes.iter().for_each(|(verb, unit)| out!("would {verb} the unit {unit}"));
         return Ok(());
     }
     // Resolve all groups before writing, so that a missing package leaves the host unchanged.
@@ -121,6 +123,10 @@ pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Resul
         updates.iter().map(|update| reader_gid(update.file)).collect::<Result<_, _>>()?;
     for (update, group) in updates.iter().zip(groups) {
         replace_file(update, group).map_err(file_error(&update.path))?;
+    }
+    for (verb, unit) in &mask_changes {
+        run_program("systemctl", &["--quiet", verb, unit])?;
+        out!("{verb}ed the unit {unit}");
     }
     // Load the sysctl settings even if no file changed, because an earlier run may have failed at this step.
     for file in files.iter().filter(|file| file.path.starts_with("/etc/sysctl.d/")) {

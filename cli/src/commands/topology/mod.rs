@@ -6,6 +6,7 @@ mod apply;
 mod check;
 mod files;
 mod leftovers;
+mod masks;
 
 use std::path::Path;
 
@@ -26,7 +27,8 @@ pub const COMMANDS: &[Command] = &[Command::new(
     "Generate the configuration of an OpenStack control plane\n\nTOPOLOGY is collapsed \
          (every host runs everything), segregated (one cluster per kind of host) or mixed (one \
          cluster with several kinds of host). 'example' prints a specification to start from. \
-         'install' writes this host's generated files, and 'check' reports what would fail on it. \
+         'install' writes this host's generated files, and masks the units that must not run there. \
+         'check' reports what would fail on the host. \
          With --apply, --disabled creates new OpenStack services stopped.",
     run,
 )

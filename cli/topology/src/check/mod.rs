@@ -11,9 +11,10 @@ use rota_oslo_config::Config;
 
 use crate::error::SpecError;
 use crate::files::{self, GeneratedFile};
+use crate::host_units::{HostUnit, MaskChange, UnitUse, host_units};
 use crate::placement::{Placement, ServiceTier, Topology};
 use crate::site::{Host, Site};
-use crate::spec::{AgentProvider, DatabaseKind, Role, SstMethod};
+use crate::spec::{DatabaseKind, Role, SstMethod};
 
 pub use crate::compat::check_aliases::*;
 
@@ -33,6 +34,12 @@ pub trait HostInspector {
 
     /// The state of a systemd unit's file.
     fn unit(&self, name: &str) -> Result<UnitFileState, String>;
+
+    /// Whether a systemd unit is running or starting.
+    #[doc(hidden)]
+    fn is_unit_active(&self, _name: &str) -> bool {
+        false
+    }
 
     /// The addresses that a host name resolves to.
     fn resolve(&self, name: &str) -> Vec<IpAddr>;
@@ -132,45 +139,21 @@ impl HostCheck<'_> {
     }
 
     fn check_units(&mut self) {
-        let site = self.placement.site;
-        let uses_rota_agents = site.agents == AgentProvider::Rota;
-        let is_mariadb_unit =
-            matches!(site.database.kind, DatabaseKind::Shared | DatabaseKind::Drbd);
-        // Each entry: the systemd unit, its service tier, and whether the cluster starts it through systemd.
-        let infrastructure = [
-            (site.unit_name("haproxy"), ServiceTier::Balancer, !uses_rota_agents),
-            (site.unit_name("mariadb"), ServiceTier::Database, is_mariadb_unit),
-            (site.unit_name("rabbitmq-server"), ServiceTier::Queue, !uses_rota_agents),
-        ];
-        let services = site.units.iter().chain([&site.memcached]).map(|unit| {
-            (
-                unit.systemd.as_str(),
-                unit.job,
-                !(site.uses_volume_agent() && unit.name == "cinder-volume"),
-            )
-        });
-        let local =
-            infrastructure.into_iter().chain(services).filter(|(_, tier, _)| self.runs(*tier));
-        let mut units: Vec<(&str, bool)> =
-            local.map(|(unit, _, is_used)| (unit, is_used)).collect();
-        if self.host.role == Role::Compute {
-            units.extend(site.compute_units.iter().map(|unit| (unit.systemd.as_str(), true)));
-        }
-        for (unit, is_used) in units {
-            let problem = match self.system.unit(unit) {
-                Ok(UnitFileState::Missing) => format!(
-                    "the unit {unit} is missing. Install its package, or correct [units] in the spec"
-                ),
-                Ok(UnitFileState::Enabled) => format!(
-                    "the unit {unit} starts at boot, outside the cluster. Run 'systemctl disable {unit}'"
-                ),
-                Ok(UnitFileState::Masked) if is_used => {
-                    format!("the unit {unit} is masked. Run 'systemctl unmask {unit}'")
+        for unit in host_units(self.placement, self.host) {
+            match self.system.unit(&unit.name) {
+                Ok(state) => {
+                    unit_file_problem(&unit, state).into_iter().for_each(|it| self.report(it))
                 }
-                Ok(UnitFileState::Masked | UnitFileState::Disabled) => continue,
-                Err(error) => format!("could not query systemd: {error}"),
-            };
-            self.report(problem);
+                Err(error) => self.report(format!("could not query systemd: {error}")),
+            }
+            // A mask does not stop the unit. Its stop command could reach the agent's instance, hence the standby.
+            if unit.usage != UnitUse::Resource && self.system.is_unit_active(&unit.name) {
+                self.report(format!(
+                    "the unit {0} is running, although the spec does not use it on this host. Put the host in \
+                     standby if it is a cluster node, and run 'systemctl stop {0}'",
+                    unit.name
+                ));
+            }
         }
     }
 
@@ -204,4 +187,26 @@ impl HostCheck<'_> {
             }
         }
     }
+}
+
+fn unit_file_problem(unit: &HostUnit, state: UnitFileState) -> Option<String> {
+    let name = &unit.name;
+    Some(match (state, unit.mask_change(state)) {
+        (_, Some(MaskChange::Mask)) => format!(
+            "the unit {name} is not masked, so another unit can start it outside the cluster. Run 'rota topology \
+             install'"
+        ),
+        (UnitFileState::Missing, _) if unit.usage != UnitUse::Elsewhere => format!(
+            "the unit {name} is missing. Install its package, or correct [units] in the spec"
+        ),
+        (UnitFileState::Enabled, _) => format!(
+            "the unit {name} starts at boot, outside the cluster. Run 'systemctl disable {name}'"
+        ),
+        (UnitFileState::Masked, _) if unit.usage == UnitUse::Resource => {
+            format!("the unit {name} is masked. Run 'systemctl unmask {name}'")
+        }
+        (UnitFileState::Missing | UnitFileState::Masked | UnitFileState::Disabled, _) => {
+            return None;
+        }
+    })
 }

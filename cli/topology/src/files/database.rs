@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use super::{HostFiles, leak_path};
+use crate::host_units::unit_stem;
 use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
-use crate::spec::{Distribution, SstMethod};
+use crate::spec::{DatabaseKind, Distribution, SstMethod};
 
 /// The path of the generated MariaDB file. Its name sorts after the packaged files, so MariaDB reads it later.
 pub(super) fn config_path(distribution: Distribution) -> &'static str {
@@ -125,4 +127,17 @@ pub(super) fn drbd_config(placement: &Placement<'_>) -> String {
 ",
         names.join(" ")
     )
+}
+
+/// Keeps other units from starting an active/passive database on a passive host, or before its disk is mounted. The
+/// unit cannot be masked, because the cluster starts it.
+pub(super) fn add_mount_condition(files: &mut HostFiles<'_>) {
+    let site = files.placement.site;
+    if matches!(site.database.kind, DatabaseKind::Shared | DatabaseKind::Drbd) {
+        let unit = unit_stem(site.unit_name("mariadb"));
+        files.add(
+            leak_path(format!("/etc/systemd/system/{unit}.service.d/60-rota.conf")),
+            "[Unit]\nConditionPathIsMountPoint=/var/lib/mysql\n",
+        );
+    }
 }

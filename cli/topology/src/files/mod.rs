@@ -136,6 +136,7 @@ fn generate_for_host(placement: &Placement<'_>, host: &Host) -> Vec<GeneratedFil
                 files.add("/etc/drbd.d/database.res", &database::drbd_config(placement))
             }
         }
+        database::add_mount_condition(&mut files);
     }
     if files.runs(ServiceTier::Queue) {
         rabbitmq::add_rabbitmq_config(&mut files);

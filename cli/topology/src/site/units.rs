@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::{check_name, check_path, optional_units};
 use crate::catalog::{self, CATALOG, CatalogEntry, INFRASTRUCTURE_UNITS, METADATA_API_UNIT};
 use crate::error::SpannedError;
+use crate::host_units::unit_stem;
 use crate::placement::ServiceTier;
 use crate::spec::{
     Distribution, Role, Seconds, Service, ServiceSettings, SpannedString, SpecDocument, Timeouts,
@@ -65,7 +66,7 @@ impl ServiceUnit {
 
     /// The unit's name without `.service`.
     pub fn systemd_stem(&self) -> &str {
-        self.systemd.strip_suffix(".service").unwrap_or(&self.systemd)
+        unit_stem(&self.systemd)
     }
 
     /// How long a stopping service waits for in-flight requests to finish.
