@@ -43,6 +43,24 @@ struct ResourceRows {
     records: BTreeMap<Key, InstanceRecords>,
 }
 
+/// An instance with its records, so that a pass over the table need not search for them.
+#[derive(Clone, Copy)]
+pub(crate) struct Row<'t> {
+    pub key: &'t Key,
+    pub instance: &'t Instance,
+    pub records: &'t InstanceRecords,
+}
+
+impl ResourceRows {
+    fn iter(&self) -> impl Iterator<Item = Row<'_>> {
+        self.instances.rows.iter().map(|(key, instance)| Row {
+            key,
+            instance,
+            records: self.records.get(key).unwrap_or(&records::EMPTY_RECORDS),
+        })
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct Host {
     boot: BootId,
@@ -61,6 +79,22 @@ impl InstanceTable {
     /// All instances.
     pub fn rows(&self) -> impl Iterator<Item = (&Key, &Instance)> {
         self.resources.values().flat_map(|resource| &resource.instances.rows)
+    }
+
+    pub(crate) fn row<'t>(&'t self, key: &'t Key) -> Option<Row<'t>> {
+        Some(Row { key, instance: self.get(key)?, records: self.records(key) })
+    }
+
+    /// [`Self::rows`], with their records.
+    pub(crate) fn rows_with_records(&self) -> impl Iterator<Item = Row<'_>> {
+        self.resources.values().flat_map(|resource| resource.iter())
+    }
+
+    /// The rows of the resources that `copy`, a clone of this table, may have modified.
+    pub(crate) fn rows_modified_in<'t>(&'t self, copy: &'t Self) -> impl Iterator<Item = Row<'t>> {
+        let is_shared = |id, rows| copy.resources.get(id).is_some_and(|it| Arc::ptr_eq(it, rows));
+        let modified = self.resources.iter().filter(move |(id, rows)| !is_shared(*id, *rows));
+        modified.flat_map(|(_, resource)| resource.iter())
     }
 
     /// The instances on a node.

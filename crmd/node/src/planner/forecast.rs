@@ -7,7 +7,7 @@ use rota_cib::{Cib, remote, zone};
 use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
-use rota_executor::{AgentOutcome, Instance, Now, OperationResult, record};
+use rota_executor::{AgentOutcome, Now, OperationResult, record};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Text, WallTime};
 use rota_instance::Op;
 use rota_policy::definitions::{ActiveDefinition, Definitions};
@@ -17,7 +17,7 @@ use rota_transition::ResourceOp;
 use super::{ExpectedEffect, ExpectedResult};
 use crate::cib;
 use crate::protocol::entry::DispatchRequest;
-use crate::table::{InstanceTable, Key};
+use crate::table::{InstanceTable, Key, Role, Row};
 
 /// Replaces the operation histories in `cib` with their state after the `expected` actions succeed. Returns the
 /// matching instance states, the promoted instances that await their first monitor, and the definitions in use.
@@ -63,20 +63,19 @@ pub(super) fn write_forecast(
     let stopped = guests.filter(|guest| guest.kind.parent().is_some_and(is_stopped));
     let stopped: BTreeSet<NodeId> = stopped.filter_map(|it| ids.get(&it.name.0).copied()).collect();
     stopped.iter().for_each(|guest| table.on_node_powered_off(*guest));
-    let mut rows: BTreeMap<NodeId, Vec<(&Key, &Instance)>> = BTreeMap::new();
-    table.rows().for_each(|(key, row)| rows.entry(key.node).or_default().push((key, row)));
+    let mut rows: BTreeMap<NodeId, Vec<Row<'_>>> = BTreeMap::new();
+    table.rows_with_records().for_each(|row| rows.entry(row.key.node).or_default().push(row));
     let mut observations = Observations::new();
     for state in &mut cib.status.nodes {
         let Some(node) = cib::parse_node_uuid(&state.id) else { continue };
         let rows = rows.remove(&node).unwrap_or_default();
-        let observe = |&(key, row): &(&Key, _)| {
-            (key.name.clone(), table.observed_state(key, row, |id| online.get(&id).cloned()))
+        let observe = |row: &Row<'_>| {
+            (row.key.name.clone(), table.observed_state(*row, |id| online.get(&id).cloned()))
         };
         observations.insert(state.uname.clone(), rows.iter().map(observe).collect());
         if table.is_present(node) || stopped.contains(&node) {
             let name = NodeName(state.uname.clone());
-            state.history =
-                resource_histories(&table, (&name, &rows), &state.history).into_iter().collect();
+            state.history = resource_histories(&name, &rows, &state.history).into();
         }
     }
     let unconfirmed_promotions = cib::favour_new_primaries(cib, |node, history| {
@@ -96,21 +95,21 @@ fn definitions_in_use(
     let name_of = |node| names.get(&node).map(|name| Text::clone(name));
     let mut definitions = Definitions::default();
     definitions.validations = Some(committed.validations(name_of));
-    for (table, is_being_released) in [(forecast, false), (committed, true)] {
-        for (key, _) in table.rows().filter(|(_, row)| row.may_be_active()) {
-            let mut claimed = table.claimed_definitions(key);
-            claimed
-                .retain(|it| !is_being_released || !forecast.claimed_definitions(key).contains(it));
-            for it in claimed {
-                let mut active = ActiveDefinition::default();
-                active.instance = key.name.clone();
-                active.node = name_of(key.node).unwrap_or_default();
-                active.agent = (it.class.clone(), it.provider.clone(), it.agent.clone());
-                (active.params, active.digest) = (it.params.clone(), it.digest.clone());
-                active.may_be_promoted = table.may_be_promoted(key);
-                active.is_being_released = is_being_released;
-                definitions.active.push(active);
-            }
+    let kept = forecast.rows_with_records().map(|row| (row, false));
+    let replaced = committed.rows_modified_in(forecast).map(|row| (row, true));
+    for (row, is_being_released) in kept.chain(replaced) {
+        let mut claimed = row.claimed_definitions();
+        claimed
+            .retain(|it| !is_being_released || !forecast.claimed_definitions(row.key).contains(it));
+        for it in claimed {
+            let mut active = ActiveDefinition::default();
+            active.instance = row.key.name.clone();
+            active.node = name_of(row.key.node).unwrap_or_default();
+            active.agent = (it.class.clone(), it.provider.clone(), it.agent.clone());
+            (active.params, active.digest) = (it.params.clone(), it.digest.clone());
+            active.may_be_promoted = row.instance.possible_roles().contains(Role::Promoted);
+            active.is_being_released = is_being_released;
+            definitions.active.push(active);
         }
     }
     definitions
@@ -119,20 +118,18 @@ fn definitions_in_use(
 /// Builds a node's resource histories from the instance table. Shutdown locks are taken from `previous`: they are
 /// stored in the CIB because they outlast a reboot.
 fn resource_histories(
-    table: &InstanceTable,
-    (name, rows): (&NodeName, &[(&Key, &Instance)]),
+    name: &NodeName,
+    rows: &[Row<'_>],
     previous: &[ResourceHistory],
 ) -> Vec<ResourceHistory> {
     let locked = previous.iter().filter(|history| history.shutdown_lock.is_some());
     let mut locked: BTreeMap<&Text, &ResourceHistory> = locked.map(|it| (&it.id, it)).collect();
-    let mut histories: Vec<_> = rows
-        .iter()
-        .filter(|(key, row)| row.may_be_active() || !table.records(key).is_empty())
-        .map(|(key, row)| ResourceHistory {
-            shutdown_lock: locked.remove(&key.name).and_then(|it| it.shutdown_lock),
-            ..table.scheduler_history(key, row, name)
-        })
-        .collect();
+    let mut histories = Vec::with_capacity(rows.len());
+    let known = rows.iter().filter(|row| row.instance.may_be_active() || !row.records.is_empty());
+    histories.extend(known.map(|row| ResourceHistory {
+        shutdown_lock: locked.remove(&row.key.name).and_then(|it| it.shutdown_lock),
+        ..row.scheduler_history(name)
+    }));
     histories.extend(locked.into_values().cloned());
     histories
 }

@@ -7,16 +7,19 @@ use rota_ids::{Text, strip_instance_suffix};
 use rota_instance::Op;
 use rota_instance::identity::Service;
 
-use super::{InstanceTable, Key, Role};
+use super::{InstanceTable, Key, Role, Row};
 
-impl InstanceTable {
-    /// The definitions that an instance may be running with. If none is known, one that has only the agent.
-    pub(crate) fn claimed_definitions(&self, key: &Key) -> Vec<Arc<Definition>> {
-        let Some(row) = self.get(key).filter(|it| it.may_be_active()) else { return Vec::new() };
-        if row.possible_definitions().next().is_some() {
-            return row.possible_definitions().cloned().collect();
+impl Row<'_> {
+    /// The definitions that the instance may be running with. If none is known, one that has only the agent.
+    pub(crate) fn claimed_definitions(self) -> Vec<Arc<Definition>> {
+        let Self { key, instance, records } = self;
+        if !instance.may_be_active() {
+            return Vec::new();
         }
-        let history = self.empty_history(key);
+        if instance.possible_definitions().next().is_some() {
+            return instance.possible_definitions().cloned().collect();
+        }
+        let history = records.empty_history(key, Some(instance));
         vec![Arc::new(Definition {
             class: history.class.unwrap_or_default(),
             provider: history.provider,
@@ -25,6 +28,13 @@ impl InstanceTable {
             digest: Text::default(),
             numbering: Vec::new(),
         })]
+    }
+}
+
+impl InstanceTable {
+    /// See [`Row::claimed_definitions`].
+    pub(crate) fn claimed_definitions(&self, key: &Key) -> Vec<Arc<Definition>> {
+        self.row(key).map(Row::claimed_definitions).unwrap_or_default()
     }
 
     pub(crate) fn may_be_promoted(&self, key: &Key) -> bool {

@@ -3,20 +3,18 @@
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::{Instance, record};
 use rota_ids::{NodeId, NodeName, Text};
-use rota_instance::{Key, Migration, Role, RoleSet};
+use rota_instance::{Migration, Role, RoleSet};
 use rota_policy::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
 
-use super::InstanceTable;
+use super::{InstanceTable, Row};
 
 impl InstanceTable {
     /// An instance's state as the scheduler sees it. `online_name` returns a node's name if the node is online.
     pub(crate) fn observed_state(
         &self,
-        key: &Key,
-        instance: &Instance,
+        Row { key, instance, records }: Row<'_>,
         online_name: impl Fn(NodeId) -> Option<Text>,
     ) -> ObservedInstance {
-        let records = self.records(key);
         let targets = instance.pending.iter().filter_map(|intent| intent.op.target_role());
         let role = match targets.fold(instance.presumed, Role::max) {
             Role::Stopped => ObservedRole::Stopped,
@@ -49,16 +47,13 @@ impl InstanceTable {
         let open_failures = records.open_failures(instance).map(|it| it.call_id).collect();
         ObservedInstance { role, probe, open_failures, unfinished }
     }
+}
 
-    /// The operation history that accompanies [`Self::observed_state`]: one record for the instance's definition, its
-    /// failure records, and one record for each running monitor.
-    pub(crate) fn scheduler_history(
-        &self,
-        key: &Key,
-        instance: &Instance,
-        node: &NodeName,
-    ) -> ResourceHistory {
-        let records = self.records(key);
+impl Row<'_> {
+    /// The operation history that accompanies [`InstanceTable::observed_state`]: one record for the instance's
+    /// definition, its failure records, and one record for each running monitor.
+    pub(crate) fn scheduler_history(self, node: &NodeName) -> ResourceHistory {
+        let Self { key, instance, records } = self;
         let definition =
             records.definition_record(&key.name, instance).filter(|_| instance.probe_due.is_none());
         let attempt = records.later_attempt.as_deref().map(|attempt| OperationRecord {
@@ -71,11 +66,13 @@ impl InstanceTable {
             call_id: records.last_report_number + 1,
             ..record::blank_record(node, call, record::transition_key(call, None))
         });
-        let one_shot =
-            definition.into_iter().chain(attempt).chain(records.failure_record(&key.name));
-        ResourceHistory {
-            operations: one_shot.chain(monitors).collect(),
-            ..self.empty_history(key)
-        }
+        // A record has half a kilobyte, and most instances have one: a growing vector would reserve four.
+        let failure = records.failure_record(&key.name);
+        let one_shot = [definition, attempt, failure];
+        let count = one_shot.iter().flatten().count() + instance.monitors.len();
+        let mut operations = Vec::with_capacity(count);
+        operations.extend(one_shot.into_iter().flatten());
+        operations.extend(monitors);
+        ResourceHistory { operations, ..records.empty_history(key, Some(instance)) }
     }
 }

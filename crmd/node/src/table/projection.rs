@@ -12,20 +12,7 @@ use crate::cib;
 impl InstanceTable {
     /// The instance's name and agent, without records.
     pub(crate) fn empty_history(&self, key: &Key) -> ResourceHistory {
-        let (class, provider, agent) =
-            match self.get(key).and_then(|it| it.possible_definitions().next()) {
-                Some(it) => (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone())),
-                None => self.records(key).agent.as_ref().map_or((None, None, None), |it| {
-                    (it.class.clone(), it.provider.clone(), it.name.clone())
-                }),
-            };
-        ResourceHistory {
-            id: key.name.clone(),
-            class,
-            provider,
-            agent,
-            ..ResourceHistory::default()
-        }
+        self.records(key).empty_history(key, self.get(key))
     }
 
     /// A history that shows the instance in its highest possible role.
@@ -62,6 +49,23 @@ impl InstanceTable {
 }
 
 impl InstanceRecords {
+    pub(super) fn empty_history(&self, key: &Key, instance: Option<&Instance>) -> ResourceHistory {
+        let (class, provider, agent) =
+            match instance.and_then(|it| it.possible_definitions().next()) {
+                Some(it) => (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone())),
+                None => self.agent.as_ref().map_or((None, None, None), |it| {
+                    (it.class.clone(), it.provider.clone(), it.name.clone())
+                }),
+            };
+        ResourceHistory {
+            id: key.name.clone(),
+            class,
+            provider,
+            agent,
+            ..ResourceHistory::default()
+        }
+    }
+
     /// The record of the last successful non-recurring operation. A reload is shown as a start or promote.
     pub(super) fn definition_record(
         &self,
