@@ -27,9 +27,7 @@ impl Config {
         excerpt.templates.clone_from(&self.templates);
         excerpt.rsc_defaults.clone_from(&self.rsc_defaults);
         excerpt.op_defaults.clone_from(&self.op_defaults);
-        let mut refers = false;
-        excerpt.for_each_set(|_, _, set| refers |= may_contain_reference(set));
-        (!refers).then_some(excerpt)
+        (!may_contain_references(&excerpt)).then_some(excerpt)
     }
 
     /// Whether a generated id could collide with an omitted one. New ids extend their owner's id with a dash
@@ -44,7 +42,12 @@ impl Config {
     }
 }
 
-/// Whether a set may contain an `id-ref`. Any rule counts, since references can be nested in it.
-fn may_contain_reference(set: &NvSet) -> bool {
-    set.id_ref.is_some() || set.rule.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some())
+/// Whether any set may contain an `id-ref`. Any rule counts, since references can be nested in it.
+pub fn may_contain_references(config: &Config) -> bool {
+    let refers = |set: &NvSet| {
+        set.id_ref.is_some() || set.rule.is_some() || set.pairs.iter().any(|it| it.id_ref.is_some())
+    };
+    let mut is_found = false;
+    config.for_each_set(|_, _, set| is_found |= refers(set));
+    is_found
 }

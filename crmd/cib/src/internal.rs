@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::Score;
 use crate::constraint::{Location, Role};
+pub use crate::excerpt::may_contain_references;
 pub use crate::lost_links::{LOST_LINKS_ATTRIBUTE, LostLink};
 use crate::nvset::NvSet;
 use crate::options::{CLUSTER, META};

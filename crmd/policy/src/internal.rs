@@ -2,6 +2,8 @@
 
 pub use crate::deleted::{RetainedOrdering, deletion_marker};
 pub use crate::observers::missing_services;
-pub use crate::services::demand::{Demand, Demands, NotWanted, demands, is_held_elsewhere};
+pub use crate::services::demand::{
+    Demand, DemandTracker, Demands, NotWanted, demands, is_held_elsewhere,
+};
 pub use crate::services::{Service, Services, instances_and_services, services};
 pub use crate::validation::validation_calls;

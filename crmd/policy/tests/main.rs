@@ -5,6 +5,7 @@
 
 mod address_preference;
 mod corpus;
+mod demands;
 mod dense_colocations;
 mod explain;
 mod failures;

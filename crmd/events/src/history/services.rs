@@ -7,7 +7,7 @@ use rota_cib::zone::Zone;
 use rota_ids::{Text, WallTime, strip_instance_suffix};
 use rota_node::state::ClusterState;
 use rota_policy::Options;
-use rota_policy::internal::{Demand, Demands, demands, is_held_elsewhere, services};
+use rota_policy::internal::{Demand, DemandTracker, Demands, is_held_elsewhere, services};
 use rota_status::SchedulerContext;
 
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
@@ -22,6 +22,7 @@ const IDLE_MS: i64 = 10_000;
 pub(super) struct ServiceRecorder {
     pub tracker: AvailabilityTracker,
     pub demands: Demands,
+    demand_tracker: DemandTracker,
     pub zone: Zone,
     /// The configuration's epoch and the other sites' tickets, from which `demands` was derived.
     demand_inputs: Option<((u64, u64), BTreeSet<Text>)>,
@@ -43,7 +44,8 @@ impl ServiceRecorder {
             return Vec::new();
         }
         self.demand_inputs = inputs;
-        let (before, after) = (std::mem::take(&mut self.demands), demands(cib, now, &self.zone));
+        let before = std::mem::take(&mut self.demands);
+        let after = self.demand_tracker.update(&before, cib, now, &self.zone);
         self.outages.retain(|id| after.contains_key(id));
         self.starting.retain(|id, _| after.contains_key(id));
         let changed = after.iter().filter(|(id, demand)| before.get(*id) != Some(demand));

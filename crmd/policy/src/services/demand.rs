@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::constraint::{LossPolicy, Role};
+use rota_cib::resource::Resource;
 use rota_cib::status::TicketState;
 use rota_cib::zone::Zone;
-use rota_cib::{Cib, Text};
+use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
 
 use super::dependencies::Dependencies;
@@ -48,6 +49,57 @@ pub fn is_held_elsewhere(ticket: &TicketState, now: WallTime) -> bool {
 /// The demand for each primitive.
 pub fn demands(cib: &Cib, now: WallTime, zone: &Zone) -> Demands {
     collect(&mut build_working_set(cib, now.0, zone), &mut Dependencies::default())
+}
+
+/// Follows the demands through successive CIBs. Most changes concern a few resources, and only those are evaluated.
+#[derive(Debug, Default)]
+pub struct DemandTracker {
+    /// The inputs of the last result, if each top-level resource could be evaluated by itself.
+    inputs: Option<Config>,
+}
+
+impl DemandTracker {
+    /// [`demands`] for the next CIB. `previous` is the result of the last call.
+    pub fn update(&mut self, previous: &Demands, cib: &Cib, now: WallTime, zone: &Zone) -> Demands {
+        let before = std::mem::replace(&mut self.inputs, independent_inputs(cib, now));
+        let Some((before, after)) = before.zip(self.inputs.as_ref()).filter(|(before, after)| {
+            Config { resources: after.resources.clone(), ..before.clone() } == **after
+        }) else {
+            return demands(cib, now, zone);
+        };
+        let demands_of = |resources: &[Resource]| {
+            let config = Config { resources: resources.to_vec().into(), ..after.clone() };
+            demands(&Cib { header: cib.header.clone(), config, ..Cib::default() }, now, zone)
+        };
+        let (removed, added) = without_common_ends(&before.resources, &after.resources);
+        let (mut all, outdated) = (previous.clone(), demands_of(removed));
+        all.retain(|id, _| !outdated.contains_key(id));
+        all.extend(demands_of(added));
+        debug_assert_eq!(all, demands(cib, now, zone));
+        all
+    }
+}
+
+/// What the demands depend on, unless a ticket, a reference or a rule can relate one resource to anything else.
+fn independent_inputs(cib: &Cib, now: WallTime) -> Option<Config> {
+    let Config { properties, nodes, resources, templates, rsc_defaults, .. } = &cib.config;
+    let is_related = cib.status.tickets.iter().any(|it| is_held_elsewhere(it, now))
+        || rota_cib::internal::may_contain_references(&cib.config);
+    (!is_related).then(|| Config {
+        properties: properties.clone(),
+        nodes: nodes.clone(),
+        resources: resources.clone(),
+        templates: templates.clone(),
+        rsc_defaults: rsc_defaults.clone(),
+        ..Config::default()
+    })
+}
+
+fn without_common_ends<'a, T: PartialEq>(a: &'a [T], b: &'a [T]) -> (&'a [T], &'a [T]) {
+    let start = a.iter().zip(b).take_while(|(a, b)| a == b).count();
+    let (a, b) = (&a[start..], &b[start..]);
+    let end = a.iter().rev().zip(b.iter().rev()).take_while(|(a, b)| a == b).count();
+    (&a[..a.len() - end], &b[..b.len() - end])
 }
 
 pub(super) fn collect(world: &mut WorkingSet<'_>, dependencies: &mut Dependencies) -> Demands {
