@@ -1,6 +1,8 @@
 //! Judges whether the cluster has reached the goal of a command.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::ops::Deref;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
@@ -55,8 +57,9 @@ pub fn judge(goal: &Goal, observation: Observation<'_>) -> Result<Vec<String>, E
     let fenced: Vec<Text> =
         status.fencing_history.iter().filter(is_new).map(|one| one.target.0.clone()).collect();
     let restraint = status.restraint.clone();
-    let (view, view_before) =
-        (StatusView::new(cib, Some(status)), StatusView::new(before.cib.clone(), None));
+    let view = StatusView::new(cib, Some(status));
+    // A view costs a pass over the whole CIB, and most commands that succeed do not need this one.
+    let view_before = LazyCell::new(|| StatusView::new(before.cib.clone(), None));
     let command = CommandCheck { goal, view_before: &view_before };
     let lines = match goal {
         Goal::Settled => lost_service_lines(&view_before, &view),
@@ -168,7 +171,7 @@ pub(crate) fn explain_stops(cib: &Cib, report: &Status) -> Vec<(Text, String)> {
 /// A completed command whose effect is to be verified, with the cluster state before it.
 struct CommandCheck<'a> {
     goal: &'a Goal,
-    view_before: &'a StatusView,
+    view_before: &'a dyn Deref<Target = StatusView>,
 }
 
 impl CommandCheck<'_> {
@@ -270,10 +273,11 @@ impl CommandCheck<'_> {
     /// A message for each node that ran a target resource and was fenced during the wait.
     fn fenced_host_lines(&self, view: &StatusView, fenced: &[Text]) -> Vec<String> {
         let named = self.target_resources(view);
-        let locations: BTreeSet<&Text> =
-            named.iter().flat_map(|id| self.active_nodes(self.view_before, id)).collect();
-        let hosts = locations.into_iter().filter(|host| fenced.contains(host));
-        hosts.map(|host| fenced_message(host)).collect()
+        let ran_on = |host: &&Text| {
+            named.iter().any(|id| self.active_nodes(self.view_before, id).contains(*host))
+        };
+        let hosts: BTreeSet<&Text> = fenced.iter().filter(ran_on).collect();
+        hosts.into_iter().map(|host| fenced_message(host)).collect()
     }
 
     /// A line for each new failure, even if the resource recovered on another node.
@@ -288,10 +292,10 @@ impl CommandCheck<'_> {
         for state in &view.cib.status.nodes {
             let node = state.uname.as_str();
             let filter = FailureFilter { resource: None, node: Some(node), operation: None };
-            let old = Vec::from_iter(filter.failures_on_nodes(&self.view_before.cib));
+            let is_old = |one| filter.failures_on_nodes(&self.view_before.cib).any(|it| it == one);
             let new = filter
                 .failures_on_nodes(&view.cib)
-                .filter(|one| ids.contains(one.0) && !old.contains(one));
+                .filter(|one| ids.contains(one.0) && !is_old(*one));
             lines.extend(new.map(|(id, record)| {
                 format!(
                     "{} of {id} failed on {node} meanwhile   -> rota status {id}",
@@ -368,8 +372,7 @@ impl CommandCheck<'_> {
 
     /// Why a moved or banned resource is not on the intended nodes, if so.
     fn placement_problem(&self, view: &StatusView, id: &str) -> Option<UnmetGoal> {
-        let (current, before) =
-            (self.active_nodes(view, id), self.active_nodes(self.view_before, id));
+        let current = self.active_nodes(view, id);
         let list = current.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
         let list = if list.is_empty() { "no node".to_owned() } else { list };
         let Goal::Placed { placement, .. } = self.goal else { return None };
@@ -380,7 +383,7 @@ impl CommandCheck<'_> {
             Placement::NotOn(node) if current.contains(node) => {
                 Some(UnmetGoal::OnBannedNode { id: id.into(), node: node.clone() })
             }
-            Placement::Elsewhere if current == before => {
+            Placement::Elsewhere if current == self.active_nodes(self.view_before, id) => {
                 Some(UnmetGoal::NotMoved { id: id.into(), nodes: list })
             }
             Placement::On(_) | Placement::NotOn(_) | Placement::Elsewhere => None,
@@ -444,8 +447,10 @@ mod tests {
         };
         view.snapshot.resources = vec![ResourceStatus::Primitive(web)];
         let reasons = [("web".into(), "it is disabled".to_owned())];
-        let command =
-            CommandCheck { goal: &Goal::resources(["web"], Intended::Stopped), view_before: &view };
+        let command = CommandCheck {
+            goal: &Goal::resources(["web"], Intended::Stopped),
+            view_before: &&view,
+        };
         let message = command.verify_resources(&view, &reasons).unwrap_err().to_string();
         assert!(
             message.contains("it is unmanaged there") && !message.contains("disabled"),
@@ -462,7 +467,7 @@ mod tests {
         let group = Group { whole, members: vec![address, web] };
         view.snapshot.resources = vec![ResourceStatus::Group(group)];
         let verify = |view: &StatusView| {
-            CommandCheck { goal: &Goal::configured("front"), view_before: view }
+            CommandCheck { goal: &Goal::configured("front"), view_before: &view }
                 .verify_resources(view, &[])
         };
         assert_eq!(verify(&view), Ok(vec!["front runs on n1.".to_owned()]));
@@ -494,8 +499,9 @@ mod tests {
     #[test]
     fn only_new_failures_are_reported() {
         let (healthy, failed) = (sample_view("Started", 0), sample_view("Started", 1));
-        let render = |view_before| {
-            CommandCheck { goal: &Goal::configured("web"), view_before }.new_failure_lines(&failed)
+        let render = |before: &StatusView| {
+            CommandCheck { goal: &Goal::configured("web"), view_before: &before }
+                .new_failure_lines(&failed)
         };
         assert_eq!(render(&healthy), ["start of web failed on n1 meanwhile   -> rota status web"]);
         assert!(render(&failed).is_empty());
@@ -506,7 +512,7 @@ mod tests {
         let (before, current) = (sample_view("Started", 0), sample_view("Stopped", 0));
         let command = CommandCheck {
             goal: &Goal::resources(["web"], Intended::Stopped),
-            view_before: &before,
+            view_before: &&before,
         };
         assert_eq!(command.fenced_host_lines(&current, &["n2".into()]), [""; 0]);
         let message = command.fenced_host_lines(&current, &["n1".into(), "n1".into()]);
@@ -565,7 +571,7 @@ mod tests {
         let mut restraint = SchedulerContext::default();
         let command = CommandCheck {
             goal: &Goal::resources(["web"], Intended::Stopped),
-            view_before: &current,
+            view_before: &&current,
         };
         assert_eq!(command.left_running_error(&current, &restraint), None);
         restraint.left_behind.insert("n2".into(), current.cib.status.nodes[0].history.to_vec());
@@ -626,7 +632,7 @@ mod tests {
             restraint: None,
         };
         let (_, goal) = EditRequest::parse(&words).unwrap().run_with_goal(&context).unwrap();
-        CommandCheck { goal: &goal, view_before }
+        CommandCheck { goal: &goal, view_before: &view_before }
             .verify_resources(current, &[])
             .map_err(|unmet| unmet.to_string())
     }
