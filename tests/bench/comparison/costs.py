@@ -7,7 +7,7 @@ import time
 
 from harness.polling import wait_until
 
-from .clusters import TIMEOUT_S, Cluster, ResourceManager
+from .clusters import DEVICE_CHECK_S, TIMEOUT_S, Cluster, ResourceManager
 from .measurement import Runs, Sizes
 from .processes import cpu_seconds, daemons, memory_mib
 
@@ -18,8 +18,7 @@ CHANGES = 20
 
 def idle(cluster: Cluster, sizes: Sizes) -> Runs:
     """The daemons on the DC or the VRRP master. Agents are not counted."""
-    # Rota checks new fence devices once, ten seconds after their creation.
-    time.sleep(IDLE_S + 2)
+    time.sleep(DEVICE_CHECK_S)
     pids = daemons(cluster, cluster.busiest_member())
     for _ in range(sizes.runs):
         started, used = time.monotonic(), cpu_seconds(pids)

@@ -11,7 +11,7 @@ from harness.polling import wait_until
 
 from . import faults, phases
 from .client import Client, Outage
-from .clusters import SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
+from .clusters import DEVICE_CHECK_S, SPARE, TIMEOUT_S, VIRTUAL_IP, Cluster, ResourceManager
 from .keepalived import Keepalived
 from .measurement import Runs, Sizes
 from .processes import daemons, memory_mib
@@ -165,6 +165,7 @@ def remote(cluster: ResourceManager, sizes: Sizes) -> Runs:
     run, halfway through the monitor interval, gives the average case. Further runs would only repeat the timers. The
     tuned Pacemaker's interval is short, so it gets random moments like Rota."""
     cluster.add_remote(SPARE)
+    time.sleep(DEVICE_CHECK_S)
     interval = cluster.remote_monitor_s
     cut = time.monotonic() + interval / 2 if interval else 0
     for _ in range(1 if interval else sizes.runs):
