@@ -12,7 +12,7 @@ from harness.polling import wait_until
 VIRTUAL_IP = "10.10.0.100"
 SPARE = "node4"
 TIMEOUT_S = 240
-#: Rota has checked a new fence device by then. Before that, its "off" for a remote node does not end the detection time.
+#: Rota has checked a new fence device by then. Until then, it does not trust its "off" for a remote node.
 DEVICE_CHECK_S = 12
 BOOT_PIPE = "/run/boot"
 
