@@ -1,5 +1,6 @@
 //! Following the demands from change to change gives the same result as evaluating each CIB.
 
+use rota_cib::status::NodeState;
 use rota_cib::zone::UTC;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
@@ -37,6 +38,18 @@ fn tracked_demands_follow_every_kind_of_change() {
     let guest = primitive("b", &set("meta_attributes", "vm", "remote-node", "guest"));
     let stop_all = set("cluster_property_set", "options", "stop-all-resources", "true");
     let defaults = format!("<rsc_defaults>{}</rsc_defaults>", role("defaults", "Stopped"));
+    let remote = |children: &str| {
+        format!(
+            "<primitive id='r' class='ocf' provider='pacemaker' type='remote'>{children}</primitive>"
+        )
+    };
+    let enrolled = |resources: &[&str]| {
+        let mut cib = cib("", resources, "");
+        let other = vec![("enrolled".into(), "true".into())];
+        let state = NodeState { id: "r".into(), uname: "r".into(), other, ..Default::default() };
+        cib.status.nodes.push(state);
+        cib
+    };
     let steps = [
         (cib("", &[&a, &b, &c], ""), "a b c"),
         (cib("", &[&a, &b_stopped, &c], ""), "a c"),
@@ -49,6 +62,9 @@ fn tracked_demands_follow_every_kind_of_change() {
         (cib("", &[&a, &b], &defaults), ""),
         (cib("", &[&a, &b_started, &c_like_b], ""), "a b c"),
         (cib("", &[&a, &b_stopped, &c_like_b], ""), "a"),
+        (cib("", &[&a, &remote("")], ""), "a r"),
+        (enrolled(&[&a, &b, &remote("")]), "a b"),
+        (enrolled(&[&a, &b, &remote(&role("of-remote", "Stopped"))]), "a b"),
         (cib("", &[], ""), ""),
     ];
     let (mut tracker, mut tracked) = (DemandTracker::default(), Demands::new());

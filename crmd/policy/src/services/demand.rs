@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::constraint::{LossPolicy, Role};
+use rota_cib::remote::ENROLLED_ATTRIBUTE;
 use rota_cib::resource::Resource;
-use rota_cib::status::TicketState;
+use rota_cib::status::{NodeState, Status, TicketState};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
@@ -55,21 +56,23 @@ pub fn demands(cib: &Cib, now: WallTime, zone: &Zone) -> Demands {
 #[derive(Debug, Default)]
 pub struct DemandTracker {
     /// The inputs of the last result, if each top-level resource could be evaluated by itself.
-    inputs: Option<Config>,
+    inputs: Option<(Config, Status)>,
 }
 
 impl DemandTracker {
     /// [`demands`] for the next CIB. `previous` is the result of the last call.
     pub fn update(&mut self, previous: &Demands, cib: &Cib, now: WallTime, zone: &Zone) -> Demands {
         let before = std::mem::replace(&mut self.inputs, independent_inputs(cib, now));
-        let Some((before, after)) = before.zip(self.inputs.as_ref()).filter(|(before, after)| {
-            Config { resources: after.resources.clone(), ..before.clone() } == **after
-        }) else {
+        let (Some((before, old_status)), Some((after, status))) = (before, &self.inputs) else {
             return demands(cib, now, zone);
         };
+        let with_resources = Config { resources: after.resources.clone(), ..before.clone() };
+        if with_resources != *after || old_status != *status {
+            return demands(cib, now, zone);
+        }
         let demands_of = |resources: &[Resource]| {
             let config = Config { resources: resources.to_vec().into(), ..after.clone() };
-            demands(&Cib { header: cib.header.clone(), config, ..Cib::default() }, now, zone)
+            demands(&Cib { header: cib.header.clone(), config, status: status.clone() }, now, zone)
         };
         let (removed, added) = without_common_ends(&before.resources, &after.resources);
         let (mut all, outdated) = (previous.clone(), demands_of(removed));
@@ -81,18 +84,30 @@ impl DemandTracker {
 }
 
 /// What the demands depend on, unless a ticket, a reference or a rule can relate one resource to anything else.
-fn independent_inputs(cib: &Cib, now: WallTime) -> Option<Config> {
+fn independent_inputs(cib: &Cib, now: WallTime) -> Option<(Config, Status)> {
+    if cib.status.tickets.iter().any(|it| is_held_elsewhere(it, now))
+        || rota_cib::internal::may_contain_references(&cib.config)
+    {
+        return None;
+    }
     let Config { properties, nodes, resources, templates, rsc_defaults, .. } = &cib.config;
-    let is_related = cib.status.tickets.iter().any(|it| is_held_elsewhere(it, now))
-        || rota_cib::internal::may_contain_references(&cib.config);
-    (!is_related).then(|| Config {
+    let config = Config {
         properties: properties.clone(),
         nodes: nodes.clone(),
         resources: resources.clone(),
         templates: templates.clone(),
         rsc_defaults: rsc_defaults.clone(),
         ..Config::default()
-    })
+    };
+    // The connection of an enrolled remote host is not scheduled as a resource.
+    let enrolled =
+        cib.status.nodes.iter().filter(|it| it.is_enrolled_remote()).map(|it| NodeState {
+            id: it.id.clone(),
+            uname: it.uname.clone(),
+            other: vec![(ENROLLED_ATTRIBUTE.into(), "true".into())],
+            ..NodeState::default()
+        });
+    Some((config, Status { nodes: enrolled.collect(), ..Status::default() }))
 }
 
 fn without_common_ends<'a, T: PartialEq>(a: &'a [T], b: &'a [T]) -> (&'a [T], &'a [T]) {
