@@ -356,7 +356,11 @@ impl Remotes {
             RemoteChange::Admitted => self.with_gateway(cx, |gateway, context| {
                 gateway.close(node, DownstreamMessage::Close, context)
             }),
-            RemoteChange::Joined | RemoteChange::Returned => self.checks.reset_failures(node),
+            RemoteChange::Joined | RemoteChange::Returned => {
+                self.checks.reset_failures(node);
+                self.supervisor.session_began(node);
+            }
+            RemoteChange::Reconnected => self.supervisor.session_began(node),
             RemoteChange::Removed => self.needs_enrolment = true,
             _ => {}
         }

@@ -232,17 +232,40 @@ fn a_lasting_partial_partition_costs_the_node_without_resources() {
     }
 }
 
+/// A cluster with remote hosts, in which a device check has reported r1 as on.
+fn cluster_with_checked_remote() -> World {
+    let mut world = cluster_with(two_hosts(), true);
+    let check = ObservedPowerStatus {
+        target: "r1".into(),
+        device: FENCE_DEVICE_ID.into(),
+        misleads: false,
+    };
+    world.push_input(0, Input::PowerStatus(vec![check]));
+    world.run_for(SECOND);
+    world
+}
+
+#[test]
+fn a_remote_node_that_was_reported_as_off_is_not_fenced_after_it_has_connected_again() {
+    for boot_ms in (20..=200).step_by(20) {
+        let mut world = cluster_with_checked_remote();
+        world.power_off_remote(0);
+        assert_within(&mut world, 5 * SECOND, "r1 was not fenced", |it| it.remotes.fenced == 1);
+        world.power_on_remote(0, boot_ms * MS);
+        // The new session begins before any check is answered.
+        world.remotes.hosts[0].drops_checks = true;
+        world.run_for(3 * SECOND);
+        world.remotes.hosts[0].drops_checks = false;
+        world.run_for(30 * SECOND);
+        assert_eq!(world.remotes.fenced, 1, "{boot_ms} ms\n{}", log_tail(&world));
+        assert_eq!(world.active_nodes("svc1"), ["r1".into()], "{}", log_tail(&world));
+    }
+}
+
 #[test]
 fn a_remote_node_that_its_bmc_reports_as_off_is_fenced_without_the_grace_period() {
     for (is_off, seconds) in [(true, 0..4), (false, 8..13)] {
-        let mut world = cluster_with(two_hosts(), true);
-        let check = ObservedPowerStatus {
-            target: "r1".into(),
-            device: FENCE_DEVICE_ID.into(),
-            misleads: false,
-        };
-        world.push_input(0, Input::PowerStatus(vec![check]));
-        world.run_for(SECOND);
+        let mut world = cluster_with_checked_remote();
         if is_off {
             world.power_off_remote(0);
         } else {

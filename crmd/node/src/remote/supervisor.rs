@@ -127,6 +127,11 @@ impl Supervisor {
         self.silent_hosts.get_mut(&node).is_some_and(|is_dead| !std::mem::replace(is_dead, true))
     }
 
+    /// Forgets a host's silence and the evidence of its death, which say nothing about its new session.
+    pub fn session_began(&mut self, node: NodeId) {
+        self.silent_hosts.remove(&node);
+    }
+
     fn update_silent_hosts(&mut self, input: &SupervisorInput<'_>) {
         let before = std::mem::take(&mut self.silent_hosts);
         // Only nodes with failed checks are listed, which spares a pass over thousands of healthy ones.
