@@ -4,22 +4,26 @@
 //! a fencing that may never succeed. It is saved on the local disk, visible to local readers, and committed before this
 //! node takes part in another transition. It is discarded if the peer has continued without this node.
 
-use std::collections::BTreeSet;
+mod properties;
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rota_cib::Config;
 use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
 use rota_cib::constraint::Constraint;
 use rota_cib::internal::bans_promotion_elsewhere;
-use rota_cib::options::{CLUSTER, find as find_option};
 use rota_ids::{BootId, Text};
 use rota_replica::LogStore;
 use serde::{Deserialize, Serialize};
 
+use self::properties::{SetReplacement, is_agents_property};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{Output, RequestId};
 use crate::protocol::entry::Entry;
 use crate::request_error::RequestError;
-use crate::state::ClusterState;
+use crate::state::{ApplyError, ClusterState};
 
 /// The node attributes that are commands to the cluster, which it could not carry out.
 const COMMANDS: [&str; 4] = ["standby", "maintenance", "shutdown", "terminate"];
@@ -30,8 +34,10 @@ enum Target<'a> {
     Node(&'a Text, &'a Text, Lifetime),
     Private(&'a Text, &'a Text),
     Dampened(&'a Text, &'a Text),
-    /// A top-level element of the configuration, by its ID.
-    Element(&'a Text),
+    /// A property, by the ID of its set and its name.
+    Property(&'a Text, &'a Text),
+    /// The constraint with which DRBD marks all other replicas as outdated.
+    Constraint(&'a Text),
 }
 
 /// The content of the file.
@@ -87,12 +93,12 @@ impl ProvisionalWrites {
             requests.contains(&request)
                 && matches!(entry, Entry::Change(_))
                 && !entry.writes_transient_attribute()
-                && !self.is_agents_write(request, entry)
+                && !self.is_agents_write(request, entry, &cx.state.cib.config)
         });
     }
 
-    fn is_agents_write(&self, request: RequestId, entry: &Entry) -> bool {
-        target(entry).is_some()
+    fn is_agents_write(&self, request: RequestId, entry: &Entry, config: &Config) -> bool {
+        (target(entry).is_some() || SetReplacement::parse(entry, config).is_some())
             && (entry.writes_transient_attribute() || self.tool_requests.contains(&request))
     }
 
@@ -107,6 +113,10 @@ impl ProvisionalWrites {
         for write in &self.saved.writes {
             // The write was valid when it was accepted, and otherwise its commit fails too.
             let _ = state.apply_uncommitted(write, cx.now.wall);
+        }
+        // The base version of a client's change then shows which provisional properties that client has read.
+        if self.saved.writes.iter().any(|it| matches!(target(it), Some(Target::Property(..)))) {
+            Arc::make_mut(&mut state.cib).header.version.num_updates += self.serial + 1;
         }
         state
     }
@@ -164,27 +174,47 @@ impl ProvisionalWrites {
             cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
         }
         let is_supported = cx.state.instance_table().is_some();
-        let taken = cx
-            .proposals
-            .take_requests(|request, entry| is_supported && self.is_agents_write(request, entry));
+        let taken = cx.proposals.take_requests(|request, entry| {
+            is_supported && self.is_agents_write(request, entry, &cx.state.cib.config)
+        });
         cx.refuse_transient_writes();
-        let waiting = self.unsaved.len();
-        for (request, mut entry) in taken {
-            // The version that the client has read does not count the provisional writes.
-            if let Entry::Change(Change::Configure(change)) = &mut entry {
-                change.base = None;
+        if taken.is_empty() {
+            return;
+        }
+        let (waiting, visible) = (self.unsaved.len(), self.overlay(cx));
+        for (request, entry) in taken {
+            match self.add(entry, &visible, cx) {
+                Ok(()) => self.unsaved.push((self.serial + 1, request)),
+                Err(error) => cx.refuse(request, error.into()),
             }
-            if let Err(error) = self.overlay(cx).apply_uncommitted(&entry, cx.now.wall) {
-                cx.refuse(request, error.into());
-                continue;
-            }
-            self.saved.writes.retain(|old| target(old) != target(&entry));
-            self.saved.writes.push(entry);
-            self.unsaved.push((self.serial + 1, request));
         }
         if self.unsaved.len() > waiting {
             self.save(cx);
         }
+    }
+
+    /// Adds all the writes of a request, or none. `visible` is the latest state that its client can have read.
+    fn add(
+        &mut self,
+        entry: Entry,
+        visible: &ClusterState,
+        cx: &Context<impl LogStore>,
+    ) -> Result<(), ApplyError> {
+        let mut writes = match SetReplacement::parse(&entry, &cx.state.cib.config) {
+            Some(replacement) => replacement.changed_properties(&cx.state.cib, &visible.cib)?,
+            None => vec![entry],
+        };
+        let mut state = self.overlay(cx);
+        for write in &mut writes {
+            // Other changes may be committed first.
+            if let Entry::Change(Change::Configure(change)) = write {
+                change.base = None;
+            }
+            state.apply_uncommitted(write, cx.now.wall)?;
+        }
+        self.saved.writes.retain(|old| writes.iter().all(|new| target(old) != target(new)));
+        self.saved.writes.extend(writes);
+        Ok(())
     }
 
     fn propose(&mut self, cx: &mut Context<impl LogStore>) {
@@ -223,27 +253,25 @@ fn target(entry: &Entry) -> Option<Target<'_>> {
             let (node, value) = it.write.as_ref()?;
             (Target::Dampened(&node.0, &it.name), &it.name, value)
         }
-        Entry::Change(Change::Configure(change)) => {
-            let [Edit::Put { item, .. }] = change.edits.as_slice() else { return None };
-            return agents_element(item).map(Target::Element);
-        }
+        Entry::Change(Change::Configure(change)) => return edit_target(&change.edits),
         _ => return None,
     };
     (!COMMANDS.contains(&name.as_str()) && !matches!(value, NewValue::Add(_))).then_some(target)
 }
 
-/// The ID of a configuration element that stands in for an attribute: an agent's own property set, or the constraint
-/// with which DRBD marks all other replicas as outdated.
-fn agents_element(item: &Item) -> Option<&Text> {
-    match item {
-        Item::Properties(set) => {
-            let mut names = set.pairs.iter().filter_map(|pair| pair.name.as_deref());
-            let has_option = names.any(|name| find_option(CLUSTER, name).is_some());
-            set.id.as_ref().filter(|_| !has_option)
-        }
-        Item::Constraint(Constraint::Location(location)) => {
-            bans_promotion_elsewhere(location).then_some(&location.id)
-        }
+/// What the edits change, if that stands in for an attribute.
+fn edit_target(edits: &[Edit]) -> Option<Target<'_>> {
+    match edits {
+        [Edit::SetProperties { set, values }] => match values.as_slice() {
+            [(name, _)] if is_agents_property(name) => Some(Target::Property(set, name)),
+            _ => None,
+        },
+        [Edit::Put { item, .. }] => match &**item {
+            Item::Constraint(Constraint::Location(it)) if bans_promotion_elsewhere(it) => {
+                Some(Target::Constraint(&it.id))
+            }
+            _ => None,
+        },
         _ => None,
     }
 }

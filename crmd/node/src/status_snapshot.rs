@@ -132,6 +132,10 @@ impl StatusSnapshot {
         if !self.lost_tickets.is_empty() {
             cib::revoke_tickets(Arc::make_mut(&mut cib), &self.lost_tickets);
         }
+        // Clients base their changes on this version, so it must not count what is only displayed.
+        if cib.header.version != self.state.cib.header.version {
+            Arc::make_mut(&mut cib).header.version = self.state.cib.header.version;
+        }
         cib
     }
 

@@ -1,6 +1,9 @@
 //! Losing one of two nodes never harms the other.
 
-use rota_cib::change::{AttributeChange, Change, Configure, Lifetime, NewValue, diff};
+use rota_cib::change::{
+    AttributeChange, Change, Configure, Edit, Item, Lifetime, NewValue, STALE_MESSAGE_PREFIX, diff,
+};
+use rota_cib::nvset::{NvPair, NvSet};
 use rota_node::internal::Input;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, ExtendedRequest};
@@ -47,6 +50,42 @@ fn attribute_write(world: &World, name: &str) -> ClientRequest {
 /// Writes a permanent attribute as `crm_attribute` does, and returns whether that succeeds in time.
 fn write_as_agent(world: &mut World, host: usize, name: &str, timeout: Time) -> bool {
     request_as_tool(world, host, attribute_write(world, name), timeout)
+}
+
+/// The property set of a replication agent, as a host's clients see it.
+fn replication_set(world: &World, host: usize) -> NvSet {
+    let snapshot = StatusSnapshot::capture(&world.hosts[host].daemon.as_ref().unwrap().node);
+    let id = Some("replication".into());
+    let found = snapshot.cib().config.properties.iter().find(|set| set.id == id).cloned();
+    found.unwrap_or(NvSet { id, ..NvSet::default() })
+}
+
+fn replication_values(world: &World, host: usize) -> String {
+    let text = |pair: NvPair| format!("{}={}", pair.name.unwrap(), pair.value.unwrap());
+    let mut values: Vec<_> = replication_set(world, host).pairs.into_iter().map(text).collect();
+    values.sort();
+    values.join(" ")
+}
+
+/// Sets or deletes a property as `crm_attribute` does: it replaces the whole set that it has read.
+fn property_write(world: &World, host: usize, name: &str, value: Option<&str>) -> ClientRequest {
+    let snapshot = StatusSnapshot::capture(&world.hosts[host].daemon.as_ref().unwrap().node);
+    let mut set = replication_set(world, host);
+    set.pairs.retain(|pair| pair.name.as_deref() != Some(name));
+    set.pairs.extend(value.map(|value| NvPair {
+        id: Some(format!("replication-{name}").into()),
+        name: Some(name.into()),
+        value: Some(value.into()),
+        ..NvPair::default()
+    }));
+    let edits =
+        vec![Edit::Put { item: Box::new(Item::Properties(set)), place: Default::default() }];
+    let base = Some(snapshot.cib().header.version);
+    ClientRequest::Change(Change::Configure(Configure { base, edits, ..Default::default() }))
+}
+
+fn write_property(world: &mut World, host: usize, name: &str, value: Option<&str>) -> bool {
+    request_as_tool(world, host, property_write(world, host, name, value), SECOND)
 }
 
 fn request_as_tool(world: &mut World, host: usize, request: ClientRequest, timeout: Time) -> bool {
@@ -142,6 +181,59 @@ fn a_provisional_write_survives_a_power_cut_and_is_committed_before_anything_sta
         });
         assert_eq!(attribute_state(&world, 1 - survivor, "replica-is-stale"), (true, true));
     }
+}
+
+#[test]
+fn provisional_writes_of_both_nodes_to_one_property_set_are_all_committed() {
+    let mut world = settled_world(vip_setup(2));
+    for name in ["changed", "deleted", "kept"] {
+        assert!(write_property(&mut world, 0, name, Some("old")));
+    }
+    world.run_for(SECOND);
+    set_isolated(&mut world, 0, true);
+    world.net.no_bmc.fill(true);
+    world.run_for(45 * SECOND);
+    for (host, name, value) in [
+        (0, "changed", Some("first")),
+        (0, "changed", Some("second")),
+        (0, "by-n1", Some("new")),
+        (1, "deleted", None),
+        (1, "by-n2", Some("new")),
+    ] {
+        assert!(write_property(&mut world, host, name, value), "{name}");
+    }
+    set_isolated(&mut world, 0, false);
+    world.net.no_bmc.fill(true);
+    world.run_for(30 * SECOND);
+    for host in 0..2 {
+        assert!(!has_warning(&world, host, "provisional"), "{}", log_tail(&world));
+        let expected = "by-n1=new by-n2=new changed=second kept=old";
+        assert_eq!(replication_values(&world, host), expected);
+    }
+}
+
+#[test]
+fn concurrent_provisional_writes_to_one_property_set_do_not_undo_each_other() {
+    let mut world = settled_world(vip_setup(2));
+    lose_with_bmc(&mut world, 1);
+    world.run_for(10 * SECOND);
+    // Two agents read the set, and both wait for the end of the peer's turn.
+    let [a, b] = ["a", "b"].map(|name| property_write(&world, 0, name, Some("1")));
+    assert!(!request_as_tool(&mut world, 0, a, SECOND));
+    assert!(request_as_tool(&mut world, 0, b, 45 * SECOND));
+    assert_eq!(replication_values(&world, 0), "a=1 b=1");
+
+    let [c, d] = ["c", "d"].map(|name| property_write(&world, 0, name, Some("1")));
+    assert!(request_as_tool(&mut world, 0, c, SECOND));
+    assert!(!request_as_tool(&mut world, 0, d, SECOND));
+    let (_, reason) = world.client.refused.last().unwrap();
+    assert!(reason.starts_with(STALE_MESSAGE_PREFIX), "the tool would not retry: {reason}");
+    assert!(write_property(&mut world, 0, "d", Some("1")));
+
+    confirm(&mut world, 0);
+    world.run_for(5 * SECOND);
+    assert!(!has_warning(&world, 0, "provisional"));
+    assert_eq!(replication_values(&world, 0), "a=1 b=1 c=1 d=1");
 }
 
 #[test]
