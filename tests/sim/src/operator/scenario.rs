@@ -1,6 +1,6 @@
 //! Performs one action at a time, and checks that every runnable service runs afterwards.
 
-use rota_cib::change::{Change, Configure, OperationFilter, diff};
+use rota_cib::change::{Change, Configure, OperationFilter, STALE_MESSAGE_PREFIX, diff};
 use rota_ids::{Text, strip_instance_suffix};
 
 use super::agent::{Agent, AgentState};
@@ -211,7 +211,9 @@ impl Scenario {
                 self.world.submit_validated_change(change);
             }
             let is_done = |world: &World| {
-                let is_refused = world.client.refused.iter().any(|it| it.0 == ClientAction::Admin);
+                let is_refused = world.client.refused.iter().any(|(action, reason)| {
+                    *action == ClientAction::Admin && !reason.starts_with(STALE_MESSAGE_PREFIX)
+                });
                 world.client.done.contains(&ClientAction::Admin) || has_typo && is_refused
             };
             if self.world.run_until_true(5 * SECOND, is_done) {
@@ -232,12 +234,14 @@ impl Scenario {
         let intended = rota_cib::xml::read(xml.as_bytes()).expect("generated XML is valid").config;
         self.world.log("* operator: edits the configuration".into());
         self.submit(|world| {
-            let before = &world.cib()?.config;
-            let mut after = before.clone();
+            let cib = world.cib()?;
+            let mut after = cib.config.clone();
             after.resources.clone_from(&intended.resources);
             after.constraints.clone_from(&intended.constraints);
             Some(Change::Configure(Configure {
-                edits: diff(before, &after),
+                // As in `rota`: an attempt that still waits for its validation must not undo later edits.
+                base: Some(cib.header.version),
+                edits: diff(&cib.config, &after),
                 ..Configure::default()
             }))
         });
