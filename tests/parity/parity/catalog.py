@@ -268,6 +268,20 @@ DELIBERATE = (
         (Harm.RESTARTED,),
         ("*promotable/reshape/promote-rc9/on-fail=demote/node-down",),
     ),
+    Difference("`rota` has changed parameters [validated]", (Harm.COMMAND_FAILED,), ("*/typo/*",), "port=8o"),
+    Difference(
+        "`rota` has changed parameters [validated]",
+        (Harm.COMMAND_FAILED,),
+        ("typo-in-virtual-ip",),
+        "iflabel=internal_api",
+    ),
+    # Rota stops the dependent before the stop that fails. On Pacemaker it ends with the fenced node, which is no stop.
+    Difference(
+        "A deleted resource [keeps its ordering and the options of its stop]",
+        (Harm.RESTARTED,),
+        ("group/rename/stop-rc2/on-fail=stop/idle",),
+        "front 2 times",
+    ),
 )
 
 

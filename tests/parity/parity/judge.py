@@ -37,9 +37,12 @@ class Difference(NamedTuple):
     statement: str
     harms: tuple[Harm, ...]
     patterns: tuple[str, ...]
+    #: Limits the exemption to findings whose detail contains this text.
+    detail: str = ""
 
     def covers(self, scenario: Scenario, finding: Finding) -> bool:
-        return finding.harm in self.harms and any(fnmatchcase(scenario.name, pattern) for pattern in self.patterns)
+        is_listed = any(fnmatchcase(scenario.name, pattern) for pattern in self.patterns)
+        return is_listed and finding.harm in self.harms and self.detail in finding.detail
 
 
 def compare(scenario: Scenario, rota: Outcome, pacemaker: Outcome) -> Iterator[Finding]:
