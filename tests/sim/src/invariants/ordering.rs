@@ -7,11 +7,11 @@ use rota_node::LogEvent;
 use rota_transition::ResourceOp;
 
 use crate::agent_models::notify_list;
-use crate::clock::{SECOND, Time};
+use crate::clock::{MS, SECOND, Time};
 use crate::resources::{ResourceKind, ResourceSpec, Workload};
 use crate::world::World;
 
-/// How long the loss of a host, and of the resources that others depend on, may go unnoticed.
+/// How long the loss of a host, and of the resources that others depend on, may go unnoticed beyond the grace period.
 const LOSS_DETECTION_TIMEOUT: Time = 5 * SECOND;
 
 /// When each piece was last up anywhere.
@@ -70,6 +70,8 @@ impl World {
         let Some(then) = specs.index_of(&op.resource).filter(|_| op.operation == "start") else {
             return;
         };
+        let daemon = self.hosts[host_index].daemon.as_ref();
+        let grace = daemon.map_or(0, |it| it.node.timers().grace().as_millis() as Time * MS);
         let is_down = |first: usize| {
             let up_at =
                 self.expect.last_active.by_resource.get(&first).copied().unwrap_or_default();
@@ -78,7 +80,7 @@ impl World {
             let died = |primitive: &Text| {
                 (0..self.hosts.len()).any(|host| self.has_unrecovered_failure(host, primitive))
             };
-            self.now > up_at + LOSS_DETECTION_TIMEOUT && !primitives.iter().any(died)
+            self.now > up_at + grace + LOSS_DETECTION_TIMEOUT && !primitives.iter().any(died)
         };
         let mut dependencies = specs.ties.iter();
         let found = dependencies.find(|dependency| {
