@@ -61,9 +61,9 @@ impl Peers {
 
     /// What the leader should do about the membership, if anything.
     ///
-    /// Nothing is proposed while a current member is neither reachable nor known to be gone, so that a host that boots
-    /// slowly after a cold start is not fenced. A node is not readmitted in a boot that is being fenced, and one that
-    /// has fallen behind counts as unreachable.
+    /// Nothing is proposed while a current member is neither in the matrix nor known to be gone, so that a host that
+    /// boots slowly after a cold start is not fenced. A node is not readmitted in a boot that is being fenced, and one
+    /// that has fallen behind counts as unreachable.
     pub fn next_membership(
         &self,
         delayed_since: &mut Option<Moment>,
@@ -79,7 +79,12 @@ impl Peers {
         let current_members = state.view.members.keys().copied();
         let present: BTreeSet<NodeId> =
             current_members.filter(|node| state.roster.contains_key(node)).collect();
-        if present.iter().any(|node| *node != self.own_id && !self.statuses.contains_key(node)) {
+        // The failure detector delays a new matrix while a peer is suspect, so the last one can lack a reachable node.
+        let is_unknown = |node: &NodeId| {
+            !self.statuses.contains_key(node)
+                || self.is_reachable(*node) && !self.reported_matrix.rows.contains_key(node)
+        };
+        if present.iter().any(|node| *node != self.own_id && is_unknown(node)) {
             return None;
         }
         let mut matrix = self.matrix.clone();

@@ -84,6 +84,39 @@ fn the_grace_period_resets_when_connectivity_recovers() {
     assert_eq!(delay, None);
 }
 
+/// n1 has just booted and leads. It hears n3 only after n2 has become suspect, which delays the next matrix.
+#[test]
+fn a_reachable_member_is_not_removed_because_the_matrix_is_outdated() {
+    let all = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
+    let matrix_of = |nodes: &[(NodeId, Incarnation)]| {
+        let row = |&(node, incarnation): &(NodeId, Incarnation)| {
+            let hears = nodes.iter().copied().filter(|(other, _)| *other != node).collect();
+            (node, ReachabilityRow { hears, ..ReachabilityRow::isolated(incarnation) })
+        };
+        Report::HearingChanged(Reachability { rows: nodes.iter().map(row).collect() })
+    };
+    let heard =
+        |(peer, incarnation)| Report::PeerHeard { peer, incarnation, birth: JoinKind::First };
+    let mut state = ClusterState::default();
+    for (id, _) in all {
+        let name = NodeName(format!("n{id}").into());
+        state.roster.insert(id, Member { id, name, links: Vec::new() });
+    }
+    state.view.members = all[1..].iter().copied().collect();
+    let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
+    let next = |peers: &Peers| {
+        peers.next_membership(&mut None, &state, &members, &BTreeSet::new(), &|_, _| true)
+    };
+    let mut peers = Peers::new(NodeId(1), on(1, 1));
+    for report in [heard(all[1]), matrix_of(&all[..2]), heard(all[2])] {
+        peers.apply_report(Moment::default(), &report);
+    }
+    assert_eq!(next(&peers), None);
+    peers.apply_report(Moment::default(), &matrix_of(&all));
+    let Some(MembershipDecision::Propose(view)) = next(&peers) else { panic!("n1 did not join") };
+    assert_eq!(view.members, all.into());
+}
+
 /// n1 leads and is a witness; it and n3 cannot reach each other.
 #[test]
 fn a_witness_is_excluded_before_a_full_node() {
