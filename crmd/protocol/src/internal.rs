@@ -27,6 +27,9 @@ pub const MIGRATION_ACROSS_BOOTS: u32 = 34;
 /// From this feature level on, the only member of a cluster does not trust its record of remote nodes after a reboot.
 pub const SOLE_MEMBER_REBOOT: u32 = 34;
 
+/// From this feature level on, a power-on that is reported after the node has joined is not repeated.
+pub const JOIN_ENDS_POWER_ON: u32 = 34;
+
 /// Whether the DC validates committed parameters, and keeps an instance as it is if its agent rejects them.
 pub const fn validates_after_commit(level: u32) -> bool {
     level >= crate::level::DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT

@@ -1,6 +1,6 @@
 //! What the cluster records about each node: its membership, its power, and a manual fencing request.
 //!
-//! [`NodeRecord::step`] is the only way to change a record. Replicas apply it to committed entries, so
+//! Every change of a record goes through [`NodeRecord::step`]. Replicas apply it to committed entries, so
 //! any change of its behaviour needs a feature level.
 
 use rota_ids::{Incarnation, Text, WallTime};
@@ -127,6 +127,26 @@ impl NodeRecord {
             known.into_iter().flatten().find(|old| old.boot != now.boot)
         });
         self.state = next;
+    }
+
+    /// Like [`Self::step`] with a job's result, but a node that has joined before its power-on is reported is not booting.
+    #[doc(hidden)]
+    pub fn step_job(&mut self, job: &HistoryEntry, at: WallTime) {
+        let has_booted = self.power == PowerState::On && self.has_joined_since(job);
+        self.step(NodeEvent::Reported(job), at);
+        if has_booted && job.outcome == Outcome::TurnedOn {
+            self.power = PowerState::On;
+        }
+    }
+
+    /// Whether the node has joined in a boot that the job did not power off.
+    fn has_joined_since(&self, job: &HistoryEntry) -> bool {
+        match (self.state, job.incarnation) {
+            (NodeState::Member(_), _) if job.wish == FenceGoal::On => true,
+            (NodeState::Member(now) | NodeState::Left(now), Some(old)) => now.boot != old.boot,
+            (NodeState::Member(_), None) => true,
+            _ => false,
+        }
     }
 
     fn next_power(&self, event: NodeEvent<'_>, at: WallTime) -> PowerState {

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_fencing::HistoryEntry;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent, NodeRecord, NodeState, PowerState};
 use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 use rota_membership::View;
@@ -58,9 +59,18 @@ impl<'a> Lifecycle<'a> {
 
     /// Applies an event to a node's record.
     pub fn apply(&mut self, node: NodeId, event: NodeEvent<'_>, at: WallTime) {
+        self.update(node, |record| record.step(event, at));
+    }
+
+    /// Applies the result of a fencing job to its target's record.
+    pub fn apply_job(&mut self, node: NodeId, job: &HistoryEntry, at: WallTime) {
+        self.update(node, |record| record.step_job(job, at));
+    }
+
+    fn update(&mut self, node: NodeId, step: impl FnOnce(&mut NodeRecord)) {
         let mut record =
             self.records.remove(&node).unwrap_or_else(|| self.reader().projected_record(node));
-        record.step(event, at);
+        step(&mut record);
         self.project_record(node, &record);
         debug_assert_eq!(self.reader().projected_state(node).lost(), record.state.lost());
         self.records.insert(node, record);

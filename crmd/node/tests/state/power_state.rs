@@ -246,3 +246,33 @@ fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
     );
     assert!(log.state.switched_on.is_empty());
 }
+
+/// A fence agent can take longer to verify the power-on than the host takes to boot.
+#[test]
+fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
+    let (target, old, new) = (NodeName::from("n2"), new_incarnation(2, 1), new_incarnation(22, 1));
+    let others = [(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))];
+    let is_repeated = |level, wish, joins: bool, leaves: bool| {
+        let mut log = TestCluster::new();
+        log.announce_level(level);
+        log.install_membership(&others, &[]);
+        let job = HistoryEntry::cancelled(target.clone(), Some(old), wish, "test".into());
+        let off = Proof::PoweredOff { devices: Vec::new() };
+        log.propose(Entry::Verdict(Verdict::new(target.clone(), Some(old), off)));
+        if joins {
+            log.install_membership(&[others[0], (2, new), others[1]], &[]);
+        }
+        if leaves {
+            log.install_membership(&others, &[(2, new)]);
+        }
+        log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..job }));
+        log.state.switched_on.contains_key(&target)
+    };
+    for wish in [FenceGoal::Reboot, FenceGoal::On] {
+        assert!(is_repeated(34, wish, false, false), "the host has not booted yet");
+        for leaves in [false, true] {
+            assert!(!is_repeated(34, wish, true, leaves), "{wish:?}, shut down: {leaves}");
+            assert!(is_repeated(33, wish, true, leaves), "a released level keeps its rule");
+        }
+    }
+}

@@ -10,6 +10,7 @@ use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime, strip_inst
 use super::changes::change_cib_all;
 use super::membership;
 use crate::cib;
+use crate::protocol::internal::JOIN_ENDS_POWER_ON;
 use crate::protocol::level::EXTENSIBLE_ENTRIES;
 use crate::protocol::watchdog::WatchdogReport;
 use crate::state::fencing_history::FencingHistory;
@@ -25,7 +26,11 @@ pub(super) fn record_job(
     cause: Option<&FenceCause>,
     at: WallTime,
 ) {
-    apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
+    if state.reached < JOIN_ENDS_POWER_ON {
+        apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
+    } else if let Some(node) = state.node_named(&job.target).map(|node| node.id) {
+        Lifecycle::new(state).apply_job(node, job, at);
+    }
     FencingHistory::new(state).record_job(job, cause, at);
 }
 
