@@ -59,7 +59,15 @@ class RabbitMq(Service):
 
     def missing(self, answered):
         """Takes out what was written until now; more is being written meanwhile."""
-        channel, last = Connection(self.addresses[0]).channel, max(answered)
+        # A broker whose replica has crashed delivers nothing, although the others have the messages.
+        for address in self.addresses:
+            self._consume(address, answered)
+            if answered <= self._taken:
+                break
+        return answered - self._taken
+
+    def _consume(self, address, answered):
+        channel, last = Connection(address).channel, max(answered)
         # What an earlier look was sent and did not take comes again, behind newer messages.
         late = None
         for delivery, _, body in channel.consume("numbers", inactivity_timeout=10):
@@ -72,7 +80,6 @@ class RabbitMq(Service):
                 if answered <= self._taken or time.monotonic() > late:
                     break
         channel.connection.close()
-        return answered - self._taken
 
     def victim(self):
         """Who leads the queue."""
