@@ -111,6 +111,9 @@ class Judge:
         with self.powered_off(host):
             log(f"  the cloud works without {host}")
 
+    def power_cut(self) -> None:
+        self.cut_power(self.cloud.location("vip-internal"))
+
     def power_cuts(self) -> None:
         for host in CONTROLLERS:
             self.cut_power(host)
@@ -382,6 +385,7 @@ SCENARIOS: dict[str, tuple[set[str], Callable[[Judge], None]]] = {
     "kill-l3-agent": (ROUTERS, Judge.kill_l3_agent),
     "router-power-cut": (ROUTERS, Judge.router_power_cut),
     "no-fault": (SERVERS, Judge.no_fault),
+    "power-cut": (SERVERS, Judge.power_cut),
     "power-cuts": (SERVERS, Judge.power_cuts),
     "kill-database": (SERVERS, Judge.kill_database),
     "kill-broker": (SERVERS, Judge.kill_broker),
