@@ -340,6 +340,30 @@ fn a_second_resource_for_the_same_service_is_refused() {
     }
 }
 
+/// A generated topology has one clone of a unit for the controllers, and another for the compute hosts.
+#[test]
+fn two_clones_of_a_service_are_refused_only_if_one_limits_its_instances() {
+    for (second, code) in [
+        ("clone", 0),
+        ("clone interleave=true", 0),
+        ("", 1),
+        ("clone clone-max=1", 1),
+        ("clone globally-unique=true", 1),
+        ("promotable", 1),
+    ] {
+        for (first, second) in [("clone", second), (second, "clone")] {
+            let site = Site::new(EMPTY_CIB);
+            site.run(&format!("resource create a ocf:test:x size=1 {first}"), 0);
+            let output = site.run(&format!("resource create b ocf:test:x size=1 {second}"), code);
+            assert_eq!(output.contains("could run twice"), code == 1, "{output}");
+        }
+    }
+    let site = Site::new(EMPTY_CIB);
+    site.run("resource create a ocf:test:x size=1 clone", 0);
+    site.run("resource create b ocf:test:x size=1 clone", 0);
+    assert!(site.run("resource unclone b", 1).contains("could run twice"));
+}
+
 #[test]
 fn a_changed_interval_replaces_the_monitor_and_a_new_parent_keeps_manual_settings() {
     let site = Site::shop();

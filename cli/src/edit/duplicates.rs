@@ -10,6 +10,12 @@ use super::resource::agent_spec;
 
 type Parameters<'c> = BTreeMap<&'c str, &'c str>;
 
+#[derive(PartialEq)]
+struct Service<'c> {
+    parameters: Parameters<'c>,
+    may_run_everywhere: bool,
+}
+
 /// Describes each resource that `after` creates or changes, and that then duplicates another one.
 pub(super) fn new_duplicates(
     before: &Config,
@@ -25,7 +31,7 @@ pub(super) fn new_duplicates(
         if resources.len() < 2 || old == Some(&resources) {
             continue;
         }
-        let has_values = resources.values().any(|it| !it.is_empty());
+        let has_values = resources.values().any(|it| !it.parameters.is_empty());
         let groups = if has_values { agents.unique_parameters(&agent) } else { Vec::new() };
         let known = old.map(|old| clashes(&agent, old, &groups)).unwrap_or_default();
         let found = clashes(&agent, &resources, &groups);
@@ -39,21 +45,34 @@ pub(super) fn new_duplicates(
     problems
 }
 
-/// The parameters of each resource, by agent. Fence devices run no service, and each bundle has its own containers.
-fn by_agent(config: &Config) -> BTreeMap<AgentSpec, BTreeMap<&Text, Parameters<'_>>> {
+/// The service of each resource, by agent. Fence devices run no service, and each bundle has its own containers.
+fn by_agent(config: &Config) -> BTreeMap<AgentSpec, BTreeMap<&Text, Service<'_>>> {
     let mut found: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
     let unbundled = config.resources.iter().filter(|it| !matches!(it, Resource::Bundle(_)));
-    for primitive in unbundled.flat_map(Resource::primitives) {
+    let primitives = unbundled.flat_map(|resource| {
+        let may_run_everywhere = may_run_everywhere(config, resource);
+        resource.primitives().iter().map(move |primitive| (primitive, may_run_everywhere))
+    });
+    for (primitive, may_run_everywhere) in primitives {
         let template =
             config.templates.iter().find(|it| primitive.template.as_ref() == Some(&it.id));
         if let Some(agent) = agent_spec(template.unwrap_or(primitive))
             && agent.class != "stonith"
             && let Some(parameters) = parameters(template.into_iter().chain([primitive]))
         {
-            found.entry(agent).or_default().insert(&primitive.id, parameters);
+            let service = Service { parameters, may_run_everywhere };
+            found.entry(agent).or_default().insert(&primitive.id, service);
         }
     }
     found
+}
+
+/// Whether the resource is a clone that allows the same instance on every node.
+fn may_run_everywhere(config: &Config, resource: &Resource) -> bool {
+    let Resource::Clone(clone) = resource else { return false };
+    !config.is_promotable(clone)
+        && !config.is_clone_flag_set(clone, "globally-unique")
+        && config.clone_meta_sets(clone).all(|set| set.get("clone-max").is_none())
 }
 
 /// Later values override earlier ones. `None` if a rule or reference decides.
@@ -73,12 +92,12 @@ fn parameters<'c>(layers: impl Iterator<Item = &'c Primitive>) -> Option<Paramet
 /// The pairs of resources that clash, and what they have in common.
 fn clashes<'c>(
     agent: &AgentSpec,
-    resources: &BTreeMap<&'c Text, Parameters<'c>>,
+    resources: &BTreeMap<&'c Text, Service<'c>>,
     unique_groups: &[Vec<String>],
 ) -> BTreeSet<(&'c Text, &'c Text, String)> {
     let mut seen: BTreeMap<Parameters<'_>, &Text> = BTreeMap::new();
     let mut found = BTreeSet::new();
-    for (&id, parameters) in resources {
+    for (&id, Service { parameters, may_run_everywhere }) in resources {
         let select = |group: &Vec<String>| -> Parameters<'_> {
             let named = parameters.iter().filter(|(name, _)| group.iter().any(|it| it == *name));
             named.map(|(name, value)| (*name, *value)).collect()
@@ -96,7 +115,9 @@ fn clashes<'c>(
                 }
             };
             let first = *seen.entry(identity).or_insert(id);
-            found.extend((first != id).then_some((first, id, what)));
+            // Two such clones add no instance that either forbids. They are common on different sets of nodes.
+            let is_harmless = *may_run_everywhere && resources[first].may_run_everywhere;
+            found.extend((first != id && !is_harmless).then_some((first, id, what)));
         }
     }
     found
