@@ -254,7 +254,8 @@ fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
     let others = [(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))];
     let is_repeated = |level, wish, joins: bool, leaves: bool| {
         let mut log = TestCluster::new();
-        log.announce_level(level);
+        log.announce_level(rota_node::level::AUTOMATIC_MAX);
+        log.propose(Entry::Finalize { level });
         log.install_membership(&others, &[]);
         let job = HistoryEntry::cancelled(target.clone(), Some(old), wish, "test".into());
         let off = Proof::PoweredOff { devices: Vec::new() };
