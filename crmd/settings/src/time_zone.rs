@@ -9,7 +9,16 @@ const HORIZON_S: i64 = 4_102_444_800;
 
 /// The system time zone, or UTC if it cannot be determined. The daemon reads it once at startup.
 pub fn system_zone() -> Zone {
-    TimeZone::try_system().map(|zone| offset_table(&zone)).unwrap_or_default()
+    let zone = local_time_file().or_else(|| TimeZone::try_system().ok());
+    zone.map(|zone| offset_table(&zone)).unwrap_or_default()
+}
+
+/// The zone of `/etc/localtime`, unless `TZ` overrides it. jiff would first list the whole time zone database.
+fn local_time_file() -> Option<TimeZone> {
+    if std::env::var_os("TZ").is_some() {
+        return None;
+    }
+    TimeZone::tzif("Local", &std::fs::read("/etc/localtime").ok()?).ok()
 }
 
 /// Converts a time zone into a table of its UTC offsets since 1970.
