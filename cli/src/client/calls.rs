@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use rota_protocol::refusal::RefusalKind;
-use rota_settings::reload::{Locks, START_TIMEOUT};
+use rota_settings::reload::{Guard, Locks, START_TIMEOUT};
 use rota_wire::admin::AgreedRequest;
 use rota_wire::admin::admin_client::AdminClient;
 use tonic::metadata::MetadataValue;
@@ -117,22 +117,47 @@ impl Client {
         self.call_once(call)
     }
 
+    /// Makes a read that a write follows at once. Reloads are blocked from now on, so the read tests the connection.
+    pub(crate) fn read_before_write<T>(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let lock = self.write_lock.take().or_else(|| self.block_reloads());
+        let reply = read(self)?;
+        self.write_lock.set(lock);
+        Ok(reply)
+    }
+
+    /// Errors are ignored: early releases have no lock file.
+    fn block_reloads(&self) -> Option<Guard> {
+        Locks::for_socket(&self.socket).begin_write().ok()
+    }
+
+    /// Reconnects if the daemon has been replaced. Any reply, even a refusal, shows that the connection works.
+    fn test_connection(&self) -> Result<(), Error> {
+        let read = self.call_with_retry(async |mut admin| admin.agreed(AgreedRequest {}).await);
+        match self.runtime.block_on(read) {
+            Err(status) if std::error::Error::source(&status).is_some() => {
+                Err(convert_rpc_error(status))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Makes a call that must not be repeated.
     pub(super) fn call_once<T>(
         &self,
         call: impl AsyncFnOnce(Admin) -> Reply<T>,
     ) -> Result<T, Error> {
-        // Block daemon reloads during the write. Errors are ignored: early releases have no lock file.
-        let _no_reload = Locks::for_socket(&self.socket).begin_write().ok();
-        self.runtime.block_on(async {
-            // Test the connection with a read first, because the daemon may have been replaced. Any reply, even a
-            // refusal, shows that the connection works.
-            if let Err(status) =
-                self.call_with_retry(async |mut admin| admin.agreed(AgreedRequest {}).await).await
-                && std::error::Error::source(&status).is_some()
-            {
-                return Err(convert_rpc_error(status));
+        let _no_reload = match self.write_lock.take() {
+            Some(lock) => Some(lock),
+            None => {
+                let lock = self.block_reloads();
+                self.test_connection()?;
+                lock
             }
+        };
+        self.runtime.block_on(async {
             let reply = tokio::time::timeout(
                 self.write_timeout.unwrap_or(Duration::MAX),
                 call(self.admin.clone()),

@@ -17,6 +17,7 @@ mod rolling;
 mod tickets;
 mod tokens;
 
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -28,6 +29,7 @@ use rota_fencing::coverage::CoverageReport;
 use rota_protocol::internal::TOOL_KEY;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
+use rota_settings::reload::Guard;
 use rota_status::internal::Status;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
@@ -82,6 +84,8 @@ pub struct Client {
     socket: PathBuf,
     /// How long a change may take to commit; see [`Client::set_write_timeout`].
     write_timeout: Option<Duration>,
+    /// Blocks reloads until the next write has ended; see [`Client::read_before_write`].
+    write_lock: Cell<Option<Guard>>,
     /// Whether changes wait for pending two-node fencing; see [`Client::await_fencing`].
     awaits_fencing: bool,
     /// See [`Client::identify_as_tool`].
@@ -146,6 +150,7 @@ impl Client {
             channel,
             socket,
             write_timeout: None,
+            write_lock: Cell::new(None),
             awaits_fencing: false,
             is_tool: false,
             first_commit_version: None,

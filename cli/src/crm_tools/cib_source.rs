@@ -156,6 +156,14 @@ impl CibSource {
         Ok(())
     }
 
+    /// As [`Self::prefetch_attributes`], if a write follows at once.
+    pub(crate) fn prefetch_attributes_to_update(&mut self) -> Result<(), Failure> {
+        if let Self::Cluster { client, cached_cib, .. } = self {
+            *cached_cib = Some(Box::new(client.read_before_write(Client::brief_cib)?));
+        }
+        Ok(())
+    }
+
     /// The cached CIB without history and the local node's name; `None` for a file.
     fn cached_cib(&mut self) -> Result<Option<&(Cib, String)>, Failure> {
         let Self::Cluster { client, cached_cib, .. } = self else { return Ok(None) };

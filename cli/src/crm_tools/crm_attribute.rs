@@ -106,7 +106,7 @@ pub fn run(argv: &[String]) -> ToolResult {
     };
     let scope = parse_scope(&args, is_promotion, &mut source)?;
     if !scope.is_node() {
-        source.prefetch_attributes()?;
+        prefetch_attributes(&args, &mut source)?;
     }
     let filter = AttributeFilter {
         name,
@@ -198,9 +198,16 @@ fn node_scope(
 ) -> Result<AttributeScope, Failure> {
     // A new permanent attribute needs IDs that no resource or constraint has.
     if lifetime == Lifetime::UntilReboot || !args.has("update") {
-        source.prefetch_attributes()?;
+        prefetch_attributes(args, source)?;
     }
     Ok(AttributeScope::Node { node: source.node_or_local(args.value("node"))?, lifetime, kind })
+}
+
+fn prefetch_attributes(args: &Args, source: &mut CibSource) -> Result<(), Failure> {
+    match args.last_of(&["query", "update", "delete"]) {
+        Some(("update", _)) => source.prefetch_attributes_to_update(),
+        _ => source.prefetch_attributes(),
+    }
 }
 
 /// `--pattern`: the command applies to every attribute whose name matches.
