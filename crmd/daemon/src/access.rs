@@ -96,11 +96,22 @@ impl UserAccess {
         )))
     }
 
-    /// Authorizes a change, and ties it to the CIB version that it was checked against. Passwords
-    /// and group members that are hidden from the user are preserved. Duplicate ids are rejected
-    /// for every user.
+    /// Calls [`Self::authorize_change_of`] with the current CIB.
     pub async fn authorize_change(
         &self,
+        inputs: &InputSender,
+        change: &mut Change,
+    ) -> Result<(), Status> {
+        let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
+        self.authorize_change_of(cib.ok_or_else(shutting_down_error)?, inputs, change).await
+    }
+
+    /// Authorizes a change, and ties it to the version of `cib`, which it is checked against. Passwords
+    /// and group members that are hidden from the user are preserved. Duplicate ids are rejected
+    /// for every user.
+    pub async fn authorize_change_of(
+        &self,
+        cib: Arc<Cib>,
         inputs: &InputSender,
         change: &mut Change,
     ) -> Result<(), Status> {
@@ -110,8 +121,6 @@ impl UserAccess {
         if self.rights.is_some() && has_effects_outside_cib(inputs, change).await {
             self.require(inputs, RequiredPermission::Administer).await?;
         }
-        let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
-        let cib = cib.ok_or_else(shutting_down_error)?;
         redaction::restore_secrets(change, &cib.config)
             .map_err(|unknown| Status::failed_precondition(unknown.to_string()))?;
         let version = cib.header.version;

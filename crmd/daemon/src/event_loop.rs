@@ -1,6 +1,8 @@
 //! The main loop: feeds inputs to the node and applies its effects.
 
-use std::collections::{BTreeMap, VecDeque};
+mod batch;
+
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
@@ -15,6 +17,7 @@ use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
+use self::batch::Batch;
 use crate::effects::EffectDispatcher;
 use crate::inputs::{LoopInput, NodeReply};
 use rota_host::clock::now;
@@ -29,8 +32,7 @@ pub struct EventLoop {
     next_request: u64,
     next_tick: Moment,
     watchdog: systemd::Watchdog,
-    /// The inputs that the current loop iteration has not processed yet.
-    batch: VecDeque<LoopInput>,
+    batch: Batch,
     /// Whether the graceful shutdown is complete.
     shutdown_complete: bool,
     /// The process exit code, set once an effect requires the daemon to exit.
@@ -55,7 +57,7 @@ impl EventLoop {
             next_request: 0,
             next_tick,
             watchdog,
-            batch: VecDeque::new(),
+            batch: Batch::default(),
             shutdown_complete: false,
             exit_code: None,
         }
@@ -73,20 +75,29 @@ impl EventLoop {
     fn run_iteration(&mut self) -> Result<Option<ExitCode>> {
         let wake = self.node.next_wake().map_or(self.next_tick, |at| at.min(self.next_tick));
         match self.queue.recv_timeout(wake.since(now().moment)) {
-            Ok(input) => self.batch.push_back(input),
+            Ok(input) => self.batch.push(input),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
         }
         // Leave room in the batch for the inputs that accompany a tick.
-        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 4));
+        let room = (BATCH_MAX - 3).saturating_sub(self.batch.len());
+        self.queue.try_iter().take(room).for_each(|input| self.batch.push(input));
+        while let Some(query) = self.batch.pop_query() {
+            query(&self.node);
+        }
         let time = now().moment;
+        // Queries give the node nothing to do.
+        if !self.batch.has_ready() && time < wake {
+            return Ok(None);
+        }
         if time >= self.next_tick {
+            self.batch.release_deferred();
             // Do not replay missed ticks: Raft would count them as time without messages from its peers.
             self.next_tick = time + Duration::from_millis(TICK_MS);
-            self.batch.push_back(LoopInput::Node(Input::Tick));
+            self.batch.push(LoopInput::Node(Input::Tick));
             let mut disk = self.effects.disk_health.report();
             disk.lost_log = self.effects.config_saver.lost_log_report(&self.node);
-            self.batch.push_back(LoopInput::Node(Input::Disk(disk)));
+            self.batch.push(LoopInput::Node(Input::Disk(disk)));
             let mut abandoned = Vec::new();
             self.pending_replies.retain(|request, reply| {
                 let is_closed = reply.is_closed();
@@ -94,7 +105,7 @@ impl EventLoop {
                 !is_closed
             });
             if !abandoned.is_empty() {
-                self.batch.push_back(LoopInput::Node(Input::RequestsAbandoned(abandoned)));
+                self.batch.push(LoopInput::Node(Input::RequestsAbandoned(abandoned)));
             }
         }
         internal::run_iteration(self)?;
@@ -127,7 +138,7 @@ impl Driver for EventLoop {
 
     fn next_input(&mut self) -> Option<Input> {
         loop {
-            match self.batch.pop_front()? {
+            match self.batch.pop()? {
                 LoopInput::Message(input, _permit) => return Some(input),
                 LoopInput::Node(input) => {
                     if let Input::Membership(report) = &input {
@@ -145,7 +156,9 @@ impl Driver for EventLoop {
                     self.pending_replies.insert(id, reply);
                     return Some(Input::Request { id, request });
                 }
-                LoopInput::Query(query) => query(&mut self.node),
+                input @ LoopInput::Deferred(..) => self.batch.push(input),
+                LoopInput::Query(query) => query(&self.node),
+                LoopInput::Update(update) => update(&mut self.node),
                 LoopInput::LogSynced => {}
             }
         }

@@ -22,7 +22,9 @@ const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 /// The node's answer to a request. A refusal is always the `Err`, never [`ClientReply::Refused`].
 pub type NodeReply = Result<ClientReply, Refusal>;
 
-type NodeQuery = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
+/// A call that reads the node's state.
+pub type NodeQuery = Box<dyn FnOnce(&Node<BackgroundLog>) + Send>;
+type NodeUpdate = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
 
 /// An input to the event loop. Its back-pressure permit, if any, is released when the loop dequeues it.
 pub enum LoopInput {
@@ -32,8 +34,12 @@ pub enum LoopInput {
     Message(Input, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
     Request(ExtendedRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
-    /// A direct call on the node.
+    /// A request that waits for the next one or the next tick, so that both share a sync of the Raft log.
+    Deferred(ExtendedRequest, OwnedSemaphorePermit),
+    /// A direct call that reads the node.
     Query(NodeQuery),
+    /// A direct call that changes the node.
+    Update(NodeUpdate),
     /// Wakes the event loop, so that the node notices a completed sync of the Raft log.
     LogSynced,
 }
@@ -75,12 +81,24 @@ impl InputSender {
         reply.await.ok()
     }
 
+    /// Queues a [`LoopInput::Deferred`] request, whose reply is dropped; `None` during shutdown.
+    pub async fn defer(&self, request: ExtendedRequest) -> Option<()> {
+        self.queue.send(LoopInput::Deferred(request, self.request_permit().await?)).ok()
+    }
+
     /// Runs `read` in the event loop, so it must be fast; `None` during shutdown.
     pub async fn query<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Node<BackgroundLog>) -> T + Send + 'static,
     ) -> Option<T> {
-        self.update(|node| read(node)).await
+        let (sender, reply) = oneshot::channel();
+        let permit = self.request_permit().await?;
+        self.send(LoopInput::Query(Box::new(move |node| {
+            drop(permit);
+            // The client may have disconnected.
+            let _ = sender.send(read(node));
+        })));
+        reply.await.ok()
     }
 
     /// As [`Self::query`], for a call that changes the node.
@@ -89,12 +107,7 @@ impl InputSender {
         call: impl FnOnce(&mut Node<BackgroundLog>) -> T + Send + 'static,
     ) -> Option<T> {
         let (sender, reply) = oneshot::channel();
-        let permit = self.request_permit().await?;
-        self.send(LoopInput::Query(Box::new(move |node| {
-            drop(permit);
-            // The client may have disconnected.
-            let _ = sender.send(call(node));
-        })));
+        self.send(LoopInput::Update(Box::new(move |node| drop(sender.send(call(node))))));
         reply.await.ok()
     }
 

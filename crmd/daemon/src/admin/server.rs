@@ -246,10 +246,10 @@ impl Admin for AdminService {
         user.set_change_author(&mut change, &self.settings.node);
         let translated = self.inputs().query(move |node| {
             node_ids::to_stored(&mut change, node.state());
-            change
+            (change, Arc::clone(&node.state().cib))
         });
-        let mut change = translated.await.ok_or_else(shutting_down_error)?;
-        access.authorize_change(self.inputs(), &mut change).await?;
+        let (mut change, cib) = translated.await.ok_or_else(shutting_down_error)?;
+        access.authorize_change_of(cib, self.inputs(), &mut change).await?;
         let attribute = |change| user.request(ClientRequest::Change(change));
         let request = match is_tool {
             // An agent that calls a tool would wait for a validation that is queued behind its own action.

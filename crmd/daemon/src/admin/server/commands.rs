@@ -46,7 +46,13 @@ impl Commands for AdminService {
             None => tracing::info!(%user, token, client, "command: {line}"),
             Some(result) => tracing::info!(%user, result.exit_code, "command ended: {line}"),
         }
-        let reply = self.inputs().submit(ExtendedRequest::RecordCommand(Box::new(record))).await;
-        reply.map(|_| Response::new(RecordCommandReply {})).ok_or_else(shutting_down_error)
+        let has_ended = result.is_some();
+        let request = ExtendedRequest::RecordCommand(Box::new(record));
+        let reply = match has_ended {
+            true => self.inputs().submit(request).await.map(drop),
+            // The command's first change follows at once, and would otherwise wait for this record's commit.
+            false => self.inputs().defer(request).await,
+        };
+        reply.map(|()| Response::new(RecordCommandReply {})).ok_or_else(shutting_down_error)
     }
 }
