@@ -26,6 +26,8 @@ const BLAME_AFTER: Time = 3 * SECOND;
 pub(crate) struct PairState {
     /// Whether the operator has accepted the loss of changes.
     has_accepted_loss: bool,
+    /// Whether the operator has at some time removed one of three hosts. A fork can outlast that host's return.
+    has_removed_third: bool,
     /// The host that the operator keeps off until the nodes can reach each other.
     held_off: Option<usize>,
     /// The writes that each host has acknowledged as the only voter.
@@ -64,10 +66,15 @@ impl World {
         self.pair.has_accepted_loss = true;
     }
 
+    /// Records that the operator has removed a host.
+    pub(crate) fn record_removal(&mut self) {
+        self.pair.has_removed_third |= self.hosts.len() == 3;
+    }
+
     /// Whether both hosts may continue alone, so that one history is set aside.
     pub(crate) fn may_fork(&self) -> bool {
         self.pair.has_accepted_loss
-            || self.hosts.len() == 2
+            || (self.hosts.len() == 2 || self.pair.has_removed_third)
                 && !self.setup.fences
                 && self.lowest_feature_level() >= SUSPICION
     }

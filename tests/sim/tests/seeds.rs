@@ -116,6 +116,7 @@ fn regression_seeds_pass_long_runs_with_options() {
         "--hosts 3 --tangled --seed 140003553 --until 320",
         "--hosts 3 --moving --seed 180001497 --until 420",
         "--hosts 3 --moving --migrates-apart --seed 190000107 --until 370",
+        "--hosts 3 --moving --migrates-apart --seed 1270114200",
     ]);
 }
 

@@ -39,6 +39,7 @@ impl World {
     /// Wipes the disk of a removed host, and has it join again.
     pub(crate) fn on_node_removed(&mut self, host: usize) {
         self.log(format!("* {} was removed, and is wiped", self.name(host)));
+        self.record_removal();
         self.terminate_daemon(host);
         let is_in_use = !self.hosts[host].run.services.active.is_empty();
         if is_in_use || self.rng.chance(500) {
