@@ -125,6 +125,9 @@ fn cib_request(op_history: OpHistory) -> CibRequest {
     CibRequest { without_history, about: Vec::new(), packed_status: !without_history }
 }
 
+/// The size of the XML from which a second thread saves much more time than it costs.
+const PARALLEL_PARSE_BYTES: usize = 64 << 10;
+
 fn parse_cib_reply(reply: &CibReply) -> Result<Cib, Error> {
     let unreadable = |error: &dyn std::error::Error| {
         Error::Refused(format!("the daemon's CIB cannot be read: {error}"))
@@ -137,12 +140,12 @@ fn parse_cib_reply(reply: &CibReply) -> Result<Cib, Error> {
     }
     std::thread::scope(|scope| {
         // Parse the XML in a second thread, or inline if spawning fails, because agents depend on this call.
-        let parser_thread = std::thread::Builder::new().spawn_scoped(scope, document);
+        let parser_thread = (reply.xml.len() >= PARALLEL_PARSE_BYTES)
+            .then(|| std::thread::Builder::new().spawn_scoped(scope, document));
         let status =
             rota_cib::status::Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
         let cib = parser_thread
-            .ok()
-            .and_then(|parser_thread| parser_thread.join().ok())
+            .and_then(|parser_thread| parser_thread.ok()?.join().ok())
             .unwrap_or_else(document)?;
         Ok(Cib { status, ..cib })
     })

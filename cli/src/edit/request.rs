@@ -100,6 +100,15 @@ impl EditRequest {
 
     /// How much of the CIB the command needs to read.
     pub fn required_cib_scope(&self) -> CibScope {
+        match self.decisive_cib_scope() {
+            // `--wait` needs the operation history, to report the nodes on which the resource ran.
+            CibScope::Named if self.arguments.view().has_option("--wait") => CibScope::Histories,
+            needs => needs,
+        }
+    }
+
+    /// How much of the CIB decides what the command changes.
+    pub(crate) fn decisive_cib_scope(&self) -> CibScope {
         let args = self.arguments.view();
         match self.verb.cib_scope {
             _ if PreviewOptions::from_args(self.verb, &args).needs_scheduler() => {
@@ -108,8 +117,6 @@ impl EditRequest {
             _ if self.verb.syntax.name == "property set" => {
                 property::required_cib_scope(args.positionals())
             }
-            // `--wait` needs the operation history, to report the nodes on which the resource ran.
-            CibScope::Named if args.has_option("--wait") => CibScope::Histories,
             needs => needs,
         }
     }

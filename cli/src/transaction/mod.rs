@@ -83,7 +83,7 @@ pub(crate) fn commit_with_goal(
     request: &EditRequest,
 ) -> Result<(Outcome, Goal, Cib), Error> {
     // Catch up with the leader first, because the version check does not detect stale operation history.
-    if request.is_change() && request.required_cib_scope() == CibScope::Histories {
+    if request.is_change() && request.decisive_cib_scope() == CibScope::Histories {
         client.catch_up()?;
     }
     // Keep messages across attempts: a deletion's stop phase removes constraints that the next attempt cannot report.
