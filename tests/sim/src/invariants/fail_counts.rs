@@ -87,15 +87,16 @@ impl World {
     }
 
     pub(super) fn check_fail_counts(&mut self) {
-        let now = self.now;
+        let (now, is_blocked) = (self.now, self.disks_may_block_commits());
         let (hosts, checker) = (&self.hosts, &mut self.expect.fail_counts);
         // A power cut ends a host's failures.
         checker.unrecovered.retain(|(host_index, _)| hosts[*host_index].boot.is_some());
         // A dead service keeps failing until it is started.
         for (key @ (host_index, resource), at) in &mut checker.failed_at {
             let is_dead = !hosts[*host_index].run.services.active.contains(resource);
-            // A node without quorum reports its failures later.
-            let is_unreported = self.expect.last_inquorate_at.get(host_index) == Some(&now)
+            // A node reports its failures later if it has no quorum, or if nothing can be committed.
+            let is_unreported = is_blocked
+                || self.expect.last_inquorate_at.get(host_index) == Some(&now)
                 || hosts[*host_index].hung_until + SECOND >= now;
             let persists = is_unreported || is_dead && checker.unrecovered.contains(key);
             if now <= *at + FAIL_COUNT_DELAY_MAX && persists {
