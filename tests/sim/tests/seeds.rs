@@ -118,6 +118,7 @@ fn regression_seeds_pass_long_runs_with_options() {
         "--hosts 3 --moving --migrates-apart --seed 190000107 --until 370",
         "--hosts 3 --moving --migrates-apart --seed 1270114200",
         "--hosts 3 --short-logs --seed 1270112720 --until 330",
+        "--hosts 3 --witness --tangled --seed 1270109707 --until 360",
     ]);
 }
 

@@ -86,11 +86,20 @@ impl World {
         !self.setup.recovers_on_failure(resource) && (0..self.hosts.len()).any(has_failed)
     }
 
+    /// A power cut ends a host's failures. If one was undetected, the cluster finds out only with the host's loss.
+    fn forget_failures_of_hosts_without_power(&mut self) {
+        let all = std::mem::take(&mut self.expect.fail_counts.unrecovered).into_iter();
+        let (kept, ended) = all.partition(|(host_index, _)| self.hosts[*host_index].boot.is_some());
+        self.expect.fail_counts.unrecovered = kept;
+        for (_, resource) in ended {
+            self.record_possibly_active(&resource);
+        }
+    }
+
     pub(super) fn check_fail_counts(&mut self) {
         let (now, is_blocked) = (self.now, self.disks_may_block_commits());
+        self.forget_failures_of_hosts_without_power();
         let (hosts, checker) = (&self.hosts, &mut self.expect.fail_counts);
-        // A power cut ends a host's failures.
-        checker.unrecovered.retain(|(host_index, _)| hosts[*host_index].boot.is_some());
         // A dead service keeps failing until it is started.
         for (key @ (host_index, resource), at) in &mut checker.failed_at {
             let is_dead = !hosts[*host_index].run.services.active.contains(resource);

@@ -63,6 +63,13 @@ impl World {
         }
     }
 
+    /// Records that the cluster may have taken a primitive for active until now.
+    pub(super) fn record_possibly_active(&mut self, primitive: &Text) {
+        if let Some(index) = self.setup.pieces.as_ref().and_then(|it| it.index_of(primitive)) {
+            self.expect.last_active.by_resource.insert(index, self.now);
+        }
+    }
+
     /// No resource starts while one that it is ordered after is down everywhere.
     fn check_dependency_active(&mut self, host_index: usize, op: &ResourceOp) {
         self.record_active_resources();
