@@ -19,9 +19,6 @@ def documented_steps(page: str) -> dict[str, str]:
 
 
 STEPS = documented_steps("install.md")
-# The hosts share a kernel, so each boot would replay all of its device events to every host.
-MASK_UDEV = "systemctl mask --now systemd-udevd-control.socket systemd-udevd-kernel.socket systemd-udevd"
-MASK_UDEV += " systemd-udev-trigger"
 
 
 class Cloud:
@@ -88,8 +85,7 @@ class Cloud:
             self.hosts.run(host, "systemctl is-system-running --wait || true")
             self.hosts.run(
                 host,
-                f"""{MASK_UDEV}
-                dpkg --force-unsafe-io --no-triggers -i {shared}/rota_*.deb
+                f"""dpkg --force-unsafe-io --no-triggers -i {shared}/rota_*.deb
                 cat {self.certificate} {shared}/public.key >/etc/haproxy/public.pem
                 mkdir -p /var/log/journal
                 systemctl enable epmd.socket

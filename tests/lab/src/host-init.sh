@@ -59,6 +59,10 @@ if [ -n "$SYSTEMD" ]; then
         # What is installed on the machine is not to be started here.
         rm -f /etc/systemd/system/{multi-user,sockets,timers,sysinit}.target.wants/*
         ln -sf /dev/null /etc/systemd/system/systemd-networkd.service
+        # The hosts share a kernel, so each boot would replay all of its device events to every host.
+        for unit in systemd-udevd.service systemd-udevd-{control,kernel}.socket systemd-udev-trigger.service; do
+            ln -sf /dev/null "/etc/systemd/system/$unit"
+        done
         printf '%032x\n' "$((16#$(echo "$HOST$GROUP" | md5sum | cut -c1-15)))" >/etc/machine-id
         : >/etc/rota-lab-host
     fi
