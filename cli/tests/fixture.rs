@@ -186,6 +186,12 @@ impl Cluster {
     }
 }
 
+/// Whether all threads of a process have ended. Its parent may not have reaped it yet.
+fn has_exited(pid: Pid) -> bool {
+    std::fs::read_to_string(format!("/proc/{pid}/status"))
+        .map_or(true, |status| status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n"))
+}
+
 /// Several hosts, whose directories have their names. A script stands in for ssh.
 impl Cluster {
     /// Three hosts that belong to no cluster yet.
@@ -237,7 +243,14 @@ impl Cluster {
 
     /// Ends what runs on a host, and waits until it is gone.
     pub fn power_cut(&self, host: &str) {
-        while !self.daemon_pids(host, "--config").is_empty() {
+        // A dying process loses its command line before its last thread has released its locks.
+        let mut pids = Vec::new();
+        loop {
+            pids.extend(self.daemon_pids(host, "--config"));
+            pids.retain(|pid| !has_exited(*pid));
+            if pids.is_empty() {
+                return;
+            }
             self.kill(host);
             std::thread::sleep(Duration::from_millis(20));
         }
