@@ -22,7 +22,9 @@ def start(lab: Lab, node: str, delay_s: int, directory: Path) -> "subprocess.Pop
     (directory / "switching").mkdir(exist_ok=True)
     accounts.write_text("admin:password:administrator\n")
     network = network_namespace(lab, "fib_trie", f" {address}\n")
-    enter = ["setpriv", "--pdeathsig", "KILL", "nsenter", f"--net={network}"]
+    # No signal follows if this process is killed before setpriv has set it.
+    if_parent_lives = ["sh", "-c", f'[ "$PPID" = {os.getpid()} ] && exec "$@"', "sh"]
+    enter = ["setpriv", "--pdeathsig", "KILL", *if_parent_lives, "nsenter", f"--net={network}"]
     bmc = [f"{tool.parent}/rota-bmc", "--listen", f"{address}:{PORT}", "--accounts", str(accounts)]
     control = [str(HOOK), str(delay_s), str(directory), str(tool), f"{lab.files}/power", node]
     return subprocess.Popen([*enter, *bmc, "--", *control], stdout=subprocess.DEVNULL, process_group=0)

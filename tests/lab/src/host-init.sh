@@ -1,7 +1,8 @@
 # pid 1 of a host. Waits for its cables, mounts its private file systems, starts the name service
 # and what its disk says, then reaps zombies for ever. Variables: HOST, DIR, TOOL, PORT.
 # The arguments are the directories that it shares with the machine, parents first.
-read -r _
+# At end of file, the lab was killed while it started this host.
+read -r _ || exit 1
 # What is mounted below may hide the place where the program is.
 exec 9<"$TOOL" || exit 1
 shared=("$@") descriptors=()

@@ -1,16 +1,29 @@
 //! Runs commands, and child processes that die with their parent thread.
 
 use std::io::Write;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use nix::errno::Errno;
+use nix::sys::prctl::set_pdeathsig;
+use nix::sys::signal::Signal;
+use nix::unistd::{getpid, getppid};
 
 /// A command that the kernel kills when the thread that started it ends.
+#[expect(unsafe_code, reason = "only pre_exec sets the signal before spawn returns")]
 pub(crate) fn command_with_pdeathsig(program: impl AsRef<std::ffi::OsStr>) -> Command {
-    let mut command = Command::new("setpriv");
-    command.args(["--pdeathsig", "KILL", "--"]).arg(program);
+    let parent = getpid();
+    let set_signal = move || {
+        set_pdeathsig(Signal::SIGKILL)?;
+        // No signal follows if the parent was killed since the fork.
+        if getppid() == parent { Ok(()) } else { Err(Errno::ESRCH.into()) }
+    };
+    let mut command = Command::new(program);
+    // SAFETY: the closure makes two system calls, and neither allocates nor locks.
+    unsafe { command.pre_exec(set_signal) };
     command
 }
 

@@ -266,10 +266,39 @@ fn no_lab_process_survives_when_a_test_panics_or_is_killed() {
             drop(child.stdin.take());
         }
         child.wait().unwrap();
-        let alive = || all.iter().filter(|pid| Path::new(&format!("/proc/{pid}")).exists());
-        wait_until("all its processes are gone", WAIT_TIMEOUT, || Ok(alive().count() == 0))
-            .unwrap();
+        let survivors = || all.iter().filter_map(|&pid| process_stat(pid)).collect::<Vec<_>>();
+        wait_until("all its processes are gone", WAIT_TIMEOUT, || Ok(survivors().is_empty()))
+            .unwrap_or_else(|error| panic!("after a {how}: {error}: {:?}", survivors()));
         std::fs::remove_dir_all(&dir).unwrap();
+    }
+}
+
+/// The pid, name, state and further fields of a process, unless it is gone.
+fn process_stat(pid: u32) -> Option<String> {
+    std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()
+}
+
+/// A test can be killed before a process that it has just spawned executes its first instruction.
+#[test]
+fn a_bmc_is_killed_when_its_thread_ends_right_after_the_spawn() {
+    if should_skip() || !Lab::has_bmcs() {
+        skip::missing("needs root and a BMC simulator");
+        return;
+    }
+    let lab = Lab::start(1).unwrap();
+    let host = &lab.hosts()[0];
+    for _ in 0..20 {
+        // Frees the port, so that the new BMC has no other reason to exit.
+        lab.bmc_off(host);
+        let start_bmc = || {
+            lab.bmc_on(host).unwrap();
+            std::fs::read_to_string("/proc/thread-self/children").unwrap()
+        };
+        let children = std::thread::scope(|scope| scope.spawn(start_bmc).join()).unwrap();
+        let bmc = children.trim().parse().unwrap();
+        // The lab reaps it only in `bmc_off`.
+        let is_zombie = || Ok(process_stat(bmc).unwrap().contains(") Z "));
+        wait_until("the BMC is killed", WAIT_TIMEOUT, is_zombie).unwrap();
     }
 }
 
