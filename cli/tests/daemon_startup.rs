@@ -223,17 +223,25 @@ fn lines_for_the_journal_carry_their_priority() {
 #[test]
 fn an_idle_daemon_uses_little_memory() {
     let Some(host) = Cluster::configured() else { return };
-    let mut daemon = host.daemon_command(&host.rotad);
-    // Inherited by the daemon. Huge pages would round every mapping up.
-    nix::sys::prctl::set_thp_disable(true).unwrap();
-    let daemon = Daemon(daemon.stdout(Stdio::null()).spawn().unwrap());
+    let daemon = Daemon(host.daemon_command(&host.rotad).stdout(Stdio::null()).spawn().unwrap());
     host.wait_for_quorum(Instant::now() + Duration::from_secs(60));
     // Returns once the history database is open.
     let socket = host.path("etc/run/rota.sock");
     let history = Command::new(ROTA).arg("history").env("ROTA_SOCKET", socket).output().unwrap();
     assert!(history.status.success(), "{history:?}");
-    let status = std::fs::read_to_string(format!("/proc/{}/status", daemon.0.id())).unwrap();
-    let mut fields = status.split_whitespace().skip_while(|field| *field != "RssAnon:");
-    let kilobytes: u32 = fields.nth(1).unwrap().parse().unwrap();
+    let kilobytes = eventual_anonymous_kilobytes(daemon.0.id());
+    println!("{kilobytes} kB");
     assert!(kilobytes < 16_000, "{kilobytes} kB");
+}
+
+/// A mapping that may get transparent huge pages counts in full, because the kernel fills it in its own time.
+fn eventual_anonymous_kilobytes(pid: u32) -> u64 {
+    let smaps = std::fs::read_to_string(format!("/proc/{pid}/smaps")).unwrap();
+    let column = |name| {
+        let values = smaps.lines().filter_map(move |line| line.strip_prefix(name));
+        values.map(|value| value.trim_end_matches("kB").trim().parse::<u64>().unwrap())
+    };
+    let huge = column("THPeligible:").map(|eligible| eligible == 1).chain(std::iter::repeat(false));
+    let mappings = column("Size:").zip(column("Anonymous:")).zip(huge);
+    mappings.map(|((size, used), huge)| if huge && used > 0 { size } else { used }).sum()
 }

@@ -41,6 +41,12 @@ use crate::lifecycle::{last_message, reload, start, supervisor};
 use crate::storage::{export, recover, store};
 use rota_host::agents::KEEPER_ARG;
 
+/// Items that only this workspace uses. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use rota_store::internal::SparseAllocator;
+}
+
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]
 #[command(name = "rotad", version = rota_version::current())]

@@ -3,6 +3,7 @@
 //! The daemon opens a [`LoadedLog`] and starts it as a [`BackgroundLog`], which survives failed and
 //! stalled writes. `docs/contributing/decisions/0002-storage.md` explains the design and the choice of database.
 
+mod allocator;
 mod archive;
 mod background;
 mod compat;
@@ -33,6 +34,12 @@ pub use redb_kv::RedbKv;
 pub use salvage::salvage_file;
 #[cfg(feature = "sled-log")]
 pub use sled_kv::SledKv;
+
+/// Items that only this workspace uses. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::allocator::SparseAllocator;
+}
 
 /// A store that reads and writes its file directly. After a failed write, that file must not be
 /// opened this way again before a reboot; [`LoadedLog`] has no such limit.

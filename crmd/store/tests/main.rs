@@ -8,3 +8,7 @@ mod corruption;
 mod disk_faults;
 mod power_cut;
 mod store_contract;
+
+/// The daemon's allocator, on which the archive's use of memory depends.
+#[global_allocator]
+static ALLOCATOR: rota_store::internal::SparseAllocator = rota_store::internal::SparseAllocator;

@@ -1,5 +1,8 @@
 //! The `rotad` program.
 
+#[global_allocator]
+static ALLOCATOR: rotad::internal::SparseAllocator = rotad::internal::SparseAllocator;
+
 fn main() -> std::process::ExitCode {
     rota_version::init(rota_version::from_git!());
     rotad::main()
