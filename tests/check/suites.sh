@@ -248,7 +248,7 @@ suite_parity() { parity; }
 suite_parity_quick() { parity --quick --jobs 2; }
 suite_lab() { nextest -E 'package(rota-lab)'; }
 suite_sim() { nextest -E 'package(rota-sim)'; }
-suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }
+suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::.*_long_runs_/)'; }
 suite_ansible() { lab_module ansible; }
 suite_tutorial() { lab_module tutorial; }
 suite_recover() { lab_module recover; }

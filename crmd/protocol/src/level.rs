@@ -15,7 +15,10 @@ pub use crate::compat::level_aliases::*;
 
 /// The highest feature level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever
 /// an existing kind is applied differently.
-pub const LATEST: u32 = SUSPICION;
+pub const LATEST: u32 = RELEASE_0_5;
+
+/// The feature level of release 0.5.0. All rules that the release adds begin here.
+pub const RELEASE_0_5: u32 = 35;
 
 /// From this feature level on, the cluster's keys can be rotated.
 pub const KEY_ROTATION: u32 = 1;

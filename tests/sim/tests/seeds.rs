@@ -1,8 +1,8 @@
 //! Random runs on the cluster configurations of seeds that once found a fault.
 //!
 //! A seed fixes the configuration, but the faults of its run change with the engine. The
-//! regression tests for what these seeds found are in `regressions`. Tests whose names start with
-//! `long_` run in `./check --full seeds`.
+//! regression tests for what these seeds found are in `regressions`. Tests whose names contain
+//! `_long_runs_` run in `./check --full seeds`.
 
 use std::process::Command;
 

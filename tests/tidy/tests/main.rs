@@ -4,12 +4,9 @@
 #![cfg(test)]
 
 mod docs_coverage;
-mod extensible_types;
 mod frozen_rules;
 mod layers;
 mod markdown_links;
-mod old_names;
-mod public_paths;
 mod source;
 mod source_rules;
 mod test_layout;

@@ -1,6 +1,5 @@
 //! Source files, without their own tests.
 
-pub mod modules;
 mod serde_formats;
 
 use std::fs;
@@ -18,32 +17,8 @@ pub struct SourceFile {
     pub function_lengths: Vec<(String, usize)>,
     /// Everything it names, as far as it is written out.
     pub referenced_paths: Vec<String>,
-    /// Its renaming imports.
-    pub aliases: Vec<Alias>,
     /// Its types that are read from bytes: a line for each, and for each of their variants and fields.
     pub serde_formats: Vec<String>,
-}
-
-/// `use prefix::name as alias`.
-pub struct Alias {
-    /// The path before the name, including the last `::`.
-    pub prefix: String,
-    pub name: String,
-    pub alias: String,
-}
-
-/// The `compat` modules of all crates.
-pub fn compat_sources() -> Vec<SourceFile> {
-    rust_files(&repo_root())
-        .iter()
-        .filter(|file| is_compat(file))
-        .map(|file| parse_source(file))
-        .collect()
-}
-
-/// Whether a file belongs to a crate's `compat` module.
-pub fn is_compat(file: &Path) -> bool {
-    file.with_extension("").ancestors().any(|path| path.ends_with("src/compat"))
 }
 
 /// The project's top directory.
@@ -107,8 +82,6 @@ impl SourceFile {
             }
             syn::UseTree::Rename(import) => {
                 self.referenced_paths.push(format!("{prefix}{}", import.ident));
-                let (name, alias) = (import.ident.to_string(), import.rename.to_string());
-                self.aliases.push(Alias { prefix: prefix.to_owned(), name, alias });
             }
             syn::UseTree::Glob(_) => {
                 self.referenced_paths.push(prefix.trim_end_matches(':').to_owned())

@@ -1,3 +1,0 @@
-//! The former name of [`rota_agent_process`].
-
-pub use rota_agent_process::*;

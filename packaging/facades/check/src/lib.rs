@@ -1,3 +1,0 @@
-//! The former name of [`rota_verifier`].
-
-pub use rota_verifier::*;

@@ -1,3 +1,0 @@
-//! The former name of [`rota_events`].
-
-pub use rota_events::*;

@@ -1,3 +1,0 @@
-//! The former name of [`rota_monitoring`].
-
-pub use rota_monitoring::*;

@@ -1,3 +1,0 @@
-//! The former name of [`rota_arp`].
-
-pub use rota_arp::*;

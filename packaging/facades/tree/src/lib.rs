@@ -1,3 +1,0 @@
-//! The former name of [`rota_xml`].
-
-pub use rota_xml::*;
