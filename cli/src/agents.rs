@@ -158,7 +158,10 @@ impl AgentMetadata for HostAgents {
             ("stonith", _) => load_fence_metadata(&agent.agent),
             // Prefer a systemd unit to an init script, as the daemon's agent runner does.
             ("systemd" | "service", None) if self.has_unit(&agent.agent) => Some(AgentInfo {
-                at_boot: self.unit_disable_command(&agent.agent),
+                // The daemon keeps a boot from starting the unit of a `systemd:` resource.
+                at_boot: self
+                    .unit_disable_command(&agent.agent)
+                    .filter(|_| agent.class != "systemd"),
                 ..systemd_metadata()
             }),
             ("lsb" | "service", None) if self.has_script(&agent.agent) => Some(AgentInfo {

@@ -41,12 +41,15 @@ impl Agents {
         })
     }
 
-    /// Starts reporting systemd units that exit.
+    /// Starts guarding systemd units, and reporting those that exit.
     pub fn watch_units(&self) {
         let inputs = self.inputs.clone();
         self.resource_agents.watch_units(move |resource| {
             inputs.send(LoopInput::Node(Input::MayHaveExited(resource)))
         });
+        let inputs = self.inputs.clone();
+        self.resource_agents
+            .keep_guards(move |units| inputs.send(LoopInput::Node(Input::UnmaskedUnits(units))));
     }
 
     /// Runs an agent. The result arrives as an event.

@@ -44,7 +44,7 @@ use crate::storage::config_saver::ConfigSaver;
 use crate::storage::consistency::{self, DigestWorker};
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
-use crate::storage::versions;
+use crate::storage::{set_aside, versions};
 use crate::tie_breaker::TieBreakerClient;
 use rota_host::{files, runtime, systemd};
 
@@ -187,6 +187,10 @@ impl EffectDispatcher {
             Output::LogNotice(notice) => tracing::warn!("{notice}"),
             Output::SaveProvisionalWrites { serial, content } => {
                 self.save_provisional_writes(serial, content)
+            }
+            Output::GuardUnits(guards) => self.agents.resource_agents.guard_units(guards),
+            Output::SetAsideWrites(text) => {
+                self.write_state(move |dir| set_aside::save(dir, &text))
             }
             Output::LogSuspicion(node, step) => tracing::info!("{node} {step}"),
             Output::Observe(event, extension) => {

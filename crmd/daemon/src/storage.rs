@@ -7,5 +7,6 @@ pub mod export;
 pub mod health;
 pub mod recover;
 pub mod saved_configs;
+pub mod set_aside;
 pub mod store;
 pub mod versions;

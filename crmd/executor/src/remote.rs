@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text, strip_instance_suffix};
 use rota_instance::ProbeCause;
+use rota_instance::management::UnitGuards;
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
@@ -66,6 +67,8 @@ pub enum RemoteEffect {
     Send(UpstreamMessage),
     /// Save the list of gateway members on disk, and answer network checks on the given port.
     Configure(GatewayDirectory),
+    /// Keep systemd from starting these units.
+    GuardUnits(UnitGuards),
     /// Log an event.
     Log(RemoteLogEvent),
     /// Exit: the node has left the cluster, or has stopped its resources.
@@ -115,8 +118,9 @@ pub struct RemoteNode {
     unmanaged: UnmanagedResources,
     ticket_deadlines: Vec<TicketDeadline>,
     stop_stages: BTreeMap<Text, u32>,
+    overdue_stops: BTreeSet<Text>,
     local_stops: LocalStops,
-    /// From when the deadlines are enforced; none while the node has a session.
+    /// From when tickets are enforced; none while the node has a session and no stop is overdue.
     next_ticket_check: Option<Moment>,
     /// Whether the cluster's session count differs from this node's, as after a recovery from an older state.
     has_epoch_changed: bool,
@@ -151,6 +155,7 @@ impl RemoteNode {
             unmanaged,
             ticket_deadlines,
             stop_stages,
+            overdue_stops: BTreeSet::new(),
             local_stops: LocalStops::default(),
             next_ticket_check: None,
             has_epoch_changed: false,
@@ -238,6 +243,12 @@ impl RemoteNode {
             GatewayNotice::StopStages(stages) => {
                 self.is_dirty |= self.stop_stages != stages;
                 self.stop_stages = stages;
+            }
+            GatewayNotice::OverdueStops(resources) => {
+                (self.overdue_stops, self.next_ticket_check) = (resources, None)
+            }
+            GatewayNotice::UnitGuards(guards) => {
+                self.effects.push(RemoteEffect::GuardUnits(guards))
             }
         }
     }
@@ -365,6 +376,7 @@ impl RemoteNode {
         self.is_registered = self.shutdown_mode != ShutdownMode::StopLocally;
         (self.epoch, self.is_attached, self.has_epoch_changed) = (epoch, true, false);
         self.on_notice(GatewayNotice::Unmanaged(UnmanagedResources::None));
+        self.on_notice(GatewayNotice::OverdueStops(BTreeSet::new()));
         if self.is_registered {
             // The DC decides again what stops, and the gateway sends the order.
             self.local_stops = LocalStops::default();
@@ -392,23 +404,28 @@ impl RemoteNode {
         self.dialer.on_refused(now.moment);
     }
 
-    /// Stops the resources whose tickets have ended, unless the node has a gateway: the DC then stops them in order.
+    /// Stops the resources whose tickets have ended. While the node has a gateway, the DC stops them in order, unless
+    /// the gateway reports that as overdue.
     fn enforce_tickets(&mut self, now: Now) {
-        if self.is_attached {
+        if self.is_attached && self.overdue_stops.is_empty() {
             self.next_ticket_check = None;
             return;
         }
         // Leave time to connect first, because a gateway may know of a renewal.
-        if now.moment < *self.next_ticket_check.get_or_insert(now.moment + IDLE_TIMEOUT) {
+        let delay = if self.is_attached { Duration::ZERO } else { IDLE_TIMEOUT };
+        if now.moment < *self.next_ticket_check.get_or_insert(now.moment + delay) {
             return;
         }
         let state = self.executor.persistent_state();
         let has_ended = |instance: &Text| {
-            self.ticket_deadlines.iter().any(|it| {
-                it.at <= now.wall
-                    && it.resource == strip_instance_suffix(instance)
-                    && (!it.promoted_only || state.may_be_promoted(instance))
-            })
+            let resource = strip_instance_suffix(instance);
+            self.overdue_stops.contains(resource)
+                || !self.is_attached
+                    && self.ticket_deadlines.iter().any(|it| {
+                        it.at <= now.wall
+                            && it.resource == resource
+                            && (!it.promoted_only || state.may_be_promoted(instance))
+                    })
         };
         if self.local_stops.add(&self.executor, &self.unmanaged, has_ended) {
             self.next_ticket_check = Some(now.moment + TICKET_STOP_RETRY);

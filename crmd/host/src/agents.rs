@@ -5,7 +5,7 @@ mod output;
 mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -13,9 +13,10 @@ use anyhow::{Context, Result};
 use rota_executor::{AgentOutcome, ExecStatus, RunId};
 use rota_ids::{NodeName, OpKind, Text};
 use rota_instance::OcfCode;
+use rota_instance::management::UnitGuards;
 use rota_runner::{
-    Agent, Config, InFlightOperation, Keeper, OpId, Outcome, RecoveredOperations, Request, Runner,
-    Status,
+    Agent, Config, GuardStore, InFlightOperation, Keeper, OpId, Outcome, RecoveredOperations,
+    Request, Runner, Status,
 };
 use rota_transition::ResourceOp;
 use rota_transition::digest::AgentParams;
@@ -79,6 +80,7 @@ impl Agents {
             extra_env: agent_env,
             keeper: Some(keeper),
             journal: Some(settings.run_dir.join("journal")),
+            guards: Some(GuardStore::new(Path::new("/"), &settings.run_dir)),
             ..defaults
         };
         let (runner, recovered) = Runner::open(config)?;
@@ -131,6 +133,19 @@ impl Agents {
                 runner.wait_for_stopped_units().await.into_iter().for_each(&report);
             }
         });
+    }
+
+    /// Starts keeping the unit guards. `report` gets the units that should be masked, whenever they change.
+    pub fn keep_guards(&self, report: impl Fn(Vec<Text>) + Send + 'static) {
+        tokio::spawn(
+            self.runner
+                .keep_guards(move |units| report(units.into_iter().map(Text::from).collect())),
+        );
+    }
+
+    /// Sets the units that only the cluster may start.
+    pub fn guard_units(&self, guards: UnitGuards) {
+        self.runner.guard_units(guards);
     }
 
     /// Runs an agent.

@@ -18,6 +18,7 @@ mod instances;
 #[doc(hidden)]
 pub mod internal;
 pub mod lifecycle;
+pub mod management;
 mod operation;
 pub mod probe;
 mod role;

@@ -34,6 +34,7 @@ use rota_executor::action_request::{ActionRequest, FencingToken};
 use rota_fencing::FenceCause;
 use rota_fencing::gate::Gate;
 use rota_ids::{Moment, NodeId, NodeName, Term, Text};
+use rota_instance::management::Management;
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, FenceAction, Task};
 
@@ -60,6 +61,8 @@ pub(crate) use input::{Input, MemberHealth};
 pub enum ControllerRequest {
     /// Propose an entry to the Raft log.
     Propose(Box<Entry>, ProposalPurpose),
+    /// Propose a new record of what the cluster manages.
+    RecordManagement(Box<Management>),
     /// Fence a node.
     Fence {
         /// The node to fence.

@@ -14,6 +14,7 @@ use crate::protocol::internal::Timers;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
 use crate::protocol::level::KEY_ROTATION;
 use crate::protocol::links::LinkTrial;
+use crate::unit_guards::SentGuards;
 
 /// The settings that the host was last asked to apply.
 #[derive(Default)]
@@ -26,6 +27,7 @@ pub(crate) struct HostSettings {
     link_priorities: BTreeMap<LinkId, u8>,
     link_mode: LinkMode,
     cluster_name: Text,
+    guards: SentGuards,
     /// For each node being removed: the replacement keys, and the start of the wait for the removal's commit.
     keys_after_removal: Vec<(NodeId, Box<KeySet>, Moment)>,
 }
@@ -51,6 +53,10 @@ impl HostSettings {
         if self.cluster_name != state.name && cx.is_member() {
             self.cluster_name = state.name.clone();
             cx.outputs.push(Output::SaveClusterName(state.name.clone()));
+        }
+        if cx.is_member() {
+            let name = Some(cx.config.name.as_str()).filter(|_| !state.is_witness(cx.config.me));
+            cx.outputs.extend(self.guards.update(name, state).map(Output::GuardUnits));
         }
         if let Some(change) = state.keys.as_ref().filter(|it| self.is_key_step_due(it, cx)) {
             self.requested_key_step = Some((change.number, change.step, now));

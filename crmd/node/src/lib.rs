@@ -44,6 +44,7 @@ pub mod state;
 pub mod status_snapshot;
 pub mod table;
 mod tickets;
+mod unit_guards;
 mod upgrade;
 mod voting;
 mod watchdogs;
@@ -69,7 +70,7 @@ pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
 pub use protocol::{
     cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions,
-    quorum_device, ticket, timing, watchdog,
+    promotion_hold, quorum_device, ticket, timing, watchdog,
 };
 pub use restore::{RestoreError, beyond_lost_log};
 pub use rota_executor::{action_request, notifications};

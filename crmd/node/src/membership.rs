@@ -267,7 +267,7 @@ pub(crate) fn receive_raft_message(
 ) -> Result<(), replica::Error> {
     let is_ignored = matches!(cx.replica.role(), Role::Follower | Role::Candidate)
         && cx.peers.is_lost_to_majority(from, &cx.replica.members());
-    if is_ignored || cx.state.was_removed(from) {
+    if is_ignored || cx.state.was_removed(from) || voting.withholds_history(cx) {
         return Ok(());
     }
     let was_in_charge = voting.is_in_charge_alone(cx);

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use rota_replica::{self as replica, LogStore, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::{self, Controller, ControllerRequest, DcContext};
 use crate::dampening::DampeningTimers;
@@ -24,6 +25,7 @@ use crate::membership::{self, Membership};
 use crate::parameter_checks::ParameterChecks;
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::Extension;
 use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
@@ -166,6 +168,12 @@ impl<S: LogStore> Node<S> {
             Input::ForkedStores(paths) => {
                 self.health.update_status(|own| own.forked_stores = paths)
             }
+            Input::SetAsideWrites(paths) => {
+                self.health.update_status(|own| own.set_aside_writes = paths)
+            }
+            Input::UnmaskedUnits(units) => {
+                self.health.update_status(|own| own.unmasked_units = units)
+            }
             Input::Scheduled(result) => self.step_controller([controller::Input::Planned {
                 result,
                 may_act: self.is_quorate(),
@@ -181,7 +189,9 @@ impl<S: LogStore> Node<S> {
         self.run_executor();
         self.send_proposals();
         let mut outputs = Vec::new();
-        self.cx.replica.send_before_persist(&mut outputs);
+        if !self.voting.withholds_history(&self.cx) {
+            self.cx.replica.send_before_persist(&mut outputs);
+        }
         let to_message = |output| match output {
             replica::Effect::Send { to, message } => Some(Output::Raft { to, message }),
             _ => None,
@@ -310,6 +320,9 @@ impl<S: LogStore> Node<S> {
                 // Delay this DC's shutdown now, or it would exit before the request is committed.
                 self.delay_shutdown_for_dispatch(&entry);
                 self.cx.propose_for(purpose, *entry);
+            }
+            ControllerRequest::RecordManagement(management) => {
+                self.cx.propose_for(ProposalPurpose::Management, Extension::Management(management))
             }
             ControllerRequest::Fence { target, action, delay_s } => {
                 self.step_fencing(fencing::Input::Scheduled { target, action, delay_s })

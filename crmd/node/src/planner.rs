@@ -93,6 +93,7 @@ pub struct SchedulerHistory {
     /// The lost guests that may run resources, with their parents. Only the parent's stop can fence such a guest, so it
     /// stays defined even if it has been removed.
     lost_guests: Vec<(NodeName, Text)>,
+    held_promotions: BTreeMap<Text, NodeName>,
     displaced: DisplacedAddresses,
     /// The limits for the admission check, unless the scheduler failed.
     pub(crate) configured_limits: Option<Arc<ConfiguredLimits>>,
@@ -205,6 +206,7 @@ impl SchedulerJob {
                 deletions: Arc::clone(&state.deletions),
                 feature_level: state.feature_level(),
                 lost_guests: guests.collect(),
+                held_promotions: state.held_promotions(),
                 ..SchedulerHistory::default()
             },
         }
@@ -218,6 +220,7 @@ impl SchedulerJob {
             feature_level,
             missing_probes,
             lost_guests,
+            held_promotions,
             displaced,
             ..
         } = self.lately;
@@ -228,6 +231,7 @@ impl SchedulerJob {
                 feature_level,
                 missing_probes,
                 lost_guests,
+                held_promotions,
                 displaced,
                 ..history
             },
@@ -398,6 +402,7 @@ impl SchedulerJob {
             (self.spared.clone(), self.needed.clone(), self.left_behind.clone());
         let mut context =
             SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
+        context.held_promotions.clone_from(&self.lately.held_promotions);
         let (unconfirmed_promotions, mut definitions) = match &self.lately.instances {
             Some(table) => {
                 let (mut observed, unconfirmed_promotions, mut definitions) =

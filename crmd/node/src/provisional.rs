@@ -2,43 +2,34 @@
 //!
 //! A database agent records that its replica is gone before it stops waiting for it, so such a write must not wait for
 //! a fencing that may never succeed. It is saved on the local disk, visible to local readers, and committed before this
-//! node takes part in another transition. It is discarded if the peer has continued without this node.
+//! node takes part in another transition. If the peer has continued without this node, the write is committed only
+//! while the peer holds back the promotion of this node's resources, and is otherwise set aside.
+//!
+//! The same file keeps the revocations of tickets that were accepted without quorum.
 
 mod properties;
+mod revocations;
+mod target;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rota_cib::Config;
-use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
-use rota_cib::constraint::Constraint;
-use rota_cib::internal::bans_promotion_elsewhere;
+use rota_cib::change::Change;
 use rota_ids::{BootId, Text};
 use rota_replica::LogStore;
 use serde::{Deserialize, Serialize};
 
-use self::properties::{SetReplacement, is_agents_property};
+use self::properties::SetReplacement;
+use self::target::{Target, describe, may_outdate_replica, target};
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{Output, RequestId};
 use crate::protocol::entry::Entry;
+use crate::protocol::extension::Extension;
+use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_error::RequestError;
 use crate::state::{ApplyError, ClusterState};
-
-/// The node attributes that are commands to the cluster, which it could not carry out.
-const COMMANDS: [&str; 4] = ["standby", "maintenance", "shutdown", "terminate"];
-
-/// What a write changes. A later write of the same target replaces it.
-#[derive(PartialEq)]
-enum Target<'a> {
-    Node(&'a Text, &'a Text, Lifetime),
-    Private(&'a Text, &'a Text),
-    Dampened(&'a Text, &'a Text),
-    /// A property, by the ID of its set and its name.
-    Property(&'a Text, &'a Text),
-    /// The constraint with which DRBD marks all other replicas as outdated.
-    Constraint(&'a Text),
-}
 
 /// The content of the file.
 #[derive(Default, Serialize, Deserialize)]
@@ -48,6 +39,21 @@ struct Saved {
     /// The applied index of the Raft log when the last write was accepted.
     index: u64,
     writes: Vec<Entry>,
+    /// Whether a write may have recorded that a replica is outdated, even if it has ended with its boot.
+    #[serde(default)]
+    may_have_outdated: bool,
+    /// Whether the peer has continued alone since the last write.
+    #[serde(default)]
+    is_superseded: bool,
+    /// The revoked tickets, with the `last-granted` that they had.
+    #[serde(default)]
+    revocations: BTreeMap<Text, Option<Text>>,
+}
+
+impl Saved {
+    const fn has_writes(&self) -> bool {
+        self.may_have_outdated || !self.writes.is_empty()
+    }
 }
 
 /// The provisional writes, and the clients that wait for them to be saved.
@@ -121,35 +127,55 @@ impl ProvisionalWrites {
         state
     }
 
-    /// Accepts the waiting writes if `may_accept`, and otherwise commits or discards the accepted ones.
+    /// Accepts the waiting writes if `may_accept`, and otherwise commits the accepted ones or sets them aside.
     pub fn advance(&mut self, may_accept: bool, cx: &mut Context<impl LogStore>) {
+        self.advance_revocations(cx);
         if may_accept {
             return self.accept(cx);
         }
-        self.discard_if_superseded(cx);
-        if self.saved.writes.is_empty() || !cx.is_member() {
+        self.note_if_superseded(cx);
+        if !cx.is_member() || cx.proposals.has_pending(ProposalPurpose::Provisional) {
             return;
         }
-        if !self.is_proposed {
-            self.propose(cx);
-        } else if !cx.proposals.has_pending(ProposalPurpose::Provisional) {
+        let hold = cx.state.promotion_hold(cx.config.me);
+        let is_awaited = hold.is_some_and(|it| !it.is_settled());
+        if self.is_proposed {
             self.clear(cx);
+        } else if self.saved.is_superseded && hold.is_none() {
+            self.set_aside(cx);
+        } else if self.saved.has_writes() || is_awaited {
+            self.propose(hold.is_some(), cx);
         }
     }
 
-    /// Discards the writes if this node has lost its vote since, which shows that its peer has continued alone.
-    pub fn discard_if_superseded(&mut self, cx: &mut Context<impl LogStore>) {
-        if !self.saved.writes.is_empty()
+    /// Records that this node has lost its vote since its last write, which shows that its peer has continued alone.
+    pub fn note_if_superseded(&mut self, cx: &mut Context<impl LogStore>) {
+        if self.saved.has_writes()
+            && !self.saved.is_superseded
             && cx.replica.applied_index().0 >= self.saved.index
             && !cx.replica.members().voters.contains(&cx.config.me)
         {
-            let count = self.count();
+            self.withdraw(cx);
+            self.saved.is_superseded = true;
+            self.save(cx);
+        }
+    }
+
+    fn set_aside(&mut self, cx: &mut Context<impl LogStore>) {
+        let changes = self.saved.writes.iter().filter(|it| !cx.state.is_noop(it));
+        let mut lines: Vec<String> = changes.map(|it| describe(it, &cx.state)).collect();
+        if lines.is_empty() && self.saved.may_have_outdated {
+            lines.push("attributes that have ended with the reboot of this node".into());
+        }
+        if !lines.is_empty() {
             let notice = format!(
-                "discarded {count} provisional attribute write(s): the peer has continued alone"
+                "set aside {} provisional attribute write(s): the peer has continued without them",
+                lines.len()
             );
             cx.outputs.push(Output::LogNotice(notice.into()));
-            self.clear(cx);
+            cx.outputs.push(Output::SetAsideWrites(lines.join("\n") + "\n"));
         }
+        self.clear(cx);
     }
 
     /// Answers the clients whose writes the save with this number contains.
@@ -170,9 +196,7 @@ impl ProvisionalWrites {
     }
 
     fn accept(&mut self, cx: &mut Context<impl LogStore>) {
-        if std::mem::take(&mut self.is_proposed) {
-            cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
-        }
+        self.withdraw(cx);
         let is_supported = cx.state.instance_table().is_some();
         let taken = cx.proposals.take_requests(|request, entry| {
             is_supported && self.is_agents_write(request, entry, &cx.state.cib.config)
@@ -189,6 +213,7 @@ impl ProvisionalWrites {
             }
         }
         if self.unsaved.len() > waiting {
+            (self.saved.index, self.saved.is_superseded) = (cx.replica.applied_index().0, false);
             self.save(cx);
         }
     }
@@ -212,66 +237,47 @@ impl ProvisionalWrites {
             }
             state.apply_uncommitted(write, cx.now.wall)?;
         }
+        self.saved.may_have_outdated |= writes.iter().any(|it| may_outdate_replica(it, cx));
         self.saved.writes.retain(|old| writes.iter().all(|new| target(old) != target(new)));
         self.saved.writes.extend(writes);
         Ok(())
     }
 
-    fn propose(&mut self, cx: &mut Context<impl LogStore>) {
+    fn propose(&mut self, is_held: bool, cx: &mut Context<impl LogStore>) {
         // A write that a client has made since is ahead in the queue, and must not be overwritten.
         let is_replaced =
             |write: &&Entry| cx.proposals.requests().any(|(it, _)| target(it) == target(write));
         let writes: Vec<Entry> =
             self.saved.writes.iter().filter(|it| !is_replaced(it)).cloned().collect();
         writes.into_iter().for_each(|entry| cx.propose_for(ProposalPurpose::Provisional, entry));
+        if is_held {
+            let update = HoldUpdate::Settled { may_have_outdated: self.saved.may_have_outdated };
+            cx.propose_for(
+                ProposalPurpose::Provisional,
+                Extension::PromotionHold(cx.config.me, update),
+            );
+        }
         self.is_proposed = true;
     }
 
+    fn withdraw(&mut self, cx: &mut Context<impl LogStore>) {
+        if std::mem::take(&mut self.is_proposed) {
+            cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
+        }
+    }
+
     fn clear(&mut self, cx: &mut Context<impl LogStore>) {
-        cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
-        (self.saved.writes, self.is_proposed) = (Vec::new(), false);
+        self.is_proposed = false;
+        self.saved =
+            Saved { revocations: std::mem::take(&mut self.saved.revocations), ..Saved::default() };
         self.save(cx);
     }
 
     fn save(&mut self, cx: &mut Context<impl LogStore>) {
         let saved = &mut self.saved;
         (saved.cluster, saved.boot) = (cx.config.cluster.clone(), Some(cx.config.life.boot));
-        (saved.index, self.serial) = (cx.replica.applied_index().0, self.serial + 1);
+        self.serial += 1;
         let content = rmp_serde::to_vec_named(saved).unwrap_or_default();
         cx.outputs.push(Output::SaveProvisionalWrites { serial: self.serial, content });
-    }
-}
-
-/// What an entry changes, if it is an attribute write that can be repeated without harm.
-fn target(entry: &Entry) -> Option<Target<'_>> {
-    let (target, name, value) = match entry {
-        Entry::Change(Change::SetAttribute(it)) => {
-            (Target::Node(&it.node, &it.name, it.lifetime), &it.name, &it.value)
-        }
-        Entry::Private { node, name, value } => (Target::Private(&node.0, name), name, value),
-        Entry::Dampened(it) => {
-            let (node, value) = it.write.as_ref()?;
-            (Target::Dampened(&node.0, &it.name), &it.name, value)
-        }
-        Entry::Change(Change::Configure(change)) => return edit_target(&change.edits),
-        _ => return None,
-    };
-    (!COMMANDS.contains(&name.as_str()) && !matches!(value, NewValue::Add(_))).then_some(target)
-}
-
-/// What the edits change, if that stands in for an attribute.
-fn edit_target(edits: &[Edit]) -> Option<Target<'_>> {
-    match edits {
-        [Edit::SetProperties { set, values }] => match values.as_slice() {
-            [(name, _)] if is_agents_property(name) => Some(Target::Property(set, name)),
-            _ => None,
-        },
-        [Edit::Put { item, .. }] => match &**item {
-            Item::Constraint(Constraint::Location(it)) if bans_promotion_elsewhere(it) => {
-                Some(Target::Constraint(&it.id))
-            }
-            _ => None,
-        },
-        _ => None,
     }
 }

@@ -12,12 +12,12 @@ mod settings;
 mod stop_order;
 mod supervisor;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::remote::MANAGEMENT_NETWORK;
 use rota_executor::remote::{DownstreamMessage, IDLE_TIMEOUT, PING_INTERVAL};
-use rota_ids::{BootId, Moment, NodeId, NodeName};
+use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
 use rota_replica::LogStore;
 
 use crate::cib;
@@ -99,6 +99,7 @@ pub(crate) struct Remotes {
     /// Whether this DC still waits for hosts after its election.
     awaits_hosts: bool,
     next_maintenance_check: Moment,
+    has_overdue_stops: bool,
 }
 
 impl Remotes {
@@ -149,6 +150,19 @@ impl Remotes {
     /// Whether remote nodes are about to be enrolled or to connect. The scheduler would treat them as absent.
     pub const fn delays_scheduling(&self) -> bool {
         self.needs_enrolment || self.awaits_hosts
+    }
+
+    /// Has the nodes of this gateway stop the resources whose tickets are lost, if the DC cannot.
+    pub fn send_overdue_stops(
+        &mut self,
+        overdue: &BTreeMap<NodeId, BTreeSet<Text>>,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        if std::mem::replace(&mut self.has_overdue_stops, !overdue.is_empty())
+            || !overdue.is_empty()
+        {
+            self.gateway.send_overdue_stops(overdue, &mut cx.outputs);
+        }
     }
 
     /// The remote hosts that have stopped answering, but are not being recovered yet; none unless this node is the DC.

@@ -16,6 +16,7 @@ use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_instance::management::Management;
 use rota_membership::{View, ViewChange};
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +39,7 @@ mod node_records;
 pub(crate) mod notifications;
 pub(crate) mod observations;
 mod preconditions;
+mod promotion_holds;
 mod queries;
 mod recovery;
 mod remotes;
@@ -58,7 +60,7 @@ use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};
 pub use recovery::RemovedNode;
 pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
-pub(crate) use remotes::{UNSEEN_START, unseen_incarnation};
+pub(crate) use remotes::{PowerCheck, UNSEEN_START, unseen_incarnation};
 pub use rota_fencing::lifecycle::ManualFenceRequest;
 pub use watchdogs::Watchdogs;
 
@@ -161,6 +163,12 @@ pub struct ClusterState {
     /// they were shut down. The granted tickets depend on their answers.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     possible_ticket_holders: BTreeSet<NodeId>,
+    /// The promotions that wait for the former primary of a pair, by that node.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    promotion_holds: BTreeMap<NodeId, promotion_holds::PromotionHold>,
+    /// What the cluster manages, as the DC has last recorded it.
+    #[serde(default, skip_serializing_if = "Management::is_empty")]
+    pub(crate) management: Arc<Management>,
     /// The latest key rotation.
     #[serde(default)]
     pub keys: Option<KeyRotation>,

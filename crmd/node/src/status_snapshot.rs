@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rota_cib::Cib;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeId, Term, Text, WallTime};
+use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
 use rota_membership::Reachability;
 use rota_replica::LogStore;
 
@@ -54,6 +54,8 @@ pub struct StatusSnapshot {
     pub(crate) is_in_fence_race: bool,
     /// How many attribute writes in `state` are not committed.
     pub(crate) provisional_writes: usize,
+    /// The primitives that may be promoted only on one node, with that node.
+    pub(crate) held_promotions: BTreeMap<Text, NodeName>,
     /// The absent nodes that keep this node from gaining quorum, and the reason.
     pub(crate) obstacle: Option<Obstacle>,
     /// Why nothing can be committed, if disks are the cause.
@@ -95,6 +97,7 @@ impl StatusSnapshot {
             uncommitted_results,
             is_in_fence_race: node.serves_without_peer(),
             provisional_writes: node.provisional_write_count(),
+            held_promotions: node.held_promotions(),
             obstacle: node.obstacle(),
             commit_stall: node.commit_stall().cloned(),
             remotes: node.remote_observations(),

@@ -428,12 +428,14 @@ impl InstanceTable {
     }
 
     pub(crate) fn may_run_service(&self, key: &Key) -> bool {
-        let is_service = |it: ResourceHistory| {
-            it.class.as_deref() != Some("stonith")
-                && (it.provider.as_deref(), it.agent.as_deref())
-                    != (Some("pacemaker"), Some("remote"))
-        };
-        self.get(key).is_some_and(Instance::may_be_active) && is_service(self.empty_history(key))
+        self.get(key).is_some_and(Instance::may_be_active) && self.is_service(key)
+    }
+
+    /// Whether an instance is neither a fence device nor a connection.
+    pub(crate) fn is_service(&self, key: &Key) -> bool {
+        let it = self.empty_history(key);
+        it.class.as_deref() != Some("stonith")
+            && (it.provider.as_deref(), it.agent.as_deref()) != (Some("pacemaker"), Some("remote"))
     }
 
     fn find_monitor(&self, key: &Key, operation: &str, interval: u32) -> Option<&Intent> {

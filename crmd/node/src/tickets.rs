@@ -2,13 +2,14 @@
 //!
 //! Another site may start a ticket's resources soon after the ticket has expired or was revoked, whether or not this
 //! cluster can commit anything. Normally the loss is committed and the DC stops the resources. Each node stops its own
-//! if the loss cannot be committed, or if their stop is overdue, for [`QUORUM_GRACE`].
+//! if the loss cannot be committed, or if their stop is overdue, for [`QUORUM_GRACE`]. A gateway decides that for its
+//! remote nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::TicketAction;
 use rota_cib::status::TicketState;
-use rota_ids::{Moment, OpKind, Text, WallTime};
+use rota_ids::{Moment, NodeId, OpKind, Text, WallTime};
 use rota_instance::{Op, Role};
 use rota_policy::lifecycle::{TicketDependent, ticket_dependents, unmanaged_resources};
 use rota_replica::LogStore;
@@ -22,6 +23,7 @@ use crate::limits::QUORUM_GRACE;
 use crate::protocol::extension::{ExtendedEntry, ExtendedProposal, Extension};
 use crate::protocol::level::TICKET_LIFECYCLE;
 use crate::protocol::ticket::requested_grant;
+use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::{LocalTransition, QuorumLoss};
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
@@ -30,6 +32,7 @@ use crate::request_error::RequestError;
 pub(crate) struct Dependencies<'a> {
     pub execution: &'a mut Execution,
     pub health: &'a mut ReplicaHealth,
+    pub provisional: &'a mut ProvisionalWrites,
     pub quorum_loss: &'a QuorumLoss,
 }
 
@@ -50,11 +53,19 @@ pub(crate) struct Tickets {
     /// The lost tickets whose resources this node is stopping without the DC.
     enforced: BTreeSet<Text>,
     transition: Option<LocalTransition>,
+    /// Since when the stop of a resource on a remote node of this gateway has been overdue.
+    remote_delays: BTreeMap<(NodeId, Text), Moment>,
+    overdue_on_remotes: BTreeMap<NodeId, BTreeSet<Text>>,
 }
 
 impl Tickets {
     pub const fn uncommitted_losses(&self) -> &BTreeSet<Text> {
         &self.uncommitted_losses
+    }
+
+    /// The resources that the remote nodes of this gateway have to stop without the DC.
+    pub const fn overdue_on_remotes(&self) -> &BTreeMap<NodeId, BTreeSet<Text>> {
+        &self.overdue_on_remotes
     }
 
     /// Whether this node is applying the loss of a ticket without the DC. It must start nothing meanwhile.
@@ -87,7 +98,7 @@ impl Tickets {
         }
         self.read_configuration(cx);
         let can_commit = quorate && deps.health.commit_stall().is_none();
-        let revoked: BTreeSet<Text> =
+        let mut revoked: BTreeSet<Text> =
             cx.proposals.iter().filter_map(revoked_ticket).cloned().collect();
         if deps.health.own_status().revoked_tickets != revoked {
             deps.health.update_status(|own| own.revoked_tickets.clone_from(&revoked));
@@ -100,16 +111,20 @@ impl Tickets {
         let is_blocked = !can_commit
             || !revoked.is_empty()
             || pending_expiries(cx).next().is_some()
-            || self.dependents.iter().any(|it| self.is_stop_overdue(it, cx));
+            || self.dependents.iter().any(|it| self.is_stop_overdue(it, cx.config.me, cx));
         self.blocked_since = is_blocked.then(|| self.blocked_since.unwrap_or(cx.now.moment));
-        self.uncommitted_losses = &revoked | &expired;
         if !can_commit {
             // The ticket manager runs on one node, which tells the others in its partition.
             let peers =
                 cx.peers.reachable_peers().filter_map(|peer| deps.health.peer_status(peer, cx));
-            self.uncommitted_losses.extend(peers.flat_map(|it| it.revoked_tickets.iter().cloned()));
+            revoked.extend(peers.flat_map(|it| it.revoked_tickets.iter().cloned()));
         }
+        self.uncommitted_losses = &revoked | &expired;
+        self.track_remote_nodes(cx);
         if self.blocked_since.is_some_and(|since| cx.now.moment.since(since) >= QUORUM_GRACE) {
+            // The revocation takes effect here, and is committed when that is possible.
+            let requests = cx.proposals.detach_requests(|it| revoked_ticket(it).is_some());
+            deps.provisional.keep_revocations(revoked.iter(), requests, cx);
             self.enforce(cx, deps);
             if !quorate {
                 withdraw_unlimited_grants(cx);
@@ -142,22 +157,56 @@ impl Tickets {
         }
     }
 
-    /// Whether an instance still runs here without its ticket, and the DC has not requested its stop. Until the last
+    fn track_remote_nodes(&mut self, cx: &Context<impl LogStore>) {
+        let (before, now) = (std::mem::take(&mut self.remote_delays), cx.now.moment);
+        self.overdue_on_remotes.clear();
+        let Some(table) = cx.state.instance_table().filter(|_| cx.state.remotes().len() > 0) else {
+            return;
+        };
+        for dependent in &self.dependents {
+            let is_uncommitted = self.uncommitted_losses.contains(&dependent.ticket);
+            if !is_uncommitted && is_granted(&dependent.ticket, cx) {
+                continue;
+            }
+            let nodes = table.rows_of(&dependent.resource).map(|(key, _)| key.node);
+            let is_own = |node: &NodeId| {
+                cx.state.remote(*node).is_some_and(|it| it.gateway == Some(cx.config.me))
+            };
+            for node in nodes.filter(is_own) {
+                if is_uncommitted && may_be_active_on(dependent, node, cx)
+                    || self.is_stop_overdue(dependent, node, cx)
+                {
+                    let key = (node, dependent.resource.clone());
+                    let since = before.get(&key).copied().unwrap_or(now);
+                    if now.since(since) >= QUORUM_GRACE {
+                        self.overdue_on_remotes.entry(node).or_default().insert(key.1.clone());
+                    }
+                    self.remote_delays.insert(key, since);
+                }
+            }
+        }
+    }
+
+    /// Whether an instance still runs on a node without its ticket, and the DC has not requested its stop. Until the last
     /// grant would have expired, it may wait for other stops, which keeps a planned handover to another site orderly.
-    fn is_stop_overdue(&self, dependent: &TicketDependent, cx: &Context<impl LogStore>) -> bool {
+    fn is_stop_overdue(
+        &self,
+        dependent: &TicketDependent,
+        node: NodeId,
+        cx: &Context<impl LogStore>,
+    ) -> bool {
         let (cib, Some(table)) = (&cx.state.cib, cx.state.instance_table()) else { return false };
-        if cib::ticket(cib, &dependent.ticket).is_some_and(TicketState::is_granted)
-            || !may_be_active_here(dependent, cx)
+        if is_granted(&dependent.ticket, cx)
+            || !may_be_active_on(dependent, node, cx)
             || self.unmanaged.contains(&dependent.resource)
-            || cib::is_in_maintenance(cib, &cx.config.name)
+            || cx.state.name_of(node).is_some_and(|name| cib::is_in_maintenance(cib, name))
         {
             return false;
         }
         let is_stopping = |row: &rota_executor::Instance| {
             row.pending.iter().any(|it| matches!(it.op, Op::Stop | Op::Demote))
         };
-        let mut own =
-            table.rows_of(&dependent.resource).filter(|(key, _)| key.node == cx.config.me);
+        let mut own = table.rows_of(&dependent.resource).filter(|(key, _)| key.node == node);
         // After a failed stop, the DC fences this node or blocks the resource. An instance that awaits its probe may
         // not be running at all.
         let is_handled = own.all(|(key, row)| {
@@ -176,7 +225,10 @@ impl Tickets {
     fn propose_expiries(&self, expired: &BTreeSet<Text>, cx: &mut Context<impl LogStore>) {
         for id in expired {
             let is_concerned = cx.is_elected()
-                || self.dependents.iter().any(|it| it.ticket == *id && may_be_active_here(it, cx));
+                || self
+                    .dependents
+                    .iter()
+                    .any(|it| it.ticket == *id && may_be_active_on(it, cx.config.me, cx));
             if is_concerned
                 && pending_expiries(cx).all(|pending| pending != id)
                 && let Some(expiry) = cib::ticket(&cx.state.cib, id).and_then(|it| it.expires())
@@ -187,12 +239,11 @@ impl Tickets {
     }
 
     fn enforce(&mut self, cx: &mut Context<impl LogStore>, deps: Dependencies<'_>) {
-        let is_lost = |id: &Text| {
-            self.uncommitted_losses.contains(id)
-                || !cib::ticket(&cx.state.cib, id).is_some_and(|it| it.is_granted())
-        };
+        let is_lost = |id: &Text| self.uncommitted_losses.contains(id) || !is_granted(id, cx);
         let affected = self.dependents.iter().filter(|it| {
-            !self.enforced.contains(&it.ticket) && is_lost(&it.ticket) && may_be_active_here(it, cx)
+            !self.enforced.contains(&it.ticket)
+                && is_lost(&it.ticket)
+                && may_be_active_on(it, cx.config.me, cx)
         });
         // The instance table of a host that has just booted describes an earlier boot.
         let affected = affected.filter(|_| deps.quorum_loss.is_armed());
@@ -204,10 +255,6 @@ impl Tickets {
         }
         if let Some(transition) = &mut self.transition {
             transition.run_due_actions(cx, deps.execution);
-        }
-        // The revocation is in effect here, and is committed when that is possible.
-        for request in cx.proposals.detach_requests(|it| revoked_ticket(it).is_some()) {
-            cx.reply_done(request);
         }
     }
 }
@@ -251,12 +298,19 @@ fn pending_expiries<S: LogStore>(cx: &Context<S>) -> impl Iterator<Item = &Text>
     })
 }
 
-/// Whether this node may have an instance that the loss of the ticket stops or demotes.
-fn may_be_active_here(dependent: &TicketDependent, cx: &Context<impl LogStore>) -> bool {
+fn is_granted(ticket: &Text, cx: &Context<impl LogStore>) -> bool {
+    cib::ticket(&cx.state.cib, ticket).is_some_and(TicketState::is_granted)
+}
+
+/// Whether a node may have an instance that the loss of the ticket stops or demotes.
+fn may_be_active_on(
+    dependent: &TicketDependent,
+    node: NodeId,
+    cx: &Context<impl LogStore>,
+) -> bool {
     let lowest = if dependent.promoted_only { Role::Promoted } else { Role::Started };
     let mut rows =
         cx.state.instance_table().into_iter().flat_map(|table| table.rows_of(&dependent.resource));
     !dependent.freezes
-        && rows
-            .any(|(key, row)| key.node == cx.config.me && row.possible_roles().highest() >= lowest)
+        && rows.any(|(key, row)| key.node == node && row.possible_roles().highest() >= lowest)
 }

@@ -12,7 +12,10 @@ mod absence;
 mod cold_start;
 mod forks;
 mod obstacle;
+mod offline_remotes;
+mod old_image;
 mod pair;
+mod peer_window;
 mod roster;
 mod tie_breaker;
 mod voters;
@@ -37,12 +40,15 @@ use crate::replica_health::ReplicaHealth;
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
 use cold_start::ColdStart;
+use offline_remotes::OfflineRemotes;
+use old_image::HistoryCheck;
 use pair::{Pair, Waiting};
 use roster::Introductions;
 use tie_breaker::TieBreaker;
 use voters::VoterChanges;
 
 pub(crate) use obstacle::Obstacle;
+pub(crate) use peer_window::is_hold_pending;
 pub(crate) use voters::removal_must_wait;
 
 /// How long a node waits before it reports an obstacle. A running peer responds sooner.
@@ -96,8 +102,10 @@ pub(crate) struct Voting {
     blocked_since: Moment,
     obstacle: Option<Obstacle>,
     pair: Pair,
+    history_check: HistoryCheck,
     tie_breaker: TieBreaker,
     cold_start: ColdStart,
+    offline_remotes: OfflineRemotes,
     voters: VoterChanges,
     introductions: Introductions,
 }
@@ -110,8 +118,10 @@ impl Voting {
             blocked_since: cx.now.moment,
             obstacle: None,
             pair: Pair::new(takeover, cx),
+            history_check: HistoryCheck::default(),
             tie_breaker: TieBreaker::default(),
             cold_start: ColdStart::default(),
+            offline_remotes: OfflineRemotes::default(),
             voters: VoterChanges::default(),
             introductions: Introductions::default(),
         }
@@ -154,9 +164,10 @@ impl Voting {
         let (is_in_charge, claim) =
             (self.is_in_charge_alone(cx), self.wait().and_then(|it| it.claim));
         self.tie_breaker.advance(is_in_charge, claim, cx, deps.health);
-        forks::advance(is_in_charge, cx, deps.health);
+        forks::advance(is_in_charge, &mut self.history_check, cx, deps.health);
 
         let mut power_queries = self.cold_start.advance(cx, &deps);
+        power_queries.extend(self.offline_remotes.advance(cx, &deps));
         if let Some(Waiting { peers, wait: Wait { claim: None, .. }, .. }) = &self.waiting
             && cx.replica.is_sole_voter()
             && cx.is_fencing_enabled()
@@ -214,6 +225,11 @@ impl Voting {
         self.pair.is_in_charge_alone(cx)
     }
 
+    /// Whether this node drops all Raft messages, because its only peer has not accepted its history yet.
+    pub fn withholds_history(&self, cx: &Context<impl LogStore>) -> bool {
+        self.history_check.isolates(self.is_in_charge_alone(cx), cx)
+    }
+
     /// Whether a peer rejects this node as removed from the cluster.
     pub const fn is_removed(&self) -> bool {
         self.pair.is_removed()
@@ -229,9 +245,9 @@ impl Voting {
         self.cold_start.delays_membership()
     }
 
-    /// Whether the DC has to wait for a peer that is up, but has not joined and so cannot be probed.
+    /// Whether the DC has to wait for a node that may be up, but has not joined and so cannot be probed.
     pub const fn delays_actions(&self) -> bool {
-        self.cold_start.delays_actions()
+        self.cold_start.delays_actions() || self.offline_remotes.delays_actions()
     }
 
     /// The nodes that this node is waiting for, and the reason.

@@ -23,6 +23,7 @@ pub mod left_running;
 mod level_33;
 pub mod lifecycle;
 mod limits;
+mod management;
 mod model;
 mod nvset_resolver;
 pub mod observed;

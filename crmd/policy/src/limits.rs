@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rota_cib::{Text, options};
 use rota_ids::strip_instance_suffix;
 use rota_instance::identity::{Access, DefinitionStatus};
+use rota_instance::management::Management;
 
 use crate::assign::Assignment;
 use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx};
@@ -19,6 +20,7 @@ pub struct ConfiguredLimits {
     /// The definitions in use that the configuration no longer has, by instance, node and digest.
     retired: BTreeMap<(Text, Text, Text), DefinitionStatus>,
     fence_triggers: BTreeMap<Text, FenceTrigger>,
+    management: Management,
 }
 
 /// Why the scheduler fences a node even if it is online.
@@ -74,7 +76,13 @@ impl ConfiguredLimits {
             node_positions: names.zip(0..).collect(),
             retired: retired.collect(),
             fence_triggers: triggers.collect(),
+            management: crate::management::read(world),
         }
+    }
+
+    /// What the cluster manages according to this scheduler run.
+    pub const fn management(&self) -> &Management {
+        &self.management
     }
 
     /// The nodes that this scheduler run fences for a reason other than their loss.

@@ -1,6 +1,6 @@
 //! Scheduler inputs other than the CIB.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rota_cib::Text;
@@ -74,6 +74,8 @@ pub struct Options {
     /// Resources that may be active on a node after a migration or loss of history. They are probed there regardless of
     /// `resource-discovery`.
     pub doubted: BTreeSet<(Text, NodeName)>,
+    /// Primitives that may be promoted only on one node, because it may have data that the other instances lack.
+    pub held_promotions: BTreeMap<Text, NodeName>,
     /// Failed promoted instances, with their nodes, that the previous transition was recovering in place. Notifications
     /// still describe a recovery, although its first half is complete.
     pub recovering: BTreeSet<(Text, NodeName)>,

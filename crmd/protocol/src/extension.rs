@@ -6,6 +6,7 @@
 pub use rota_fencing::FenceCause;
 use rota_fencing::HistoryEntry;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_instance::management::Management;
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,7 @@ pub use crate::api_token::ApiTokenChange;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
 use crate::internal::{CommandRecord, Interruption, PowerReading};
 use crate::limits::PROPOSAL_HEAD_BYTES;
+use crate::promotion_hold::HoldUpdate;
 use crate::quorum_device::QuorumDevice;
 use crate::ticket::TicketUpdate;
 
@@ -26,6 +28,14 @@ pub enum Extension {
     Ticket(TicketUpdate, Text),
     /// A ticket has reached this expiry time on the proposer's clock. It is revoked unless it was renewed meanwhile.
     TicketExpired(Text, WallTime),
+    /// A ticket was revoked without quorum, while it had this `last-granted`. A later grant is not affected.
+    TicketRevoked(Text, Option<Text>),
+    /// A change to the hold on the resources that this node of a pair had promoted.
+    PromotionHold(NodeId, HoldUpdate),
+    /// What the cluster manages now. Whatever it manages again is probed.
+    Management(Box<Management>),
+    /// The only member has asked the fence devices about its offline remote hosts, and these are powered on.
+    PoweredRemotes(Vec<NodeId>),
     /// A change to the API tokens, and the user who made it.
     ApiToken(ApiTokenChange, Text),
     /// An administrator confirms that a resource is stopped on a node.

@@ -167,6 +167,10 @@ impl Extension {
     pub const fn level(&self) -> u32 {
         match self {
             Self::Ticket(..) | Self::TicketExpired(..) => TICKET_LIFECYCLE,
+            Self::TicketRevoked(..)
+            | Self::PromotionHold(..)
+            | Self::Management(_)
+            | Self::PoweredRemotes(_) => RELEASE_0_5,
             Self::RequestedBy(_)
             | Self::ApiToken(..)
             | Self::ConfirmStopped(_)

@@ -17,6 +17,7 @@ pub mod limits;
 pub mod links;
 pub mod message;
 pub mod pending_actions;
+pub mod promotion_hold;
 pub mod quorum_device;
 pub mod refusal;
 pub mod remote;

@@ -195,6 +195,12 @@ pub struct ReplicaStatus {
     pub diverged: bool,
     /// The sender's Raft stores that hold committed changes which the cluster has lost.
     pub forked_stores: Vec<Text>,
+    /// The sender's files with provisional writes that it has not committed.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub set_aside_writes: Vec<Text>,
+    /// The units on the sender's host that could start a second copy of what one of Rota's own agents runs.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unmasked_units: Vec<Text>,
     /// See [`rota_replica::Replica::is_disk_stalled`].
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk_stalled: bool,
@@ -233,6 +239,8 @@ impl ReplicaStatus {
             digest: None,
             diverged: false,
             forked_stores: Vec::new(),
+            set_aside_writes: Vec::new(),
+            unmasked_units: Vec::new(),
             disk_stalled: false,
             recovery_overdue: false,
             revoked_tickets: Default::default(),

@@ -44,6 +44,7 @@ pub fn requested_grant<'a>(
         (_, Some(Extension::Ticket(update, _))) => {
             Some((&update.id, resulting_grant(&update.actions)?))
         }
+        (_, Some(Extension::TicketRevoked(id, _))) => Some((id, false)),
         (Entry::Change(Change::Ticket { id, action }), _) => {
             Some((id, resulting_grant(std::slice::from_ref(action))?))
         }

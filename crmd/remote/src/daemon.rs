@@ -186,6 +186,11 @@ impl Daemon {
         node.resume(now(), &agents.known_runs());
         agents.adopt_recovered();
         agents.watch_units(move |resource| drop(inputs.send(Input::UnitEnded(resource))));
+        agents.keep_guards(|units| {
+            for unit in units {
+                tracing::warn!("{unit} can start a second copy of what the cluster's agent runs: run 'systemctl mask {unit}'");
+            }
+        });
         let gateway = watch::Sender::new(None);
         tokio::spawn(relay::serve(
             socket::listen(&run_dir.join("rota.sock"), None)?,
@@ -248,6 +253,7 @@ impl Daemon {
                     self.session.iter().for_each(|session| session.send(&message))
                 }
                 RemoteEffect::Configure(directory) => self.configure(directory),
+                RemoteEffect::GuardUnits(guards) => self.agents.guard_units(guards),
                 RemoteEffect::Log(event) => self.log(event),
                 RemoteEffect::Exit => return false,
             }

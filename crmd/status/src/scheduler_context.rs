@@ -33,6 +33,9 @@ pub struct SchedulerContext {
     /// The resources that may be active on a node and must be probed there. See [`Options::doubted`].
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub doubted: BTreeSet<(Text, NodeName)>,
+    /// The primitives that may be promoted only on one node. See [`Options::held_promotions`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub held_promotions: BTreeMap<Text, NodeName>,
     /// The recorded state of all instances ([`Options::observed`]); set only in a transition's saved input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed: Option<Arc<Observations>>,
@@ -79,13 +82,14 @@ impl SchedulerContext {
 
     /// The DC's scheduler options.
     pub fn into_options(self, zone: Zone) -> Options {
-        let Self { spared, needed, doubted, observed, .. } = self;
+        let Self { spared, needed, doubted, held_promotions, observed, .. } = self;
         Options {
             explain: true,
             zone,
             spared,
             needed,
             doubted,
+            held_promotions,
             observed,
             semantics: Semantics::Live,
             ..Options::default()

@@ -252,6 +252,15 @@ impl Standing {
         }
     }
 
+    /// Whether this node may continue without the provisional writes of its peer. With a tie-breaker there are none, and
+    /// without fencing both nodes continue anyway.
+    pub fn may_miss_peer_writes(self, facts: &Facts) -> bool {
+        let is_waiting_member = self != Self::Unproven && facts.peer != Peer::Connected;
+        (facts.is_sole_voter || facts.is_confirmed || is_waiting_member)
+            && facts.claim.is_none()
+            && facts.means != Means::Disabled
+    }
+
     /// The peer is not fenced here, because it may have the current data.
     fn decide_as_sole_voter(self, facts: &Facts) -> Decision {
         let is_log_current = self == Self::Alone || facts.logged != Logged::Earlier;
@@ -354,6 +363,12 @@ pub struct History {
     pub generation: u64,
     /// If it is the only voter: the `admin_epoch` and `epoch` of its CIB, and whether it has decided to continue.
     pub alone: Option<(u64, u64, bool)>,
+    /// Whether it has started as the only voter, possibly from an old disk image, and asks the peer to accept that.
+    #[serde(default)]
+    pub is_unverified: bool,
+    /// Whether it accepts the peer's unverified history.
+    #[serde(default)]
+    pub accepts_peer: bool,
 }
 
 /// What a sole voter does about a peer with a later generation.
@@ -366,6 +381,14 @@ pub enum Merge {
 }
 
 impl History {
+    /// Whether this history of a sole voter lacks an administrator's confirmation or configuration changes that the
+    /// history with this generation, `admin_epoch` and `epoch` has. That is impossible unless it has forked.
+    pub fn is_older_than(self, generation: u64, version: (u64, u64)) -> bool {
+        self.alone.is_some_and(|(admin, epoch, _)| {
+            (self.generation, (admin, epoch)) < (generation, version)
+        })
+    }
+
     /// Chooses between two histories: the one with more configuration changes, else the one that is in use, else that
     /// of the node that `wins_ties`. Only the earlier generation decides, so the nodes never both give way.
     pub fn meets(self, peer: Self, wins_ties: bool) -> Option<Merge> {

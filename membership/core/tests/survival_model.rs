@@ -407,8 +407,12 @@ fn of_two_histories_exactly_one_gives_way() {
         .into_iter()
         .flat_map(|a| ranks.into_iter().flat_map(move |b| [(a, b, [1, 2]), (a, b, [3, 2])]))
     {
-        let mut nodes = [(first, generations[0]), (second, generations[1])]
-            .map(|(rank, generation)| History { generation, alone: Some(rank) });
+        let mut nodes =
+            [(first, generations[0]), (second, generations[1])].map(|(rank, generation)| History {
+                generation,
+                alone: Some(rank),
+                ..History::default()
+            });
         let loser = (0..4).find_map(|round| {
             let (own, peer) = (round % 2, 1 - round % 2);
             match nodes[own].meets(nodes[peer], own == 0)? {

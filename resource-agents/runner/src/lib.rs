@@ -30,6 +30,7 @@ mod secret_store;
 mod secrets;
 mod stuck_agents;
 mod systemd;
+mod unit_guard;
 mod unjournaled_agents;
 
 pub use crate::compat::root_aliases::*;
@@ -39,3 +40,4 @@ pub use outcome::{Outcome, Status};
 pub use recovery::{InFlightOperation, RecoveredOperations, RecoveredOutcome};
 pub use request::{Action, Agent, AgentError, Class, OpId, Request};
 pub use runner::{Config, Error, Keeper, Runner};
+pub use unit_guard::GuardStore;

@@ -9,6 +9,7 @@ use std::time::Instant;
 use nix::sys::signal::Signal;
 use rota_cib::internal::Secrets;
 use rota_instance::OcfCode;
+use rota_instance::management::UnitGuards;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -27,6 +28,7 @@ use crate::request::{Action, Agent, Class, OpId, Request};
 use crate::secrets::{redact_output, resolve_secrets};
 use crate::stuck_agents::StuckAgents;
 use crate::systemd;
+use crate::unit_guard::GuardStore;
 use crate::unjournaled_agents::lock_unjournaled;
 
 /// Host paths, and the settings passed to every agent.
@@ -55,6 +57,8 @@ pub struct Config {
     pub keeper: Option<Keeper>,
     /// The operation journal's directory, under `/run`. Without it, no operation is recovered after a restart.
     pub journal: Option<PathBuf>,
+    /// Where the guards of systemd units are kept. Without it, no unit is guarded.
+    pub guards: Option<GuardStore>,
 }
 
 /// The command line of the helper process that runs an agent: `PROGRAM ARGS... RESULT-FILE AGENT ACTION`.
@@ -88,6 +92,7 @@ impl Default for Config {
             extra_env: BTreeMap::new(),
             keeper: None,
             journal: None,
+            guards: None,
         }
     }
 }
@@ -112,6 +117,7 @@ struct Inner {
     metadata: MetadataCache,
     stuck_agents: StuckAgents,
     systemd: systemd::SystemdHost,
+    wanted_guards: tokio::sync::watch::Sender<UnitGuards>,
 }
 
 impl Runner {
@@ -132,7 +138,16 @@ impl Runner {
             journal = Some(Mutex::new(opened));
         }
         let (metadata, systemd) = (MetadataCache::default(), systemd::SystemdHost::default());
-        let inner = Arc::new(Inner { config, queues, journal, metadata, stuck_agents, systemd });
+        let wanted_guards = Default::default();
+        let inner = Arc::new(Inner {
+            config,
+            queues,
+            journal,
+            metadata,
+            stuck_agents,
+            systemd,
+            wanted_guards,
+        });
         let dir = inner.config.journal.iter();
         for (agent, lock) in
             dir.flat_map(|dir| lock_unjournaled(dir, &recovered.in_flight, &inner.queues))
@@ -163,6 +178,22 @@ impl Runner {
     /// one caller.
     pub async fn wait_for_stopped_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
         self.0.systemd.signals().wait_for_stopped().await
+    }
+
+    /// The task that applies each later [`Self::guard_units`]. `report` gets the units that should be masked, whenever
+    /// they change.
+    pub fn keep_guards<R: Fn(Vec<&'static str>)>(
+        &self,
+        report: R,
+    ) -> impl Future<Output = ()> + use<R> {
+        let (config, host) = (self.0.config.clone(), self.0.systemd.clone());
+        let wanted = self.0.wanted_guards.subscribe();
+        async move { systemd::keep_guards(&config, &host, wanted, report).await }
+    }
+
+    /// Sets the units that only the cluster may start.
+    pub fn guard_units(&self, guards: UnitGuards) {
+        self.0.wanted_guards.send_replace(guards);
     }
 
     /// Dequeues or kills an operation, whose `run` then returns [`Status::Cancelled`]. Intended for monitors. Unknown

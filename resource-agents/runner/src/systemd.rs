@@ -19,9 +19,11 @@ use crate::recovery::monotonic_now;
 use crate::request::{Action, Class, Request};
 use crate::runner::Config;
 use crate::stuck_agents::StuckAgents;
+use crate::unit_guard::Permit;
 
 mod dbus_signals;
 mod exit_reason;
+mod guard_task;
 mod host;
 mod state;
 mod stop;
@@ -30,10 +32,12 @@ mod unit_name;
 mod wrapper_units;
 
 use dbus_signals::SignalListener;
+pub(crate) use guard_task::keep_guards;
 pub(crate) use host::SystemdHost;
 use state::{
     PROPERTIES, UnitState, event_time, failed_result, ocf_code_for, property_value, split_units,
 };
+pub(crate) use unit_name::{full_unit_name, is_valid_unit_name};
 
 /// The result of an action that systemd has responded to.
 struct Verdict {
@@ -156,8 +160,12 @@ pub(crate) async fn run(
     let started = wall_now();
     let call = SystemctlCall { config, request, cancel_signal: cancel, started_at: Instant::now() };
     let verdict = match request.action {
-        Action::Stop => stop::stop_unit(&call, host.signals(), stuck, &unit).await,
-        _ => run_and_check(&call, host, job, &unit).await,
+        Action::Stop => {
+            // A dependency must not start the unit again as soon as it has stopped.
+            set_permits(config, &unit, &[(Permit::Starting, false), (Permit::Running, false)]);
+            stop::stop_unit(&call, host.signals(), stuck, &unit).await
+        }
+        _ => run_with_permits(&call, host, job, &unit).await,
     };
     let ran = call.started_at.elapsed();
     let Verdict { code, mut reason, properties } = match verdict {
@@ -193,6 +201,41 @@ pub(crate) fn watch_observed_unit(config: &Config, request: &Request, host: &Sys
     {
         host.signals().listen();
         host.signals().observe(&request.resource, &unit_name::full_unit_name(unit.trim()));
+    }
+}
+
+/// Lets the unit pass its guard for a start, and afterwards for as long as it is found running.
+async fn run_with_permits(
+    call: &SystemctlCall<'_>,
+    host: &SystemdHost,
+    job: Option<&str>,
+    unit: &str,
+) -> Result<Verdict, ProcessResult> {
+    let is_start = call.request.action == Action::Start;
+    if is_start {
+        set_permits(call.config, unit, &[(Permit::Starting, true)]);
+    }
+    let verdict = run_and_check(call, host, job, unit).await;
+    match verdict.as_ref().map(|it| it.code) {
+        Ok(OcfCode::Success) => set_permits(call.config, unit, &[(Permit::Running, true)]),
+        Ok(OcfCode::NotRunning) => set_permits(call.config, unit, &[(Permit::Running, false)]),
+        _ => {}
+    }
+    if is_start {
+        set_permits(call.config, unit, &[(Permit::Starting, false)]);
+    }
+    verdict
+}
+
+fn set_permits(config: &Config, unit: &str, permits: &[(Permit, bool)]) {
+    let store =
+        config.guards.as_ref().filter(|_| is_systemd_running(config) && is_valid_unit_name(unit));
+    let Some(store) = store else { return };
+    if let Err(error) = permits
+        .iter()
+        .try_for_each(|(permit, is_granted)| store.set_permit(unit, *permit, *is_granted))
+    {
+        tracing::error!(%error, unit, "could not update the file that lets systemd start the unit");
     }
 }
 

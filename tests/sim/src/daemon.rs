@@ -455,6 +455,10 @@ impl World {
                 self.provisional_writes.insert(host_index, content);
                 self.push_input(host_index, Input::ProvisionalWritesSaved(serial, None));
             }
+            Output::GuardUnits(_) => {}
+            Output::SetAsideWrites(text) => {
+                self.log(format!("{}: sets aside: {}", self.name(host_index), text.trim_end()))
+            }
             Output::LogSuspicion(node, step) => {
                 self.log(format!("{}: {node} {step}", self.name(host_index)))
             }

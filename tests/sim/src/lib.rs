@@ -31,6 +31,7 @@ pub mod operator;
 mod pairs;
 pub mod quorum;
 pub mod remotes;
+mod replicated_pair;
 pub mod resources;
 pub mod rng;
 pub mod run;

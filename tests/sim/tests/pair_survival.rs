@@ -306,7 +306,7 @@ fn a_change_is_dropped_when_its_client_gives_up() {
 }
 
 #[test]
-fn a_provisional_write_is_discarded_if_the_peer_wins() {
+fn a_provisional_write_that_no_promotion_waits_for_is_set_aside_if_the_peer_wins() {
     let mut world = settled_world(vip_setup(2));
     set_isolated(&mut world, 0, true);
     world.net.no_bmc.fill(true);
@@ -317,6 +317,8 @@ fn a_provisional_write_is_discarded_if_the_peer_wins() {
     world.run_for(60 * SECOND);
     assert_healthy(&world);
     assert_eq!(attribute_state(&world, 0, "replica-is-stale"), (false, false));
+    let report = "n1: sets aside: set the attribute replica-is-stale of n1 to \"1\"";
+    assert!(world.story.iter().any(|(_, line)| line == report), "{}", log_tail(&world));
 }
 
 #[test]

@@ -254,6 +254,36 @@ fn a_sole_member_from_an_old_disk_image_probes_or_fences_its_remote_nodes_first(
     }
 }
 
+#[test]
+fn a_sole_member_from_an_old_disk_image_waits_for_an_offline_host_that_is_powered_on() {
+    let mut world = sole_member(&RemoteFleet { guests: 0, ..with_guest() });
+    world.shut_down_remote(1);
+    world.run_for(30 * SECOND);
+    world.power_off_remote(1);
+    let image = world.hosts[0].disk.log.backup();
+    world.power_on_remote(1, SECOND);
+    world.run_for(30 * SECOND);
+    prefer(&mut world, "svc1", "r2");
+
+    // No other node shows that the log is outdated.
+    world.remotes.hosts[1].cut = [true; 2];
+    world.power_off_remote(0);
+    world.restore_sole_member(image);
+    world.power_on_remote(0, 10 * SECOND);
+    world.run_for(120 * SECOND);
+
+    assert_no_violation(&world);
+    assert_eq!(
+        (world.active_nodes("svc1"), world.remotes.fenced),
+        (vec!["r2".into()], 0),
+        "{}",
+        log_tail(&world)
+    );
+    assert_warns(&world, "state unknown");
+    world.remotes.hosts[1].cut = [false; 2];
+    assert_converges(&mut world);
+}
+
 /// A cluster whose imported nodes r1 and g1 run services and cannot connect. r2 is new, and cannot connect either.
 fn imported_cluster() -> World {
     let mut world = cluster(vec![ResourceSpec::new("vip", ResourceKind::Single)], Vec::new());

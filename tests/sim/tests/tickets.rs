@@ -228,6 +228,62 @@ fn a_revocation_without_quorum_applies_in_the_partition_and_is_committed_later()
 }
 
 #[test]
+fn a_revocation_without_quorum_outlasts_the_daemons_and_the_host_that_accepted_it() {
+    for loses_host in [false, true] {
+        let mut world = site(setup(5), "stop");
+        [0, 3, 4].into_iter().for_each(|host| world.power_off(host));
+        world.run_for(10 * SECOND);
+        update(&mut world, 2, vec![TicketAction::Revoke]);
+        world.run_for(5 * SECOND);
+        assert_active(&world, "db", &[]);
+        if loses_host {
+            world.power_off(2)
+        } else {
+            world.crash(2, 100 * MS)
+        }
+        world.crash(HOLDER, 100 * MS);
+        world.run_for(5 * SECOND);
+        [0, 3, 4].into_iter().for_each(|host| world.power_on(host, SECOND));
+        assert_returns_without_ticket(&mut world);
+
+        // The revocation that is still saved on the lost host does not affect a new grant.
+        update(&mut world, 0, vec![TicketAction::Grant]);
+        world.power_on(2, SECOND);
+        world.run_for(40 * SECOND);
+        assert!(is_granted(&world), "{}", log_tail(&world));
+        assert_active(&world, "db", &[HOLDER]);
+    }
+}
+
+#[test]
+fn a_connected_remote_node_stops_without_its_ticket_while_a_dependent_awaits_fencing() {
+    for is_revoked in [false, true] {
+        let mut world = cluster_with(two_hosts(), true);
+        grant_for(&mut world, 0, 600);
+        add_constraints(
+            &mut world,
+            "<rsc_ticket id='t' rsc='svc1' ticket='T' loss-policy='stop'/>
+             <rsc_location id='l' rsc='vip' node='n3' score='INFINITY'/>
+             <rsc_order id='o' first='svc1' then='vip'/>",
+        );
+        world.run_for(20 * SECOND);
+        assert_active(&world, "vip", &[2]);
+        grant_for(&mut world, 0, if is_revoked { 600 } else { 30 });
+        break_fencing(&mut world);
+        world.power_off(2);
+        world.run_for(28 * SECOND);
+        assert_eq!(world.active_nodes("svc1"), ["r1".into()], "{}", log_tail(&world));
+        if is_revoked {
+            update(&mut world, 0, vec![TicketAction::Revoke]);
+        }
+        world.run_for(6 * SECOND);
+        assert!(world.active_nodes("svc1").is_empty(), "{}", log_tail(&world));
+        assert_eq!(world.active_nodes("nova").len(), 2);
+        assert_no_violation(&world);
+    }
+}
+
+#[test]
 fn a_grant_without_quorum_or_expiry_is_refused_and_not_committed_later() {
     let mut world = site(setup(3), "stop");
     update(&mut world, 0, vec![TicketAction::Revoke]);

@@ -5,9 +5,10 @@ use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use rota_runner::GuardStore;
 use rota_settings::{ConfigDir, Settings, supervisor};
 
-use super::{daemon, orphans, run_dir, ssh, start_stop, state_dir};
+use super::{daemon, orphans, run_dir, ssh, start_stop, state_dir, systemd};
 use crate::args::Command;
 use crate::args::CommandArgs;
 use crate::client::socket_path;
@@ -49,7 +50,7 @@ const CONFIG_FILES: [&str; 19] = [
 
 /// The daemon's files in its state and run directories. A damaged Raft log is kept beside the current log, as
 /// `log.damaged-1`.
-const STATE_FILES: [&str; 20] = [
+const STATE_FILES: [&str; 21] = [
     "bundle-launcher",
     rota_settings::formats::FILE,
     "log",
@@ -59,6 +60,7 @@ const STATE_FILES: [&str; 20] = [
     "too-new",
     "gone-on-without-us",
     "recovering",
+    "provisional-writes",
     "archive",
     "rota.sock",
     rota_settings::reload::LOCK_FILE,
@@ -96,7 +98,10 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
     let Some(data_dirs) = check_destroyable(&config_dir, is_confirmed)? else {
         // Succeed, so that the command is idempotent.
-        out!("{} holds no cluster. Nothing was removed.", config_dir.path().display());
+        // A former remote node has no cluster, but may have guards.
+        if !remove_unit_guards(&run_dir(&config_dir))? {
+            out!("{} holds no cluster. Nothing was removed.", config_dir.path().display());
+        }
         return Ok(());
     };
     let _supervisor_lock = lock_supervisor(&config_dir)?;
@@ -232,6 +237,7 @@ fn delete_cluster_data(
     config_dir: &ConfigDir,
     DataDirs { state_dir: state, run_dir: run }: &DataDirs,
 ) -> Result<(), Error> {
+    remove_unit_guards(run)?;
     // Remove the run directory too: stale runtime state would affect the next cluster on this host.
     for (path, own) in [(state, state_dir(config_dir)), (run, run_dir(config_dir))] {
         // Delete a default directory entirely. In a custom directory, delete only Rota's files.
@@ -242,6 +248,17 @@ fn delete_cluster_data(
         }
     }
     remove_named_entries(config_dir.path(), &CONFIG_FILES)
+}
+
+/// Lets systemd start the cluster's units again. Returns whether there were any.
+fn remove_unit_guards(run_dir: &Path) -> Result<bool, Error> {
+    let units = GuardStore::new(Path::new("/"), run_dir).remove_all();
+    let units = units.map_err(|error| file_error(Path::new("/etc/systemd/system"), &error))?;
+    if !units.is_empty() {
+        systemd::reload()?;
+        out!("systemd may start these units again: {}.", units.join(", "));
+    }
+    Ok(!units.is_empty())
 }
 
 /// Removes a directory's content, following a symlink to it. A mount point itself stays.
@@ -294,7 +311,7 @@ fn matches_file_name(path: &Path, name: &str) -> bool {
     let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
     let rest = found.trim_start_matches('.').strip_prefix(name);
     let is_backup_suffix = |rest: &str| {
-        [".damaged-", ".forked-", ".diverged-", ".before-recovery-"]
+        [".damaged-", ".forked-", ".diverged-", ".before-recovery-", ".set-aside-"]
             .iter()
             .any(|reason| rest.starts_with(reason))
     };

@@ -107,8 +107,21 @@ fn enable_unit(config_dir: &ConfigDir) -> Result<(), Error> {
     systemctl("enable")
 }
 
+/// Has systemd read its unit files again, if it is running.
+pub(super) fn reload() -> Result<(), Error> {
+    if is_running() { run_systemctl(&["daemon-reload"]) } else { Ok(()) }
+}
+
+fn is_running() -> bool {
+    Path::new("/run/systemd/system").is_dir()
+}
+
 fn systemctl(verb: &str) -> Result<(), Error> {
-    let output = Command::new("systemctl").args([verb, UNIT_NAME]).output();
+    run_systemctl(&[verb, UNIT_NAME])
+}
+
+fn run_systemctl(args: &[&str]) -> Result<(), Error> {
+    let output = Command::new("systemctl").args(args).output();
     let output = output.map_err(|error| no_systemd_error(&error.to_string()))?;
     match output.status.success() {
         true => Ok(()),
@@ -128,8 +141,7 @@ fn no_systemd_error(reason: &str) -> Error {
 /// # Errors
 /// When `systemctl` fails.
 pub(super) fn start_unit(config_dir: &ConfigDir) -> Result<bool, Error> {
-    let is_running = Path::new("/run/systemd/system").is_dir();
-    if !is_running || !is_unit_installed(config_dir) {
+    if !is_running() || !is_unit_installed(config_dir) {
         return Ok(false);
     }
     systemctl("start").map(|()| true)

@@ -42,8 +42,16 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
             } else {
                 ""
             };
+            let held = report
+                .restraint
+                .held_promotions
+                .iter()
+                .filter(|(_, holder)| holder.as_str() == node);
+            let held: String = held
+                .map(|(id, _)| format!(" A replica of {id} will be promoted, and writes that only {node} has will be lost."))
+                .collect();
             return Err(Error::Refused(format!(
-                "if {node} is still running, its resources will run twice and data can be lost.{loss} After verifying that \
+                "if {node} is still running, its resources will run twice and data can be lost.{loss}{held} After verifying that \
                  it is off and stays off, run: rota stonith confirm {node} {VERIFIED_OFF_FLAG}"
             )));
         }

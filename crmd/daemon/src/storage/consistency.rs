@@ -37,8 +37,13 @@ impl DigestWorker {
 }
 
 fn run_worker(queue: &Receiver<Box<DigestJob>>, inputs: &InputSender, state_dir: &Path) {
-    let mut reported = Vec::new();
+    let (mut reported, mut reported_writes) = (Vec::new(), Vec::new());
     loop {
+        let writes = super::set_aside::paths(state_dir);
+        if writes != reported_writes {
+            reported_writes.clone_from(&writes);
+            inputs.send(LoopInput::Node(Input::SetAsideWrites(writes)));
+        }
         let forked = store::forked_store_paths(state_dir);
         if forked != reported {
             reported.clone_from(&forked);

@@ -140,11 +140,15 @@ pub fn set_aside_on_conflict(error: &anyhow::Error, state_dir: &Path) -> Result<
 
 /// The stores that hold committed entries which the cluster's log lacks.
 pub fn forked_store_paths(state_dir: &Path) -> Vec<Text> {
-    let is_forked = |name: &str| {
-        name.strip_prefix("log.forked-").is_some_and(|number| number.parse::<u32>().is_ok())
-    };
+    numbered_paths(state_dir, "log.forked-")
+}
+
+/// The entries of the state directory whose names are `prefix` and a number.
+pub(super) fn numbered_paths(state_dir: &Path, prefix: &str) -> Vec<Text> {
+    let is_match =
+        |name: &str| name.strip_prefix(prefix).is_some_and(|number| number.parse::<u32>().is_ok());
     let entries = std::fs::read_dir(state_dir).into_iter().flatten().flatten();
-    let stores = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_forked));
+    let stores = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_match));
     let mut paths: Vec<Text> = stores.map(|it| it.path().display().to_string().into()).collect();
     paths.sort();
     paths

@@ -16,6 +16,7 @@ use rota_node::TransitionSummary;
 use rota_node::entry::Entry;
 use rota_node::extension::{ConfirmStopped, Extension};
 use rota_node::links::LinkChangeRequest;
+use rota_node::promotion_hold::HoldUpdate;
 use rota_node::state::{ClusterState, StateChange};
 use rota_status::history::Operation;
 
@@ -513,6 +514,17 @@ fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<Str
             format!("tie-breaker added ({}), by {by}", device.store)
         }
         Extension::QuorumDevice(None, by) => format!("tie-breaker removed, by {by}"),
+        Extension::PromotionHold(node, HoldUpdate::Begin(resources)) if !resources.is_empty() => {
+            let (node, resources) =
+                (state.name_of(*node)?, Vec::from_iter(resources.iter().cloned()));
+            format!(
+                "the promotion of {} waits for {node}, which may have newer data",
+                resources.join(", ")
+            )
+        }
+        Extension::PromotionHold(node, HoldUpdate::Confirmed(by)) => {
+            format!("{by} permitted promotions without the data of {}", state.name_of(*node)?)
+        }
         Extension::AbsentAtColdStart(nodes, _) => {
             let names: Vec<&str> =
                 nodes.iter().filter_map(|it| Some(state.name_of(*it)?.as_str())).collect();

@@ -54,6 +54,9 @@ impl GrantedTickets {
                     .map(|id| format!("ticket {id} was revoked, because it expired at {at}"))
                     .collect()
             }
+            (Some(Extension::TicketRevoked(..)), _) => revoked
+                .map(|id| format!("ticket {id} was revoked while there was no quorum"))
+                .collect(),
             // The audit trail describes these.
             (_, Entry::Change(Change::Ticket { .. })) => Vec::new(),
             _ => revoked

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use rota_ids::{Incarnation, NodeId, Term, Text, ViewId, WallTime};
 use rota_instance::ProbeCause;
+use rota_instance::management::UnitGuards;
 use serde::{Deserialize, Serialize};
 
 use crate::definition::Definition;
@@ -108,6 +109,11 @@ pub enum GatewayNotice {
     /// for those of lower stages. Other primitives have stage 0. A session starts with none.
     #[doc(hidden)]
     StopStages(BTreeMap<Text, u32>),
+    /// The primitives that the node must stop now, because their ticket is lost and the DC cannot act. A session starts
+    /// with none.
+    OverdueStops(BTreeSet<Text>),
+    /// The services that belong to the cluster on the node.
+    UnitGuards(UnitGuards),
 }
 
 /// The time until which a ticket lets a resource run.

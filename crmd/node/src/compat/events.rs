@@ -311,6 +311,8 @@ pub(super) fn to_effect(output: Output) -> Option<Effect> {
         | Output::AccessTieBreaker(_)
         | Output::LogSuspicion(..)
         | Output::LogNotice(_)
+        | Output::GuardUnits(_)
+        | Output::SetAsideWrites(_)
         | Output::SaveProvisionalWrites { .. } => {
             return None;
         }

@@ -43,6 +43,8 @@ pub enum ProposalPurpose {
     Sessions,
     /// The proposal contains the DC's decisions about remote nodes.
     Remotes,
+    /// The proposal records what the cluster manages. The scheduler waits for it.
+    Management,
     /// The proposal installs a new cluster membership.
     View,
     /// The proposal deletes this node's operation history, because the node has lost its runtime state.
@@ -146,6 +148,7 @@ impl Proposals {
             | ProposalPurpose::Dispatch(_)
             | ProposalPurpose::AssumeDown(_)
             | ProposalPurpose::Remotes
+            | ProposalPurpose::Management
             | ProposalPurpose::Starving => false,
             ProposalPurpose::Sessions
             | ProposalPurpose::Client(_)

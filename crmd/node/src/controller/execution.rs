@@ -19,6 +19,7 @@ use crate::event::Output;
 use crate::log_event::LogEvent;
 use crate::planner::{SchedulerJob, SchedulerResult, SchedulerRunId};
 use crate::protocol::entry::{Entry, ExecutorEvent, Member};
+use crate::protocol::level::RELEASE_0_5;
 use crate::protocol::remote::RemoteEvent;
 use crate::state::ClusterState;
 use crate::{cib, planner};
@@ -52,6 +53,7 @@ impl Controller {
         may_act: bool,
         context: &mut DcContext<'_>,
     ) {
+        let may_act = !self.record_management(&result, context) && may_act;
         let Some((input, reason)) =
             self.scheduling.finish_run(&result, may_act, &context.state.cib)
         else {
@@ -95,6 +97,18 @@ impl Controller {
         self.requests.adopt_probes(transition, &mut executor, context.state);
         self.transitions.set_executor(executor, context.state);
         self.start_ready_actions(context);
+    }
+
+    /// Proposes what the scheduler has found to be managed, if that has changed. Returns whether something is managed
+    /// again: the transition then rests on what the cluster knew before, and the proposal requests probes instead.
+    fn record_management(&self, result: &SchedulerResult, context: &mut DcContext<'_>) -> bool {
+        let recorded = &context.state.management;
+        let found = result.lately.configured_limits.as_ref().map(|it| it.management());
+        let is_current =
+            self.scheduling.awaits(result.ticket) && context.state.reached >= RELEASE_0_5;
+        let Some(found) = found.filter(|it| is_current && **it != **recorded) else { return false };
+        context.requests.push(ControllerRequest::RecordManagement(Box::new(found.clone())));
+        recorded.is_resumed_by(found)
     }
 
     /// Advances the current transition.

@@ -123,6 +123,10 @@ impl Scheduling {
         matches!(self.phase, Phase::Scheduling(_))
     }
 
+    pub fn awaits(&self, ticket: SchedulerRunId) -> bool {
+        matches!(&self.phase, Phase::Scheduling(run) if run.ticket == ticket)
+    }
+
     pub fn is_slow(&self) -> bool {
         matches!(&self.phase, Phase::Scheduling(run) if run.is_reported_slow)
     }

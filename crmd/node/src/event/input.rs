@@ -73,6 +73,10 @@ pub enum Input {
     Digested(StateDigest),
     /// The paths of set-aside Raft stores on this host that hold committed changes which the cluster has lost.
     ForkedStores(Vec<Text>),
+    /// The units on this host that could start a second copy of what one of Rota's own agents runs.
+    UnmaskedUnits(Vec<Text>),
+    /// The files from [`Output::SetAsideWrites`] that still exist.
+    SetAsideWrites(Vec<Text>),
     /// Write a snapshot in the next flush: the daemon is about to be replaced.
     TakeSnapshot,
     /// This host has completed its part of a cluster-wide change.

@@ -100,6 +100,10 @@ pub enum Output {
     TryLinks(Box<LinkTrial>),
     /// Save this runtime state for a restarted daemon of the same boot.
     SaveRuntimeState(Vec<u8>),
+    /// Keep systemd from starting these units.
+    GuardUnits(rota_instance::management::UnitGuards),
+    /// Save this description of provisional writes that will not be committed, in a new file.
+    SetAsideWrites(String),
     /// Save the provisional attribute writes durably; [`Input::ProvisionalWritesSaved`] follows.
     SaveProvisionalWrites {
         /// Identifies the save.

@@ -20,6 +20,9 @@ pub(crate) struct SavedTakeover {
     /// Whether it had decided to continue alone.
     #[serde(default)]
     pub is_alone: bool,
+    /// The earliest time on this boot's clock from which the peer can count the turns of a fence race.
+    #[serde(default)]
+    pub earliest_split: Option<Duration>,
 }
 
 #[derive(Serialize, Deserialize)]

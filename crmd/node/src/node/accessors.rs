@@ -22,7 +22,7 @@ use crate::protocol::pending_actions::PendingActions;
 use crate::remote::RemoteObservations;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
-use crate::voting::Obstacle;
+use crate::voting::{Obstacle, is_hold_pending};
 use crate::{request_checks, upgrade};
 
 impl<S: LogStore> Node<S> {
@@ -264,6 +264,16 @@ impl<S: LogStore> Node<S> {
     #[doc(hidden)]
     pub fn readable_state(&self) -> ClusterState {
         self.provisional.overlay(&self.cx)
+    }
+
+    /// The primitives that may be promoted only on one node, including those whose hold this node cannot commit yet.
+    pub(crate) fn held_promotions(&self) -> BTreeMap<Text, NodeName> {
+        let (state, mut held) = (&self.cx.state, self.cx.state.held_promotions());
+        for peer in state.roster.values().filter(|it| is_hold_pending(it.id, &self.cx)) {
+            let resources = state.possibly_promoted_on(peer.id).into_iter();
+            held.extend(resources.map(|id| (id, peer.name.clone())));
+        }
+        held
     }
 
     pub(crate) const fn provisional_write_count(&self) -> usize {

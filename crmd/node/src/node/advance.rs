@@ -5,6 +5,7 @@ use rota_replica::{LogStore, Role};
 
 use super::Node;
 use crate::activity::Sources;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::RequestId;
 use crate::execution::Conditions;
@@ -140,6 +141,7 @@ impl<S: LogStore> Node<S> {
             && !are_regrouping
             && !self.voting.delays_actions()
             && self.provisional.count() == 0
+            && !cx.proposals.has_pending(ProposalPurpose::Management)
             && !self.execution.needs_reprobe(cx)
             && !self.remotes.delays_scheduling();
         let displaced = DisplacedAddresses::find(&cx.peers.silent_members(&cx.state), &cx.state);
@@ -184,13 +186,14 @@ impl<S: LogStore> Node<S> {
     }
 
     fn advance_tickets(&mut self, quorate: bool) {
-        let Self { cx, execution, health, quorum_loss, .. } = self;
+        let Self { cx, execution, health, provisional, quorum_loss, .. } = self;
         let was_enforcing = self.tickets.is_enforcing();
         self.tickets.advance(
             quorate,
             cx,
-            crate::tickets::Dependencies { execution, health, quorum_loss },
+            crate::tickets::Dependencies { execution, health, provisional, quorum_loss },
         );
+        self.remotes.send_overdue_stops(self.tickets.overdue_on_remotes(), cx);
         if was_enforcing && !self.tickets.is_enforcing() {
             let report = self.execution.report_unrequested_actions(cx);
             self.step_controller(report);

@@ -29,6 +29,7 @@ use crate::voting::Input as ToVoting;
 impl<S: LogStore> Node<S> {
     pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
         match event {
+            replica::Effect::Send { .. } if self.voting.withholds_history(&self.cx) => {}
             replica::Effect::Send { to, message } => {
                 self.cx.outputs.push(Output::Raft { to, message })
             }
@@ -51,7 +52,7 @@ impl<S: LogStore> Node<S> {
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
             replica::Effect::Members(_) => {
-                self.provisional.discard_if_superseded(&mut self.cx);
+                self.provisional.note_if_superseded(&mut self.cx);
                 self.step_voting(ToVoting::ReconcileVoters);
             }
             replica::Effect::SnapshotWanted => self.is_snapshot_requested = true,
@@ -224,6 +225,7 @@ impl<S: LogStore> Node<S> {
             ProposalPurpose::Void(id) => self.step_controller([ToController::RequestAbandoned(id)]),
             ProposalPurpose::Sessions => self.step_remotes(ToRemotes::SessionsCommitted),
             ProposalPurpose::Remotes
+            | ProposalPurpose::Management
             | ProposalPurpose::View
             | ProposalPurpose::Itself
             | ProposalPurpose::Provisional

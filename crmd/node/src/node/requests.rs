@@ -10,10 +10,12 @@ use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
 use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE};
+use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_quorum_device, check_removal, refuse_if,
 };
 use crate::request_error::RequestError;
+use crate::voting::is_hold_pending;
 use crate::{fencing, tickets, upgrade};
 
 impl<S: LogStore> Node<S> {
@@ -157,10 +159,21 @@ impl<S: LogStore> Node<S> {
         }
         let verdict =
             self.with_voting(|it, cx, deps| it.continue_without(target, &administrator, cx, &deps));
+        let release = self.release_of_promotions(target, &administrator);
         let verdict = match verdict {
             Some(verdict) => verdict,
-            None => Some(Fencing::confirm(target, administrator.clone(), &self.cx, &self.remotes)?),
+            None => match (
+                Fencing::confirm(target, administrator.clone(), &self.cx, &self.remotes),
+                &release,
+            ) {
+                // The node is fenced already, or has left.
+                (Err(RequestError::NotUnclean(_)), Some(release)) => {
+                    return self.submit_entry(id, release.clone());
+                }
+                (verdict, _) => Some(verdict?),
+            },
         };
+        release.into_iter().for_each(|release| self.cx.propose(release));
         match verdict {
             Some(verdict) => {
                 self.submit_for_user(id, Entry::Verdict(verdict), Some(administrator))?
@@ -168,6 +181,15 @@ impl<S: LogStore> Node<S> {
             None => self.cx.reply_done(id),
         }
         Ok(())
+    }
+
+    /// The entry with which a confirmation permits the promotions that wait for a node, unless that node is alive.
+    fn release_of_promotions(&self, target: &NodeName, administrator: &Text) -> Option<Extension> {
+        let (cx, node) = (&self.cx, self.cx.state.node_named(target)?.id);
+        let is_held = cx.state.promotion_hold(node).is_some() || is_hold_pending(node, cx);
+        let is_alive = node == cx.config.me || cx.peers.heartbeat_incarnation(node).is_some();
+        let update = HoldUpdate::Confirmed(administrator.clone());
+        (is_held && !is_alive).then_some(Extension::PromotionHold(node, update))
     }
 
     fn submit_entry(

@@ -5,7 +5,7 @@
 
 mod request_size;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use rota_cib::remote::{Kind, MANAGEMENT_NETWORK};
@@ -29,6 +29,7 @@ use crate::protocol::remote::RemoteEvent;
 use crate::protocol::stream::{StreamEvent, StreamId};
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::Key;
+use crate::unit_guards::SentGuards;
 
 /// The maximum number of uncommitted reports per session. A well-behaved executor has one per resource instance.
 const REPORTS_MAX: usize = 4_096;
@@ -58,7 +59,7 @@ enum Stage {
     Queued(Box<Hello>),
     /// The session, with the given daemon incarnation and epoch, is being committed.
     Proposed(Incarnation, u64),
-    Attached(Session),
+    Attached(Box<Session>),
 }
 
 struct Session {
@@ -71,6 +72,8 @@ struct Session {
     stop_stages: BTreeMap<Text, u32>,
     /// The version of the configuration that `stop_stages` is from.
     stop_order_version: Option<(u64, u64)>,
+    overdue_stops: BTreeSet<Text>,
+    guards: SentGuards,
     uncommitted: usize,
     is_leaving: bool,
 }
@@ -162,6 +165,14 @@ impl Gateway {
             if session.stop_order_version != settings.version {
                 send_stop_stages((stream.id, session), *node, (state, settings), outputs);
             }
+            // A bundle replica has no systemd. A node that is being removed gets its units back.
+            if let Some(remote) =
+                state.remote(*node).filter(|it| !matches!(it.kind, Kind::Replica(_)))
+            {
+                let name = settings.definition_of(remote).map(|_| remote.node.name.as_str());
+                let notice = session.guards.update(name, state).map(GatewayNotice::UnitGuards);
+                outputs.extend(notice.map(|it| Output::NotifyRemote(stream.id, it)));
+            }
             if session.ticket_deadlines != deadlines {
                 session.ticket_deadlines.clone_from(&deadlines);
                 outputs.extend(
@@ -169,6 +180,23 @@ impl Gateway {
                         Output::NotifyRemote(stream.id, GatewayNotice::TicketDeadlines(it))
                     }),
                 );
+            }
+        }
+    }
+
+    /// Tells the connected nodes which of their resources they must stop without the DC.
+    pub fn send_overdue_stops(
+        &mut self,
+        overdue: &BTreeMap<NodeId, BTreeSet<Text>>,
+        outputs: &mut Vec<Output>,
+    ) {
+        for (node, stream) in &mut self.streams {
+            let Stage::Attached(session) = &mut stream.stage else { continue };
+            let resources = overdue.get(node).cloned().unwrap_or_default();
+            if session.overdue_stops != resources {
+                session.overdue_stops.clone_from(&resources);
+                outputs
+                    .push(Output::NotifyRemote(stream.id, GatewayNotice::OverdueStops(resources)));
             }
         }
     }
@@ -231,11 +259,13 @@ impl Gateway {
                 ticket_deadlines: None,
                 stop_stages: BTreeMap::new(),
                 stop_order_version: None,
+                overdue_stops: BTreeSet::new(),
+                guards: SentGuards::default(),
                 uncommitted: 0,
                 is_leaving: false,
             };
             send_directory((stream.id, &mut session), remote, context);
-            stream.stage = Stage::Attached(session);
+            stream.stage = Stage::Attached(Box::new(session));
         }
         self.send_notices(context.state, context.settings, context.outputs);
     }
@@ -247,7 +277,8 @@ impl Gateway {
             (None, _) => {
                 DownstreamMessage::Refused("the node has been removed from the cluster".into())
             }
-            (Some(remote), Stage::Attached(Session { daemon, epoch, .. })) => {
+            (Some(remote), Stage::Attached(session)) => {
+                let Session { daemon, epoch, .. } = &**session;
                 match context.state.node_state(node) {
                     _ if is_session_current(remote, (*daemon, *epoch), context) => return,
                     NodeState::Left(_) => DownstreamMessage::Left,

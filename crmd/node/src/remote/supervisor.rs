@@ -11,7 +11,7 @@ use rota_ids::{NodeId, WallTime};
 
 use super::settings::RemoteSettings;
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteReachability, UnansweredChecks};
-use crate::state::{ClusterState, RemoteNode};
+use crate::state::{ClusterState, PowerCheck, RemoteNode};
 
 /// How many one-second rounds a member's reachability report stays valid.
 const OBSERVATION_ROUNDS: u64 = 2;
@@ -101,7 +101,9 @@ impl Supervisor {
     pub fn awaits_hosts(&self, state: &ClusterState) -> bool {
         let is_starting = self.is_cold_start && self.round <= STARTUP_GRACE;
         state.remotes().filter(|it| it.kind == Kind::Host && it.epoch > 0).any(|it| {
-            it.loss.is_none() && state.is_unknown(it.node.id)
+            it.loss.is_none()
+                && state.is_unknown(it.node.id)
+                && it.power_check != Some(PowerCheck::On)
                 || is_starting && matches!(state.node_state(it.node.id), NodeState::Left(_))
         })
     }
@@ -242,7 +244,9 @@ impl Supervisor {
         let silent_for = self.disconnected.get(&node).map(|(_, rounds)| *rounds);
         let is_awaited = remote.loss.is_none() && silent_for < Some(UNKNOWN_GRACE);
         // A host that has never connected cannot be checked, so only an administrator fences it.
-        if state.is_unknown(node) && (remote.epoch == 0 || is_awaited) {
+        // The same holds for one that had left, and is merely powered on.
+        let is_spared = remote.epoch == 0 || remote.power_check == Some(PowerCheck::On);
+        if state.is_unknown(node) && (is_spared || is_awaited) {
             return None;
         }
         if self.silent_hosts.get(&node) == Some(&true) {

@@ -40,6 +40,7 @@ pub(super) fn warnings(
     warnings.extend((!report.quorum).then(|| no_quorum_warning(snapshot)));
     let count = snapshot.provisional_writes;
     warnings.extend((count > 0).then_some(Warning::ProvisionalWrites { count }));
+    warnings.extend(held_promotion_warnings(snapshot));
     let race = report.failure_detection.iter().filter_map(|it| it.fence_race.as_ref());
     warnings.extend(race.filter_map(|it| Some(Warning::ShortFencingTurn(it.warning()?.into()))));
     match votes::tie_breaker_report(snapshot) {
@@ -71,6 +72,16 @@ pub(super) fn warnings(
         warnings.push(Warning::Unclean { node: name.clone(), fencing });
     }
     warnings
+}
+
+fn held_promotion_warnings(snapshot: &StatusSnapshot) -> impl Iterator<Item = Warning> {
+    // The configuration is already filtered to what the client may see.
+    let state = &snapshot.state;
+    let held = snapshot.held_promotions.iter();
+    held.filter(|(id, _)| state.cib.config.top_level_resource(id).is_some()).map(|(id, node)| {
+        let is_online = snapshot.quorum && state.is_online_target(node);
+        Warning::PromotionHeld { resource: id.clone(), node: node.clone(), is_online }
+    })
 }
 
 /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.

@@ -17,6 +17,10 @@ pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
                 .iter()
                 .map(|store| Warning::CommitsLost { node: name.clone(), store: store.clone() }),
         );
+        let units = status.unmasked_units.iter().cloned();
+        warnings.extend(units.map(|unit| Warning::UnmaskedUnit { node: name.clone(), unit }));
+        let files = status.set_aside_writes.iter().cloned();
+        warnings.extend(files.map(|file| Warning::WritesSetAside { node: name.clone(), file }));
     }
     warnings.extend(upgrade_warning(snapshot));
     warnings

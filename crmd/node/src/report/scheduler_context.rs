@@ -24,7 +24,10 @@ impl SchedulerContextSource for StatusSnapshot {
         left_behind.values_mut().for_each(|left| left.retain(|one| is_visible(&one.id)));
         let doubted =
             state.instances_needing_probe().into_iter().filter(|(id, _)| is_visible(id)).collect();
+        let mut held_promotions = self.held_promotions.clone();
+        held_promotions.retain(|id, _| is_visible(id));
         SchedulerContext {
+            held_promotions,
             spared: state.fencing_exemptions(),
             needed,
             left_behind,

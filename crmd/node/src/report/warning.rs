@@ -44,10 +44,26 @@ pub(super) enum Warning {
     )]
     NoQuorumInFenceRace,
     #[error(
-        "{count} attribute write(s) of agents are provisional: they are committed when this node regains quorum, and \
-         lost if its peer fences it first"
+        "{count} attribute write(s) of agents are provisional: they are committed when this node regains quorum"
     )]
     ProvisionalWrites { count: usize },
+    #[error(
+        "{resource} may be promoted only on {node}, which was its primary and may have acknowledged writes that the \
+         replica lacks. {} To promote the replica and lose such writes, power {node} off and run 'rota stonith \
+         confirm {node}'",
+        if *.is_online { "Repair the instance there." } else { "Bring that node back." }
+    )]
+    PromotionHeld { resource: Text, node: NodeName, is_online: bool },
+    #[error(
+        "{node} has set aside attribute writes that it had accepted while it was cut off, because the cluster has \
+         continued without them. Its data may have changes that the cluster lacks. Review {file} there, and delete it"
+    )]
+    WritesSetAside { node: NodeName, file: Text },
+    #[error(
+        "{unit} is not masked on {node}, so a boot or another unit can start a second copy of what the cluster's \
+         agent runs. Run 'systemctl mask {unit}' there"
+    )]
+    UnmaskedUnit { node: NodeName, unit: Text },
     #[error("{0}")]
     ShortFencingTurn(Text),
     #[error(

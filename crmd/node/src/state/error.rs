@@ -143,6 +143,8 @@ pub(crate) enum ApplyError {
     NotProbed { node: Option<NodeName> },
     #[error("it may still be {} on {}", role_adjective(*.role), name_or_removed(.node.as_ref()))]
     RoleHeld { role: Role, node: Option<NodeName> },
+    #[error("its former primary on {} may have newer data", name_or_removed(.holder.as_ref()))]
+    PromotionHeld { holder: Option<NodeName> },
     #[error("it is not configured to be {} there", role_adjective(*.role))]
     RoleNotConfigured { role: Role },
     #[error("its state on {} has changed", name_or_removed(.node.as_ref()))]

@@ -111,6 +111,7 @@ impl ClusterState {
             link_priorities: self.link_priorities.clone(),
             link_mode: self.link_mode,
             quorum_device: self.quorum_device.clone(),
+            management: Arc::clone(&self.management),
             reached: self.reached,
             ..Self::default()
         }

@@ -54,6 +54,18 @@ pub struct RemoteNode {
     pub loss: Option<RemoteLoss>,
     /// Whether each of the node's checked networks is up, by network name.
     pub networks: BTreeMap<Text, bool>,
+    /// Whether the host may be running although the log has it as offline.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) power_check: Option<PowerCheck>,
+}
+
+/// What a cluster's only member knows about an offline host after its own reboot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum PowerCheck {
+    /// The host's fence devices have not been asked yet.
+    Due,
+    /// They report it as on. That does not show that it runs anything, so it is not fenced.
+    On,
 }
 
 impl RemoteNode {
@@ -91,6 +103,7 @@ impl RemoteNodes {
             remote.epoch = if remote.epoch > 0 { epoch } else { 0 };
             (remote.token, remote.gateway, remote.loss) = (None, None, None);
             remote.networks.clear();
+            remote.power_check = None;
         }
         copy
     }
@@ -105,6 +118,14 @@ impl RemoteNodes {
         let remote = self.get_mut(node)?;
         (remote.epoch, remote.loss) = (remote.epoch + LOST_SESSIONS_MAX, None);
         Ok(())
+    }
+
+    pub fn set_power_check(
+        &mut self,
+        node: NodeId,
+        check: Option<PowerCheck>,
+    ) -> Result<(), RemoteError> {
+        self.get_mut(node).map(|remote| remote.power_check = check)
     }
 
     pub fn is_unused(&self) -> bool {
@@ -148,6 +169,7 @@ impl RemoteNodes {
             version: Text::default(),
             loss: None,
             networks: BTreeMap::new(),
+            power_check: None,
         };
         self.allocated_ids += 1;
         self.by_id.insert(id, remote);
@@ -198,6 +220,7 @@ impl RemoteNodes {
         let remote = self.get_mut(node)?;
         debug_assert_eq!(remote.epoch, hello.epoch);
         (remote.gateway, remote.address, remote.loss) = (Some(gateway), address, None);
+        remote.power_check = None;
         remote.version.clone_from(&hello.version);
         remote.epoch += 1;
         Ok(())

@@ -4,6 +4,7 @@
 
 pub(crate) mod changes;
 pub(crate) mod fencing;
+mod management;
 pub(crate) mod membership;
 pub(crate) mod node_list;
 pub(crate) mod operations;
@@ -111,6 +112,19 @@ pub(crate) fn apply_extension(
         Extension::Ticket(it, _) => tickets::update(state, &it.id, &it.actions, at, state_changes),
         Extension::TicketExpired(id, expiry) => {
             tickets::expire(state, id, *expiry, at, state_changes)
+        }
+        Extension::TicketRevoked(id, last_granted) => {
+            tickets::revoke_grant(state, id, last_granted.as_ref(), at, state_changes)
+        }
+        Extension::PromotionHold(holder, update) => {
+            let before = state.held_promotions();
+            state.update_promotion_hold(*holder, update);
+            state_changes.extend((state.held_promotions() != before).then_some(StateChange::Doubt));
+            Ok(())
+        }
+        Extension::Management(next) => management::record(state, next, state_changes),
+        Extension::PoweredRemotes(nodes) => {
+            sole_member::on_power_checked(state, nodes, at, state_changes)
         }
         Extension::ApiToken(change, _) => state.api_tokens.apply(change, at),
         Extension::Rolling(update, user) => {

@@ -55,8 +55,11 @@ impl Absence {
 
     /// A daemon that restarts during the grace period has to know when the silence began.
     pub fn to_save(&self) -> Option<Duration> {
-        let since = if let Split::Since(at) = self.split { Some(at) } else { None };
-        since.or(self.expected_split).map(Moment::elapsed)
+        self.split_since().or(self.expected_split).map(Moment::elapsed)
+    }
+
+    pub const fn split_since(&self) -> Option<Moment> {
+        if let Split::Since(at) = self.split { Some(at) } else { None }
     }
 
     pub const fn race_start(&self) -> Moment {

@@ -4,6 +4,7 @@ use rota_ids::NodeId;
 use rota_membership::internal::{History, Merge};
 use rota_replica::LogStore;
 
+use super::old_image::HistoryCheck;
 use crate::context::Context;
 use crate::event::Output;
 use crate::protocol::internal::SUSPICION;
@@ -17,18 +18,21 @@ pub(super) fn begin_generation(peer: NodeId, after: u64, cx: &mut Context<impl L
 
 /// Tells the peer about this node's history, and decides between the two if the peer's generation is later.
 ///
-/// With fencing, only an administrator's confirmation begins a generation, so the later one always prevails.
+/// With fencing, only an administrator's confirmation or [`HistoryCheck`] begins a generation, so the later one prevails.
 pub(super) fn advance(
     is_in_charge: bool,
+    check: &mut HistoryCheck,
     cx: &mut Context<impl LogStore>,
     health: &mut ReplicaHealth,
 ) {
     let (is_sole_voter, version) = (cx.replica.is_sole_voter(), cx.state.cib.header.version);
     let has_peer = is_sole_voter && cx.state.roster.len() > 1;
-    let own = History {
+    let mut own = History {
         generation: cx.replica.generation(),
         alone: has_peer.then_some((version.admin_epoch, version.epoch, is_in_charge)),
+        ..History::default()
     };
+    check.advance(&mut own, cx, health);
     if health.own_status().history != own {
         health.update_status(|status| status.history = own);
     }

@@ -12,6 +12,7 @@ use rota_membership::internal::{
 use rota_replica::{LogStore, StoreId};
 
 use super::absence::Absence;
+use super::peer_window::PeerWindow;
 use super::tie_breaker::TieBreaker;
 use super::{Dependencies, forks};
 use crate::context::Context;
@@ -44,6 +45,7 @@ pub(super) struct Pair {
     is_removed: bool,
     may_elect_itself: bool,
     absence: Absence,
+    peer_window: PeerWindow,
     /// The peer's empty store, and when it last asked to be added with it.
     wiped: Option<(StoreId, Moment)>,
     /// What the peers of a restarted sole voter have said about their Raft logs.
@@ -62,6 +64,7 @@ impl Pair {
             is_removed: false,
             may_elect_itself: false,
             absence: Absence::new(saved, cx.now.moment),
+            peer_window: PeerWindow::new(saved.and_then(|it| it.earliest_split)),
             wiped: None,
             peer_logs: BTreeMap::new(),
             confirmed: BTreeSet::new(),
@@ -71,7 +74,9 @@ impl Pair {
     /// What the next daemon of this boot may rely on, unless this one leaves.
     pub fn takeover_to_save(&self) -> Option<SavedTakeover> {
         let (split_since, is_alone) = (self.absence.to_save(), self.standing == Standing::Alone);
-        (self.standing != Standing::Unproven).then_some(SavedTakeover { split_since, is_alone })
+        let earliest_split = self.peer_window.to_save();
+        let saved = SavedTakeover { split_since, is_alone, earliest_split };
+        (self.standing != Standing::Unproven).then_some(saved)
     }
 
     pub const fn set_removed(&mut self, is_removed: bool) {
@@ -124,10 +129,14 @@ impl Pair {
         let (other, is_sole_voter) = (other_voter(cx), cx.replica.is_sole_voter());
         self.standing.observe(logged(cx), is_sole_voter);
         self.absence.track_contact(other, cx);
+        self.peer_window.track_contact(other, self.absence.split_since(), cx);
         self.wiped = self.wiped.filter(|_| other.is_some());
         let (mut waiting, mut continues) = (None::<Waiting>, None);
         for peer in other.into_iter().chain(former_voters(cx)) {
             let (facts, incarnation) = self.facts(peer, cx, deps, tie_breaker);
+            if !self.is_in_charge_alone(cx) && self.standing.may_miss_peer_writes(&facts) {
+                self.peer_window.hold_if_open(peer, deps.fencing, cx);
+            }
             match (self.standing.decide(&facts), &mut waiting) {
                 (Decision::VoteTogether, _) => {}
                 (Decision::Continue { may_fork }, _) => continues = Some((peer, may_fork)),

@@ -2,6 +2,7 @@
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_ids::NodeName;
 use smol_str::format_smolstr;
 
 use super::AssignState;
@@ -316,10 +317,26 @@ fn init_promotion_score(world: &mut Assignment<'_>, child: ResourceIdx) {
         _ if rsc.children.iter().any(stopped) => -INF,
         _ if target == Some(Role::Unpromoted) => -INF,
         _ if world.leaves(child).iter().any(|&l| world.rscs[l].promotion_failed) => -INF,
+        _ if awaited_primary(world, child, nid).is_some() => -INF,
         _ => promotion_score(world, child, nid).unwrap_or(-1),
     };
     let score = if is_promoted_unmanaged(world, child) { INF } else { score };
     world.placement[child].promotion_score = Some(score);
+}
+
+/// The former primary's node, if it keeps this instance from being promoted on `nid`.
+pub(crate) fn awaited_primary<'w>(
+    world: &'w Assignment<'_>,
+    instance: ResourceIdx,
+    nid: NodeIdx,
+) -> Option<&'w NodeName> {
+    let held = &world.options.held_promotions;
+    if held.is_empty() || world.rscs[instance].role == Role::Promoted {
+        return None;
+    }
+    let mut holders =
+        world.leaves(instance).into_iter().filter_map(|it| held.get(&world.rscs[it].conf_id));
+    holders.find(|it| it.0 != world.nodes[world.host_of(nid)].name)
 }
 
 /// Applies the location and colocation constraints on the promoted role to an instance's promotion score.

@@ -6,6 +6,7 @@ use smol_str::format_smolstr;
 use super::reason::{PlacementFactor, Reason};
 use super::resource_wide::render_context;
 use super::score_factors::{location_reason, primary_node, role_of_primary};
+use crate::assign::promote::awaited_primary;
 use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
 use crate::model::{NodeIdx, ResourceIdx};
 
@@ -55,6 +56,12 @@ pub(super) fn promotion_factors(
         None => {
             push(Reason::NoPromotionScore { clone: world.rscs[clone].conf_id.clone() }, Some(-1));
         }
+    }
+    if let Some(node) = awaited_primary(world, instance_of(world, clone, leaf), nid) {
+        let words = format_smolstr!(
+            "{node} was the primary, and may have acknowledged writes that this replica lacks"
+        );
+        push(Reason::Other { words }, Some(-crate::score::INF));
     }
     let host = world.host_of(nid);
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());

@@ -1,6 +1,7 @@
 //! State shared by all systemd resources on this host.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -9,9 +10,10 @@ use tokio::sync::{Mutex as AsyncMutex, Notify};
 
 use super::dbus_signals::SignalListener;
 use super::state::property_value;
-use super::systemctl;
+use crate::child::{self, Invocation};
 use crate::drop_in;
-use crate::request::{Action, Request};
+use crate::limits::SYSTEMCTL_BYTES;
+use crate::request::{Action, Class, Request};
 use crate::runner::Config;
 
 /// The timeout of `daemon-reload`.
@@ -50,10 +52,7 @@ impl SystemdHost {
         };
         match drop_in::set_installed(&config.units, unit, wants_drop_in) {
             Ok(false) => {}
-            Ok(true) => {
-                let (host, config, request) = (self.clone(), config.clone(), request.clone());
-                tokio::spawn(async move { host.daemon_reload(&config, &request).await });
-            }
+            Ok(true) => self.reload_in_background(config),
             Err(error) => {
                 tracing::warn!(%error, unit, "could not install Rota's systemd drop-in file for the unit, so systemd may \
                      start or stop the unit outside the cluster's control")
@@ -61,24 +60,35 @@ impl SystemdHost {
         }
     }
 
+    pub(super) fn reload_in_background(&self, config: &Config) {
+        let (host, program) = (self.clone(), config.systemctl.clone());
+        tokio::spawn(async move { host.daemon_reload(program).await });
+    }
+
     /// Runs `daemon-reload`. Reloads are coalesced, because each runs all generators while systemd should be starting
     /// services.
-    async fn daemon_reload(&self, config: &Config, request: &Request) {
+    async fn daemon_reload(&self, program: PathBuf) {
         if self.0.is_reload_due.swap(true, Ordering::SeqCst) {
             return;
         }
         let _guard = self.0.reload_lock.lock().await;
         self.0.is_reload_due.store(false, Ordering::SeqCst);
-        let never = Notify::new();
-        systemctl(config, request, &["daemon-reload"], RELOAD_TIMEOUT, &never).await;
+        let args = vec!["daemon-reload".into()];
+        let invocation =
+            Invocation { program, args, env: Default::default(), output_limit: SYSTEMCTL_BYTES };
+        child::run(invocation, RELOAD_TIMEOUT, &Notify::new()).await;
     }
 
     /// Warns once about a unit that is enabled at boot, because it would run in addition to the cluster's instance.
     pub(super) fn warn_if_enabled(&self, request: &Request, unit: &str, properties: &str) {
         let is_enabled = property_value(properties, "UnitFileState")
             .is_some_and(|state| state.starts_with("enabled"));
-        // Do not warn about a clone, which is meant to run on many hosts.
-        if !is_enabled || request.is_recurring() || request.meta.contains_key("clone_max") {
+        // A `systemd:` resource has a guard, and a clone is meant to run on many hosts.
+        if !is_enabled
+            || request.agent.class() == Class::Systemd
+            || request.is_recurring()
+            || request.meta.contains_key("clone_max")
+        {
             return;
         }
         let mut warned = self.0.warned_enabled_units.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,7 +1,7 @@
 //! Names of units.
 
 /// The full systemd unit name of a resource. A name without a unit type gets `.service`.
-pub(super) fn full_unit_name(name: &str) -> String {
+pub(crate) fn full_unit_name(name: &str) -> String {
     const KINDS: [&str; 8] =
         ["service", "socket", "mount", "timer", "path", "target", "slice", "device"];
     match name.rsplit_once('.') {
@@ -15,6 +15,12 @@ pub(super) fn missing_instance_error(unit: &str) -> Option<String> {
     let (template, _) = unit.rsplit_once('.')?;
     let template = template.strip_suffix('@')?;
     Some(format!("{unit} is a template: name an instance of it ({template}@NAME)"))
+}
+
+/// Whether systemd can run a unit with this full name (systemd.unit(5)), which also makes it safe in a path.
+pub(crate) fn is_valid_unit_name(unit: &str) -> bool {
+    unit.chars().all(|it| it.is_ascii_alphanumeric() || ":-_.\\@".contains(it))
+        && missing_instance_error(unit).is_none()
 }
 
 #[cfg(test)]

@@ -7,7 +7,9 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
-use rota_sim::internal::{BlipRun, run_with_advice, run_with_blips};
+use rota_sim::internal::{
+    BlipRun, ReplicatedPair, run_with_advice, run_with_blips, run_with_database,
+};
 use rota_sim::quorum::QuorumSetup;
 use rota_sim::run::{RunOptions, run_with_quorum};
 use rota_sim::setup::ClusterSetup;
@@ -118,6 +120,9 @@ struct Args {
     /// With two hosts: an operator follows the advice of their status.
     #[arg(long, requires = "hosts", conflicts_with_all = ["remotes", "operator", "blips"])]
     advice: bool,
+    /// Two hosts with a replicated database, in splits during which fencing fails for a while.
+    #[arg(long, conflicts_with_all = ["hosts", "rough", "remotes", "operator", "blips", "unfenced"])]
+    database: bool,
     /// Fencing is disabled.
     #[arg(long)]
     unfenced: bool,
@@ -141,6 +146,8 @@ fn run_options(args: &Args, seed: u64) -> RunOptions {
             ClusterSetup::extended_from_seed(seed).with_agent_options(seed),
             FaultProfile::extended_from_seed(seed),
         )
+    } else if args.database {
+        (ReplicatedPair::setup(), FaultProfile::NO_FAULTS)
     } else {
         (ClusterSetup::from_seed(seed), FaultProfile::from_seed(seed))
     };
@@ -229,6 +236,7 @@ fn main() -> ExitCode {
     let run_seed = |options: &RunOptions| match (args.remotes, args.operator) {
         _ if args.blips => run_with_blips(options, BlipRun { quorum, has_remotes: args.remotes }),
         _ if args.advice => run_with_advice(options, quorum),
+        _ if args.database => run_with_database(options),
         (true, _) => remotes::run(options),
         (_, true) => operator::run(options),
         _ => run_with_quorum(options, quorum),

@@ -149,6 +149,7 @@ impl World {
             RemoteEffect::Connect(gateway) => self.open_stream(remote_index, gateway.node),
             RemoteEffect::Disconnect => self.close_stream(remote_index),
             RemoteEffect::Send(message) => self.send_to_gateway(remote_index, message),
+            RemoteEffect::GuardUnits(_) => {}
             RemoteEffect::Configure(directory) => host.gateways = directory.gateways,
             RemoteEffect::Log(notice) => self.log(format!("{name}: {notice:?}")),
             RemoteEffect::Exit => {

@@ -54,6 +54,7 @@ pub(crate) fn remove_node(
     Lifecycle::new(state).remove_node(node);
     let member = Enrollment::new(state).remove(node)?;
     state.watchdogs.remove_node(node);
+    state.promotion_holds.remove(&node);
     Attributes::new(state).remove_node(node, &member.name);
     Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
     Deduplication::new(state).remove_node(node);

@@ -25,7 +25,13 @@ pub(super) fn dispatch(
     request: &DispatchRequest,
 ) -> Result<(), ApplyError> {
     let is_target_lost = matches!(request.intent.op, Op::MigrateTo(node) if state.is_lost(node));
-    Instances::new(state).dispatch(request, is_target_lost)
+    if request.intent.op != Op::Promote {
+        return Instances::new(state).dispatch(request, is_target_lost);
+    }
+    state.check_promotion_hold(&request.key)?;
+    Instances::new(state).dispatch(request, is_target_lost)?;
+    state.end_overridden_holds(&request.key);
+    Ok(())
 }
 
 pub(super) fn apply_report(
@@ -71,6 +77,7 @@ fn propagate_result(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     state.fencing_costs.record_stop_result(result, at);
+    state.release_regained_promotions();
     track_notifications(state, result);
     HostLists::new(state).record_result(&key.name, result);
     let ended = if result.is_unexpected() {

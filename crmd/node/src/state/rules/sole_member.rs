@@ -2,7 +2,8 @@
 //!
 //! No other member can tell it that it has booted from an old disk image, so its record of them may be outdated. The
 //! nodes that may be running resources become unknown. Those that were offline become unknown only once a node has shown
-//! that the log is outdated, because an unknown node that stays away is fenced.
+//! that the log is outdated, because an unknown node that stays away is fenced. If their devices report them as on, they
+//! become unknown without being fenced.
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ use super::changes::change_cib_all;
 use super::remote_nodes::mark_unknown;
 use crate::cib;
 use crate::protocol::internal::SOLE_MEMBER_REBOOT;
-use crate::state::{ApplyError, ClusterState, StateChange};
+use crate::protocol::level::RELEASE_0_5;
+use crate::state::{ApplyError, ClusterState, PowerCheck, StateChange};
 
 fn applies(state: &ClusterState) -> bool {
     state.reached >= SOLE_MEMBER_REBOOT && state.roster.len() == 1 && state.remotes().len() > 0
@@ -32,7 +34,38 @@ pub(super) fn on_reboot(state: &mut ClusterState, at: WallTime) -> Result<(), Ap
     let in_use =
         state.remotes().filter(|it| it.epoch > 0 && state.node_state(it.node.id).live().is_some());
     let in_use: Vec<NodeId> = in_use.map(|it| it.node.id).collect();
+    for node in offline_hosts(state)
+        .into_iter()
+        .filter(|_| state.reached >= RELEASE_0_5)
+        .collect::<Vec<_>>()
+    {
+        Arc::make_mut(&mut state.remotes).set_power_check(node, Some(PowerCheck::Due))?;
+    }
     in_use.into_iter().try_for_each(|node| forget(state, node, at))
+}
+
+/// Ends the power checks, and forgets the state of the offline hosts that are `powered_on`.
+pub(super) fn on_power_checked(
+    state: &mut ClusterState,
+    powered_on: &[NodeId],
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    let due = state.remotes().filter(|it| it.power_check == Some(PowerCheck::Due));
+    for node in due.map(|it| it.node.id).collect::<Vec<_>>() {
+        let is_on = powered_on.contains(&node) && state.node_state(node).live().is_none();
+        Arc::make_mut(&mut state.remotes).set_power_check(node, is_on.then_some(PowerCheck::On))?;
+        if is_on {
+            forget(state, node, at)?;
+        }
+    }
+    state_changes.push(StateChange::Doubt);
+    Ok(())
+}
+
+fn offline_hosts(state: &ClusterState) -> Vec<NodeId> {
+    let hosts = state.remotes().filter(|it| it.kind == Kind::Host && it.epoch > 0);
+    hosts.map(|it| it.node.id).filter(|it| state.node_state(*it).live().is_none()).collect()
 }
 
 /// Forgets the state of the offline hosts if a node's first request names a session that the log lacks.
@@ -48,9 +81,7 @@ pub(super) fn on_session_request(
     if !is_ahead || !applies(state) {
         return Ok(());
     }
-    let hosts = state.remotes().filter(|it| it.kind == Kind::Host && it.epoch > 0);
-    let offline = hosts.map(|it| it.node.id).filter(|it| state.node_state(*it).live().is_none());
-    let offline: Vec<NodeId> = offline.collect();
+    let offline = offline_hosts(state);
     state_changes.extend((!offline.is_empty()).then_some(StateChange::Doubt));
     offline.into_iter().try_for_each(|node| forget(state, node, at))
 }

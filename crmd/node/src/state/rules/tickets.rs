@@ -62,6 +62,20 @@ pub(super) fn expire(
     Ok(())
 }
 
+/// Revokes a ticket unless it has been granted anew since it had this `last-granted`.
+pub(super) fn revoke_grant(
+    state: &mut ClusterState,
+    id: &Text,
+    last_granted: Option<&Text>,
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    if cib::ticket(&state.cib, id).is_some_and(|it| it.last_granted.as_ref() == last_granted) {
+        update(state, id, &[TicketAction::Revoke], at, state_changes)?;
+    }
+    Ok(())
+}
+
 /// Revokes the tickets if no member has kept running through this membership change. Witnesses do not count, because
 /// they may be at another site. A new daemon in an old boot is decided by [`on_registration`].
 pub(super) fn on_membership(

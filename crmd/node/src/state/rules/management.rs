@@ -1,0 +1,50 @@
+//! Records what the cluster manages, and probes whatever it manages again.
+//!
+//! An administrator may have started, stopped, moved or promoted anything that was unmanaged.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rota_ids::{NodeId, Text, strip_instance_suffix};
+use rota_instance::ProbeCause;
+use rota_instance::management::Management;
+
+use crate::state::instances::Instances;
+use crate::state::{ApplyError, ClusterState, StateChange};
+use crate::table::Key;
+
+pub(super) fn record(
+    state: &mut ClusterState,
+    next: &Management,
+    state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    let before = std::mem::replace(&mut state.management, Arc::new(next.clone()));
+    if !before.is_resumed_by(next) {
+        return Ok(());
+    }
+    state_changes.push(StateChange::Doubt);
+    // The parameters in use come first: a change of the configuration still has to be applied.
+    let resumed = resumed_instances(state, &before, next);
+    resumed.iter().try_for_each(|key| Instances::new(state).request_probe(key, ProbeCause::Unknown))
+}
+
+/// The instances of the resumed resources on all nodes, and those of all resources on the resumed nodes.
+fn resumed_instances(state: &ClusterState, before: &Management, next: &Management) -> Vec<Key> {
+    let Some(table) = state.instance_table() else { return Vec::new() };
+    let resumed_names: BTreeSet<&Text> =
+        before.maintenance_nodes.difference(&next.maintenance_nodes).collect();
+    let nodes = state.all_nodes().filter(|it| resumed_names.contains(&it.name.0));
+    let nodes: BTreeSet<NodeId> = nodes.map(|it| it.id).collect();
+    // A deleted resource leaves the record without being managed again. Devices and connections run no service.
+    let primitives = state.cib.config.resources.iter().flat_map(|it| it.primitives());
+    let configured: BTreeSet<&str> = primitives.map(|it| it.id.as_str()).collect();
+    let is_resumed = |key: &&Key| {
+        let id = strip_instance_suffix(&key.name);
+        (nodes.contains(&key.node) || before.unmanaged.contains(id))
+            && !next.unmanaged.contains(id)
+            && configured.contains(id)
+            && table.is_service(key)
+            && table.is_present(key.node)
+    };
+    table.rows().map(|(key, _)| key).filter(is_resumed).cloned().collect()
+}
