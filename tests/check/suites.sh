@@ -21,7 +21,7 @@ records           ci,full        the audit trail, availability in every view, th
 browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
 parity-quick      ci             a few scenarios of 'parity', and its unit tests
 glibc-floor       ci,full        no program needs more than glibc 2.28 has
-debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut, removal and observers
+debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut, removal, observers and unit guards
 platforms         full           Debian 12 and 13: the packages, their upgrade, the migration, clients and service guides
 kolla             full           the real kolla-ansible: adoption, the address under faults, Galera's recovery and Masakari
 portable          full           the packages' own build with the C libraries of EL8 and EL9, and under SELinux
@@ -292,7 +292,7 @@ require_platform_lab() {
 suite_debian_13() {
     require_platform_lab
     build
-    SUITE=trixie run_all tests/platforms/{package,observer}
+    SUITE=trixie run_all tests/platforms/{package,observer,unit-guard}
 }
 
 suite_platforms() {
@@ -307,7 +307,7 @@ suite_platforms() {
         clients="clients tools services pcs crm"
     fi
     run_all "tests/platforms/"{formats,rpm-compat} \
-        "SUITE="{bookworm,trixie}" tests/platforms/"{package,observer,package-upgrade,migration,migration-remote,"$clients",guides}
+        "SUITE="{bookworm,trixie}" tests/platforms/"{package,observer,unit-guard,package-upgrade,migration,migration-remote,"$clients",guides}
 }
 
 suite_kolla() {
