@@ -226,3 +226,16 @@ fn after_a_start_from_an_old_image_the_history_with_more_changes_wins() {
         assert!(keeps_change_after_restore(LATEST, order), "{order:?}");
     }
 }
+
+#[test]
+fn a_restarted_sole_voter_admits_a_peer_that_has_lost_its_log() {
+    let mut world = settled_world_at(LATEST, vip_setup(2));
+    shut_down(&mut world, 1);
+    world.power_off(1);
+    world.hosts[1].disk.log.wipe(10_000_000);
+    world.crash(0, 100 * MS);
+    world.run_for(10 * SECOND);
+    world.power_on(1, SECOND);
+    world.run_for(60 * SECOND);
+    assert_healthy(&world);
+}
