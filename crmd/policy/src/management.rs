@@ -4,11 +4,12 @@ use rota_instance::management::{HostService, Management, NodeSelection};
 
 use crate::assign::Assignment;
 use crate::limits::resource_limits;
-use crate::model::{NodeIdx, ResourceIdx};
+use crate::model::ResourceIdx;
 use crate::schedule::probe::is_discovery_enabled;
 
 pub(crate) fn read(world: &Assignment<'_>) -> Management {
-    let maintenance_nodes = world.nodes.ids().filter(|&nid| is_in_maintenance(world, nid));
+    let maintenance_nodes =
+        world.nodes.ids().filter(|&nid| world.nodes[nid].is_maintenance_configured);
     let mut management = Management {
         maintenance_nodes: maintenance_nodes.map(|nid| world.nodes[nid].name.clone()).collect(),
         ..Management::default()
@@ -29,14 +30,9 @@ pub(crate) fn read(world: &Assignment<'_>) -> Management {
     management
 }
 
-/// The scheduler also leaves an unreachable remote node alone, but no administrator has asked for that.
-fn is_in_maintenance(world: &Assignment<'_>, nid: NodeIdx) -> bool {
-    world.nodes[nid].maintenance && !world.nodes[nid].is_fencing_withheld()
-}
-
 /// Whether an instance runs on a node in maintenance, and it matters to other nodes where it runs or is promoted.
 fn may_move_by_hand(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
-    world.rscs[rid].running_on.iter().any(|&nid| is_in_maintenance(world, nid)) && {
+    world.rscs[rid].running_on.iter().any(|&nid| world.nodes[nid].is_maintenance_configured) && {
         let limits = resource_limits(world, rid, &[]);
         limits.active_max.is_some() || limits.promoted_max > 0
     }

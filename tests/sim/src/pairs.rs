@@ -21,6 +21,12 @@ const LOSS_WARNINGS: [&str; 4] =
 /// How long a peer must have been off before a node that stops its resources is blamed for it.
 const BLAME_AFTER: Time = 3 * SECOND;
 
+/// How long two hosts must have been without steady contact before one may suspect the other of writing alone.
+const SEPARATION_MIN: Time = 10 * SECOND;
+
+/// How long contact must last to be steady.
+const STEADY_CONTACT: Time = 4 * SECOND;
+
 /// What the world knows about a pair.
 #[derive(Default)]
 pub(crate) struct PairState {
@@ -30,6 +36,10 @@ pub(crate) struct PairState {
     has_removed_third: bool,
     /// The host that the operator keeps off until the nodes can reach each other.
     held_off: Option<usize>,
+    /// When the hosts were last without contact, and when they last had steady contact.
+    last_contact: (Time, Time),
+    /// Whether they have at some time been without steady contact for [`SEPARATION_MIN`].
+    was_separated: bool,
     /// The writes that each host has acknowledged as the only voter.
     sole_writes: BTreeMap<usize, Vec<Text>>,
     /// Since when each host has been off, and the boot in which its peer had quorum until then.
@@ -64,6 +74,26 @@ impl World {
     #[doc(hidden)]
     pub const fn accept_forks(&mut self) {
         self.pair.has_accepted_loss = true;
+    }
+
+    /// Records whether the hosts of a pair can commit together.
+    pub(crate) fn record_pair_contact(&mut self) {
+        let is_sound =
+            |host: &crate::host::Host| host.is_working(self.now) && !host.disk.log.is_faulty();
+        let is_in_contact = self.hosts.iter().all(is_sound)
+            && (1..self.hosts.len()).all(|host| self.net.fully_connected(0, host));
+        let (apart, steady) = &mut self.pair.last_contact;
+        if !is_in_contact && self.client.configured {
+            *apart = self.now;
+        } else if self.now >= *apart + STEADY_CONTACT {
+            *steady = self.now;
+        }
+        self.pair.was_separated |= self.now >= *steady + SEPARATION_MIN;
+    }
+
+    /// Whether a promotion may wait for a former primary, which the world's own history decides.
+    pub(crate) const fn may_hold_promotions(&self) -> bool {
+        self.pair.was_separated
     }
 
     /// Records that the operator has removed a host.

@@ -36,10 +36,10 @@ fn begin_window(world: &mut World, _: usize, on: bool) {
     let end = rota_cib::date::format_iso8601(wall_clock(world.now, 0).0 + 20).unwrap();
     if on {
         world.configure_xml(&format!(
-            "<rsc_defaults><meta_attributes id='window'>
+            "<crm_config><cluster_property_set id='window' score='10'>
                <rule id='window-rule' score='1'><date_expression id='window-end' operation='lt' end='{end}'/></rule>
-               <nvpair id='window-maintenance' name='maintenance' value='true'/>
-             </meta_attributes></rsc_defaults>"
+               <nvpair id='window-maintenance' name='maintenance-mode' value='true'/>
+             </cluster_property_set></crm_config>"
         ));
     }
 }

@@ -47,7 +47,9 @@ impl OfflineRemotes {
         let waited = cx.now.moment.since(*self.since.get_or_insert(cx.now.moment));
         let deadtime = cib::typed_property(&cx.state.cib, &DC_DEADTIME, cx.now.wall, &cx.zone);
         let status = |node: &NodeId| deps.fencing.power_status(*node);
-        if (waited >= deadtime || due.iter().all(|it| status(it).is_some()))
+        // A host that is on may be booting, and gets the time to connect.
+        let is_settled = |node| status(node).is_some_and(|it| *it != PowerStatus::On);
+        if (waited >= deadtime || due.iter().all(is_settled))
             && !cx.proposals.has_pending(ProposalPurpose::Remotes)
         {
             let on = due.iter().copied().filter(|it| status(it) == Some(&PowerStatus::On));

@@ -57,12 +57,16 @@ impl HistoryCheck {
         own.is_unverified = *self == Self::Asking && peer.is_some() && own.alone.is_some();
         // A node without a Raft log knows of no peer, and must answer too.
         let asking = cx.peers.reachable_peers().find_map(|node| {
-            Some((node, health.peer_status(node, cx).map(|it| it.history).filter(|it| it.is_unverified)?))
+            Some((
+                node,
+                health.peer_status(node, cx).map(|it| it.history).filter(|it| it.is_unverified)?,
+            ))
         });
         if let Some((node, theirs)) = asking
             && cx.replica.applied_index() >= cx.replica.commit_index()
         {
-            own.accepts_peer = peer != Some(node) || health.is_diverged() || !prevail(node, theirs, cx);
+            own.accepts_peer =
+                peer != Some(node) || health.is_diverged() || !prevail(node, theirs, cx);
         }
     }
 }

@@ -135,6 +135,7 @@ fn update_remote_state(world: &mut WorkingSet<'_>, nid: NodeIdx) {
         node.status.online = role == Role::Started;
         // The node is in maintenance if its connection is, directly or through the connection's host.
         node.maintenance |= maintained;
+        node.is_maintenance_configured |= maintained;
         if role == Role::Started && next == Some(Role::Stopped) {
             node.status.shutdown = true;
         }

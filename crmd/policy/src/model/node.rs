@@ -84,6 +84,8 @@ pub(crate) struct Node {
     pub standby_by_failure: bool,
     /// Whether the node is in maintenance.
     pub maintenance: bool,
+    /// Whether the configuration asks for that. A node whose fencing is withheld is only treated alike.
+    pub is_maintenance_configured: bool,
     /// When the shutdown was requested, in Unix time.
     pub shutdown_at: Option<i64>,
     /// Whether the node was a member and has not shut down gracefully.

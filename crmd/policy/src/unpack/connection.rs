@@ -70,6 +70,7 @@ pub(crate) fn apply_connection_states(world: &mut WorkingSet<'_>, zone: &Zone) {
         let node = &mut world.nodes[connection.node];
         connection.gateway = gateways.get(&node.name).copied().flatten().cloned();
         node.maintenance |= !connection.is_managed;
+        node.is_maintenance_configured |= !connection.is_managed;
         is_enabled[connection.node] =
             !(world.is_cluster_stopping || connection.is_disabled && connection.is_managed);
     }

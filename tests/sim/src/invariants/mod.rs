@@ -154,6 +154,7 @@ impl World {
             self.record_quorum(host_index);
         }
         self.check_notify_deadlines();
+        self.record_pair_contact();
         self.check_idle_has_no_work();
         self.check_fence_requests_handled();
         self.check_status_accuracy();

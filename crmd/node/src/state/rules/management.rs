@@ -38,6 +38,11 @@ fn resumed_instances(state: &ClusterState, before: &Management, next: &Managemen
     // A deleted resource leaves the record without being managed again. Devices and connections run no service.
     let primitives = state.cib.config.resources.iter().flat_map(|it| it.primitives());
     let configured: BTreeSet<&str> = primitives.map(|it| it.id.as_str()).collect();
+    // A node that is away for its own maintenance could not be probed, and would block every start until it returns.
+    let is_away = |node: NodeId| {
+        state.is_lost(node)
+            && state.name_of(node).is_some_and(|it| next.maintenance_nodes.contains(&it.0))
+    };
     let is_resumed = |key: &&Key| {
         let id = strip_instance_suffix(&key.name);
         (nodes.contains(&key.node) || before.unmanaged.contains(id))
@@ -45,6 +50,7 @@ fn resumed_instances(state: &ClusterState, before: &Management, next: &Managemen
             && configured.contains(id)
             && table.is_service(key)
             && table.is_present(key.node)
+            && !is_away(key.node)
     };
     table.rows().map(|(key, _)| key).filter(is_resumed).cloned().collect()
 }

@@ -81,6 +81,10 @@ pub(super) fn on_session_request(
     if !is_ahead || !applies(state) {
         return Ok(());
     }
+    let spared = state.remotes().filter(|it| it.power_check.is_some()).map(|it| it.node.id);
+    for node in spared.collect::<Vec<_>>() {
+        Arc::make_mut(&mut state.remotes).set_power_check(node, None)?;
+    }
     let offline = offline_hosts(state);
     state_changes.extend((!offline.is_empty()).then_some(StateChange::Doubt));
     offline.into_iter().try_for_each(|node| forget(state, node, at))

@@ -150,6 +150,7 @@ pub(crate) fn new_node(id: Text, name: Text, kind: NodeType) -> Node {
         standby: false,
         standby_by_failure: false,
         maintenance: false,
+        is_maintenance_configured: false,
         shutdown_at: None,
         expected_up: false,
         attributes: FxHashMap::default(),

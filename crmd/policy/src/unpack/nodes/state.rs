@@ -70,6 +70,7 @@ pub(super) fn unpack_state(
             unpack_member_state(node, state, opts, values);
         }
     }
+    node.is_maintenance_configured = node.maintenance;
     node.maintenance |= node.is_fencing_withheld();
     compute_health(node, opts);
 }
