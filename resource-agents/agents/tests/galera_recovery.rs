@@ -29,6 +29,11 @@ case "$*" in
 *"-state -U"*) echo "$5" >own ;;
 esac"#;
 
+/// The instance on `b` is in maintenance, which does not concern `a`.
+const CRM_MON: &str = r#"
+echo "<resource id=\"default\" managed=\"false\"><node name=\"b\" id=\"2\"/></resource>"
+echo "<resource id=\"default\" managed=\"$(cat managed)\"><node name=\"a\" id=\"1\"/></resource>""#;
+
 /// Node `a`, whose peer is `b`.
 struct Node(TempDir);
 
@@ -36,9 +41,12 @@ impl Node {
     fn new() -> Self {
         let node = Self(tempfile::tempdir().unwrap());
         let members = "printf '1 a member\\n2 b member\\n'";
-        for (name, script) in
-            [("attach", CONTAINER), ("attrd_updater", ATTRD_UPDATER), ("crm_node", members)]
-        {
+        for (name, script) in [
+            ("attach", CONTAINER),
+            ("attrd_updater", ATTRD_UPDATER),
+            ("crm_node", members),
+            ("crm_mon", CRM_MON),
+        ] {
             node.write(name, &format!("#!/bin/sh\n{script}\n"));
             fs::set_permissions(node.path(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
@@ -47,6 +55,7 @@ impl Node {
         node.write("data/gvwstate.dat", "an old view");
         node.write("unit", "ActiveState=failed");
         node.write("peer", "");
+        node.write("managed", "true");
         node
     }
 
@@ -107,6 +116,33 @@ fn the_unit_starts_with_its_own_view_once_the_peer_has_voted() {
     node.run("monitor");
     assert_eq!(node.read("data/gvwstate.dat").matches("member: ").count(), 1);
     assert_eq!(node.read("own"), "primary");
+}
+
+#[test]
+fn an_unmanaged_resource_begins_no_recovery() {
+    let node = Node::new();
+    node.write("peer", "down");
+    node.write("managed", "false");
+    assert_eq!(node.run("start"), SUCCESS);
+    let (code, warning) = node.run_with("monitor", &[]);
+    assert!(code == DEGRADED && warning.contains("unmanaged"), "{warning}");
+    assert_eq!(node.read("unit"), "ActiveState=failed");
+    assert_eq!([node.read("data/gvwstate.dat"), node.read("own")], ["an old view", "busy"]);
+}
+
+#[test]
+fn an_unmanaged_resource_leaves_a_begun_recovery_as_it_is() {
+    let node = Node::new();
+    node.hold();
+    node.write("managed", "false");
+    node.write("peer", "busy");
+    node.write("data/gvwstate.dat", "the administrator's view");
+    node.run("monitor");
+    assert_eq!(node.read("unit"), "ActiveState=inactive");
+    assert_eq!(node.read("data/gvwstate.dat"), "the administrator's view");
+    node.write("managed", "true");
+    node.run("monitor");
+    assert_eq!(node.read("unit"), "ActiveState=activating");
 }
 
 #[test]

@@ -13,7 +13,7 @@ use super::deployment::Deployment;
 use super::explanation::{Names, explain};
 use super::server::{self, Membership, Processes};
 use super::state::{Phase, Report};
-use super::{Attributes, phase_file, settings, unit};
+use super::{Attributes, management, phase_file, settings, unit};
 use crate::galera::state_attribute::WaitingState;
 use crate::node_attributes::{self, log_and_ignore};
 use crate::ocf::{AgentCall, Failure};
@@ -44,7 +44,9 @@ impl<'a> Instance<'a> {
     pub(super) fn monitor(&mut self) -> Option<String> {
         if !self.settings.nodes.contains(&self.settings.local_node) {
             // The node may have been removed from the list during a recovery.
-            log_and_ignore(self.return_unit());
+            if self.phase != Phase::IDLE && management::is_managed(self.call).is_ok_and(|it| it) {
+                log_and_ignore(self.return_unit());
+            }
             return None;
         }
         self.advance().unwrap_or_else(|failure| {
@@ -68,7 +70,14 @@ impl<'a> Instance<'a> {
         loop {
             // The host comes last, so that nothing slow lies between its state and an effect.
             let cluster = self.observe_cluster()?;
+            // The usual case needs no query, because its next step can only begin the grace period.
+            let is_usual = self.phase == Phase::IDLE
+                && cluster.reports.values().any(|report| *report == Report::Primary);
+            let is_managed = is_usual || management::is_managed(self.call)?;
             let (local, problem) = self.observe_host()?;
+            if !is_managed {
+                return self.stand_by(&local, &cluster);
+            }
             let report = decision::report(&self.phase, &local);
             let is_published = cluster.reports.get(&self.settings.local_node) == Some(&report);
             let wait = match decision::decide(&self.settings, &self.phase, &local, &cluster) {
@@ -96,6 +105,20 @@ impl<'a> Instance<'a> {
             }
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    /// The monitor of an unmanaged resource changes neither the unit nor the data.
+    fn stand_by(&mut self, local: &Local, cluster: &Cluster) -> Result<Option<String>, Failure> {
+        if matches!(self.phase, Phase::Observing { .. }) {
+            // The grace period begins again when the resource is managed.
+            self.enter(Phase::IDLE)?;
+        }
+        let is_primary = local.server == ServerState::Primary;
+        self.publish(if is_primary { &Report::Primary } else { &Report::Busy })?;
+        let mut peers = cluster.reports.iter().filter(|(it, _)| **it != self.settings.local_node);
+        let is_up = is_primary || peers.any(|(_, report)| *report == Report::Primary);
+        let warning = "Galera is down: recovery is suspended while this resource is unmanaged";
+        Ok((!is_up).then(|| warning.to_owned()))
     }
 
     fn publish(&self, report: &Report) -> Result<(), Failure> {

@@ -8,6 +8,7 @@ mod decision;
 mod deployment;
 mod explanation;
 mod instance;
+mod management;
 mod meta;
 mod server;
 mod state;
