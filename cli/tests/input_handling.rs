@@ -161,7 +161,14 @@ fn ineffective_and_placeholder_input_is_reported() {
             "rota resource defaults set create meta priority=1 rule date lt 2001-01-01; rota resource defaults",
             "(expired)",
         ),
-        (&format!("{generate} --output files"), "example password"),
+        (
+            &format!("! {generate} --output files --force && test ! -e files"),
+            "example password CHANGE-ME in bmc.password, keys.horizon, passwords.database",
+        ),
+        (
+            "! rota resource create mq ocf:heartbeat:rabbitmq-cluster clone",
+            "deletes a broker's data",
+        ),
         (
             &format!("sed -i 's/ctl.1-3/ctl[1-65/; s/11-13/11-75/g' spec; ! {generate}"),
             "at most 64 members",

@@ -13,7 +13,12 @@ fn doc_page(name: &str) -> String {
     fs::read_to_string(pages.join(format!("{name}.md"))).expect("it is there")
 }
 
+/// The documented spec, with real passwords.
 fn documented_spec(name: &str) -> String {
+    documented_example(name).replace("CHANGE-ME", "secret")
+}
+
+fn documented_example(name: &str) -> String {
     let page = doc_page(name);
     let (_, rest) = page.split_once("```toml\n").expect("a spec");
     rest.split_once("```").expect("its end").0.to_owned()
@@ -62,7 +67,7 @@ fn write_empty_cib(directory: &Path, members: &str) -> String {
 #[test]
 fn documented_specs_match_the_output_of_topology_example() {
     for name in TOPOLOGIES {
-        assert_eq!(run_rota(&["topology", "example", name]), documented_spec(name));
+        assert_eq!(run_rota(&["topology", "example", name]), documented_example(name));
     }
 }
 

@@ -56,7 +56,7 @@ impl Host {
     /// Returns whether the command succeeded, and its output.
     fn install(&self, agents: &str, options: &str) -> (bool, String) {
         let spec = example(Topology::Mixed).replace("\"upstream\"", &format!("\"{agents}\""));
-        self.write("spec.toml", &spec);
+        self.write("spec.toml", &spec.replace("CHANGE-ME", "secret"));
         let line =
             format!("\"$ROTA\" topology install mixed --spec spec.toml --node lb1 {options} 2>&1");
         let output = self.isolated(&line).output().unwrap();

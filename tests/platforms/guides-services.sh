@@ -186,7 +186,6 @@ has_standbys() {
 case_postgresql() {
     page=services/postgresql
     is_whole() { has_standbys 2 master-pgsqld; }
-    # The host is fenced a second time, which can interrupt the copy.
     rebuild() { within "$limit" step "$1" copy primary=10.10.0.104 && cleanup "$1"; }
     postgresql_trial pgsqlms
 }
@@ -230,10 +229,5 @@ channel.connection.close()"
 }
 
 case_rabbitmq_unit() { rabbitmq_trial systemd:rabbitmq-server rabbitmq-clone peers; }
-
-case_rabbitmq() {
-    rejoin() { within "$limit" is_healthy && step "$1" restore-replicas && sleep 15; }
-    rabbitmq_trial rabbitmq-cluster rabbit-clone
-}
 
 case_rota_rabbitmq() { rabbitmq_trial ocf:rota:rabbitmq rabbitmq-clone; }

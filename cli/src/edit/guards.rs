@@ -105,7 +105,19 @@ fn problems(config: &Config) -> Vec<String> {
         .chain(subjects)
         .chain(constraints)
         .chain(shared_addresses(config))
+        .chain(config.all_primitives().filter_map(|it| destructive_agent(config, it)))
         .collect()
+}
+
+fn destructive_agent(config: &Config, primitive: &Primitive) -> Option<String> {
+    let AgentSpec { provider, agent, .. } = agent_of(config, primitive)?;
+    (provider.as_deref() == Some("heartbeat") && agent == "rabbitmq-cluster").then(|| {
+        format!(
+            "the agent of '{}' deletes a broker's data at every start, so a full outage loses all messages; \
+             ocf:rota:rabbitmq keeps them",
+            primitive.id
+        )
+    })
 }
 
 fn clone_problem(config: &Config, resource: &Resource) -> Option<String> {

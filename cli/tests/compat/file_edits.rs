@@ -89,7 +89,8 @@ fn file_edits_are_atomic_and_never_touch_the_cluster() {
     assert_eq!(std::fs::read(&cib).unwrap(), before);
     // The command uses the file, not a daemon.
     let spec = directory.path().join("spec");
-    std::fs::write(&spec, rota("topology example collapsed").stdout).unwrap();
+    let example = String::from_utf8(rota("topology example collapsed").stdout).unwrap();
+    std::fs::write(&spec, example.replace("CHANGE-ME", "secret")).unwrap();
     let done = rota(&format!("topology generate collapsed --spec {} --apply", spec.display()));
     let said = String::from_utf8_lossy(&done.stderr);
     assert!(said.contains("this cluster has the members"), "{said}");

@@ -8,7 +8,7 @@ use crate::compat::is_from_earlier_release;
 use crate::files::GeneratedFile;
 use crate::placement::{Placement, ServiceTier, role_name};
 use crate::site::Site;
-use crate::spec::{DatabaseKind, QueueType, Role, Service, SstMethod};
+use crate::spec::{QueueType, Role, SstMethod};
 
 /// Returns a warning for each gap in the spec's high availability.
 pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
@@ -20,15 +20,8 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
-    if site.cloud.release.is_none() {
-        warnings.push(
-            "'release' is not set, so redundant routers, DHCP servers and reply queues are not generated. \
-             Set it to the OpenStack release, such as \"zed\" or \"2025.1\"; see docs/openstack/changes.md"
-                .to_owned(),
-        );
-    }
     warnings.extend(untested_release_warning(site));
-    warnings.extend(horizon_warning(site));
+    warnings.extend(exposed_password_warnings(site));
     if site.cloud.has_masakari && !site.cloud.roles_left_off.contains(&Role::Compute) {
         warnings.push(
             "Nova does not evacuate a compute host that has booted again, so its servers may stay down. \
@@ -44,7 +37,7 @@ pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
-    if site.database.kind == DatabaseKind::Galera && site.settings.sst == SstMethod::Rsync {
+    if site.settings.sst == Some(SstMethod::Rsync) {
         warnings.push(
             "a rejoining Galera node takes its donor out of service. Install mariabackup on all \
              database hosts, and set sst = \"mariabackup\" in [database]"
@@ -78,11 +71,18 @@ fn untested_release_warning(site: &Site) -> Option<String> {
     ))
 }
 
-/// Warns if the copies of Horizon do not share their sessions.
-pub(crate) fn horizon_warning(site: &Site) -> Option<String> {
-    let is_expected = site.cloud.release.is_some() && site.openstack.contains(&Service::Horizon);
-    (is_expected && site.cloud.keys.horizon.is_none()).then(|| {
-        "Horizon's sessions are valid on only one host. Set 'horizon' in [keys]".to_owned()
+/// Warns of the agents that pass their password to ipmitool or to an SNMP tool as an argument.
+fn exposed_password_warnings(site: &Site) -> impl Iterator<Item = String> {
+    const IPMITOOL_AGENTS: [&str; 7] =
+        ["ipmilan", "ipmilanplus", "idrac", "ilo3", "ilo4", "ilo5", "imm"];
+    let agents = [&site.bmc.agent].into_iter().chain(site.pdu.as_ref().map(|pdu| &pdu.agent));
+    agents.filter_map(|agent| {
+        let name = agent.get_ref().strip_prefix("fence_")?;
+        let other = match IPMITOOL_AGENTS.contains(&name) {
+            true => "fence_rota_ipmi",
+            false => name.ends_with("_snmp").then_some("an agent that logs in with SSH")?,
+        };
+        Some(format!("fence_{name} shows its password in the process list. Use {other}"))
     })
 }
 

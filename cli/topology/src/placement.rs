@@ -1,6 +1,5 @@
 //! Assigns service tiers to hosts and clusters. The topologies differ only in this assignment.
 
-use crate::catalog::{CATALOG, CatalogEntry};
 use crate::error::{SpannedError, SpecError};
 use crate::site::{Host, ServiceUnit, Site};
 use crate::spec::{DatabaseKind, Role, Service};
@@ -147,12 +146,6 @@ impl<'a> Placement<'a> {
     pub fn required_role(&self, tier: ServiceTier, cluster: &ClusterLayout<'_>) -> Option<Role> {
         let role = self.role(tier);
         cluster.members.iter().any(|host| host.role != role).then_some(role)
-    }
-
-    /// The built-in services of the selected parts of OpenStack, by their unit names in Debian.
-    /// [`Self::services`] also reflects `[units]` and `[services]`.
-    pub fn units(&self) -> impl Iterator<Item = &'static CatalogEntry> {
-        CATALOG.iter().filter(|entry| self.site.openstack.contains(&entry.service))
     }
 
     /// The selected OpenStack services and the custom services that the spec defines.

@@ -2,6 +2,8 @@
 
 mod cloud;
 mod optional_units;
+mod outlets;
+mod required_keys;
 mod settings;
 mod units;
 
@@ -14,7 +16,7 @@ pub use crate::compat::site_aliases::*;
 use crate::error::{SpannedError, SpecError};
 use crate::host_range::expand;
 use crate::spec::{
-    AgentProvider, Bmc, Database, DatabaseKind, Hosts, Pdu, Role, Service, SpannedString,
+    AgentProvider, Bmc, DatabaseKind, DatabaseTable, Hosts, Pdu, Role, Service, SpannedString,
     SpecDocument,
 };
 pub(crate) use settings::Settings;
@@ -44,7 +46,7 @@ pub struct Site {
     /// The PDU that fences a host whose BMC does not answer.
     pub pdu: Option<Pdu>,
     /// The database.
-    pub database: Database,
+    pub database: DatabaseTable,
     /// Each role's position in the spec, for errors that are found later.
     pub(crate) role_spans: BTreeMap<Role, SpannedString>,
     /// The OpenStack services, in catalogue order, followed by the custom services.
@@ -76,6 +78,8 @@ pub struct Host {
     pub bmc: Option<String>,
     /// The PDU outlet.
     pub outlet: Option<String>,
+    /// The outlet of the second power supply.
+    pub second_outlet: Option<String>,
 }
 
 /// A virtual IP.
@@ -118,9 +122,11 @@ impl Site {
         let spec_host_order = hosts.iter().map(|host| host.name.clone()).collect();
         hosts.sort_by_cached_key(|host| (host.role, natural_order(&host.name)));
         let cloud = cloud::CloudSettings::new(&spec)?;
+        let queue_type = required_keys::check(&spec)?;
+        outlets::check(&spec, &hosts)?;
         let units::SelectedUnits { units, memcached, compute_units, object_proxy } =
             units::resolve_units(&spec)?;
-        let settings = Settings::new(&spec)?;
+        let settings = Settings::new(&spec, queue_type)?;
         let mut unit_names: BTreeMap<String, String> =
             units.iter().map(|unit| (unit.name.clone(), unit.systemd.clone())).collect();
         let renamed = spec.units.iter().filter(|(_, unit)| !unit.get_ref().is_empty());
@@ -138,7 +144,7 @@ impl Site {
             vips: parse_vips(&spec.vips, &networks)?,
             bmc: spec.bmc,
             pdu: spec.pdu,
-            database: spec.database.into(),
+            database: spec.database,
             role_spans,
             units,
             memcached,
@@ -206,7 +212,7 @@ impl Site {
         }
     }
 
-    /// Checks that no two hosts share a name, address, BMC or PDU outlet, which could get the wrong host fenced.
+    /// Checks that no two hosts share a name, address or BMC, which could get the wrong host fenced.
     fn check_unique(
         &self,
         hosts: &BTreeMap<Role, Hosts>,
@@ -220,7 +226,6 @@ impl Site {
                 Some((host.name.clone(), &raw.names)),
                 Some((host.address.to_string(), &raw.addresses)),
                 bmc,
-                host.outlet.as_ref().map(|it| format!("outlet {it}")).zip(raw.outlets.as_ref()),
             ];
             for (word, at) in own.into_iter().flatten() {
                 if let Some(other) = taken.insert(word.to_lowercase(), &host.name) {
@@ -302,25 +307,14 @@ fn parse_hosts(role: Role, raw: &Hosts) -> Result<Vec<Host>, SpannedError> {
     let addresses = expand_per_host(Some(&raw.addresses), &names)?;
     let bmcs = expand_per_host(raw.bmcs.as_ref(), &names)?;
     let outlets = expand_per_host(raw.outlets.as_ref(), &names)?;
+    let outlets = outlets.into_iter().zip(expand_per_host(raw.second_outlets.as_ref(), &names)?);
     let mut hosts = Vec::new();
-    for (((name, address), bmc), outlet) in names.into_iter().zip(addresses).zip(bmcs).zip(outlets)
+    for (((name, address), bmc), (outlet, second_outlet)) in
+        names.into_iter().zip(addresses).zip(bmcs).zip(outlets)
     {
         check_name(&raw.names, &name)?;
-        // Reject outlet names that contain a separator of `pcmk_host_map`.
-        if let (Some(at), Some(outlet)) = (&raw.outlets, &outlet)
-            && outlet.contains([';', ':', '='])
-        {
-            let problem = format!("'{outlet}' is not a valid outlet");
-            return Err(SpannedError::new(at.span(), problem, "write the outlet's number or name"));
-        }
-        let address = address.unwrap_or_default();
-        hosts.push(Host {
-            address: parse_address(&raw.addresses, &address)?,
-            name,
-            role,
-            bmc,
-            outlet,
-        });
+        let address = parse_address(&raw.addresses, &address.unwrap_or_default())?;
+        hosts.push(Host { name, address, role, bmc, outlet, second_outlet });
     }
     Ok(hosts)
 }

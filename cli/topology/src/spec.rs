@@ -1,7 +1,7 @@
 //! The TOML syntax of a spec. Unknown tables and keys are rejected.
 
-mod basic;
 pub(crate) mod cloud;
+mod placeholders;
 pub(crate) mod release;
 mod values;
 
@@ -11,7 +11,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 pub use crate::compat::spec_aliases::*;
-pub use basic::{Database, Spec};
+pub use placeholders::{EXAMPLE_PASSWORD, keys_with_example_password};
 pub use values::Seconds;
 
 /// A string with its position, for error messages.
@@ -131,16 +131,15 @@ pub enum Distribution {
 #[serde(deny_unknown_fields)]
 pub struct QueueSettings {
     /// The type of OpenStack's request queues.
-    #[serde(default, rename = "type")]
-    pub kind: QueueType,
+    #[serde(rename = "type")]
+    pub kind: Option<QueueType>,
 }
 
 /// The type of a RabbitMQ queue.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum QueueType {
-    /// An unreplicated queue on one broker. This is the default, because changing the type needs a migration.
-    #[default]
+    /// An unreplicated queue on one broker.
     Classic,
     /// A replicated, durable queue.
     Quorum,
@@ -293,6 +292,9 @@ pub struct Hosts {
     /// The PDU outlets.
     #[serde(default, deserialize_with = "values::optional_list")]
     pub outlets: Option<SpannedString>,
+    /// The outlets of the hosts' second power supplies.
+    #[serde(default, rename = "second-outlets", deserialize_with = "values::optional_list")]
+    pub second_outlets: Option<SpannedString>,
 }
 
 /// The agent and account for the hosts' BMCs (iDRAC, iLO or any IPMI BMC).
@@ -314,7 +316,7 @@ pub struct Bmc {
 }
 
 fn ipmi() -> SpannedString {
-    Spanned::new(0..0, "fence_ipmilan".to_owned())
+    Spanned::new(0..0, "fence_rota_ipmi".to_owned())
 }
 
 /// A switched PDU.
@@ -326,12 +328,18 @@ pub struct Pdu {
     /// The PDU's address.
     #[serde(deserialize_with = "values::line")]
     pub address: String,
+    /// The address of the PDU that has the second outlets, if that is another one.
+    #[serde(default, rename = "second-address", deserialize_with = "values::optional_line")]
+    pub second_address: Option<SpannedString>,
     /// The login name.
     #[serde(deserialize_with = "values::line")]
     pub username: String,
     /// The login password.
     #[serde(deserialize_with = "values::line")]
     pub password: String,
+    /// More parameters of the agent.
+    #[serde(default, deserialize_with = "values::options")]
+    pub options: BTreeMap<String, String>,
 }
 
 /// The table `[database]`.
@@ -346,7 +354,7 @@ pub struct DatabaseTable {
     pub device: Option<SpannedString>,
     /// `replication`: the password of the user `replication`.
     pub password: Option<String>,
-    /// `galera`: how a node receives a full copy of the data; by default with rsync.
+    /// `galera`: how a node receives a full copy of the data.
     pub sst: Option<Spanned<SstMethod>>,
     /// `galera`: additional `wsrep_provider_options`.
     #[serde(default, deserialize_with = "values::placed_options")]
@@ -354,11 +362,10 @@ pub struct DatabaseTable {
 }
 
 /// Galera's method of state snapshot transfer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum SstMethod {
-    /// Transfers with rsync, which blocks the donor node. This is the default, because it needs no extra package.
-    #[default]
+    /// Transfers with rsync, which blocks the donor node.
     Rsync,
     /// Transfers with mariabackup, which keeps the donor node in service.
     Mariabackup,

@@ -141,14 +141,6 @@ fn neutrons_units_follow_the_release() {
 }
 
 #[test]
-fn a_spec_without_a_release_keeps_its_routers_and_custom_services() {
-    let custom = "[services.heat-api-cfn]\nrole = 'control'\nport = 8000\n[services.masakari-api]\nrole = 'control'";
-    let plan = plan(&[("release =", "#")], custom);
-    assert_eq!(options(&plan, "ctl1", NEUTRON).get("DEFAULT", "l3_ha"), None);
-    assert!(plan.files.iter().all(|file| !file.path.contains("masakari")));
-}
-
-#[test]
 fn dvr_runs_routers_on_the_compute_hosts() {
     let plan = plan(
         &[COMPUTES],

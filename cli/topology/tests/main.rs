@@ -5,7 +5,7 @@
 
 mod check;
 mod cloud;
-mod compatibility;
+mod fencing;
 mod masks;
 mod settings;
 mod spec;

@@ -47,9 +47,9 @@ fn output_is_independent_of_host_order_and_notation() {
             ("\"10.3.1.[11-13]\"", r#"["10.3.1.13", "10.3.1.11", "10.3.1.12"]"#),
             ("10.0.1.[11-13]", "10.0.1.[13,11,12]"),
             ("\"10.3.2.100\"", r#"["10.3.2.100"]"#),
-            ("lanplus = \"1\"", "lanplus = 1"),
+            ("\"auto\"", "3"),
         ];
-        assert_eq!(plan(&rewritten, ""), plan(&[agents], ""));
+        assert_eq!(plan(&rewritten, ""), plan(&[agents, ("auto", "3")], ""));
     }
 }
 
@@ -66,11 +66,12 @@ fn drbd_node_ids_follow_the_order_of_the_spec() {
 }
 
 #[test]
-fn a_spec_of_an_earlier_release_needs_no_queue_migration_and_gets_warnings() {
+fn the_former_defaults_need_no_queue_migration_and_get_warnings() {
     let old = example(Topology::Collapsed).split("sst =").next().unwrap();
-    let old = old.replace("distribution =", "#").replace("release =", "#");
+    let old = old.replace("distribution =", "#").replace(", \"horizon\"", "")
+        + "sst = 'rsync'\n[queue]\ntype = 'classic'";
     let warnings = warnings(Topology::Collapsed, &old).unwrap();
-    assert_eq!(warnings.len(), 4, "{warnings:?}");
+    assert_eq!(warnings.len(), 3, "{warnings:?}");
     let plan = generate(Topology::Collapsed, &old).unwrap();
     for file @ GeneratedFile { path, text, .. } in &plan.files {
         assert!(!text.contains("quorum") && !text.contains("mariabackup"), "{path}");

@@ -6,11 +6,11 @@ from kinds.galera import Galera, GaleraOwn
 from kinds.mariadb import MariaDb
 from kinds.plain import HaProxy, Memcached, Vip
 from kinds.postgresql import PostgreSql
-from kinds.rabbitmq import RabbitMq, RabbitMqAgent, RabbitMqOwn
+from kinds.rabbitmq import RabbitMq, RabbitMqOwn
 from kinds.redis import Redis
 
 KINDS = (
     Redis, MariaDb, PostgreSql, Galera, GaleraOwn, Balancer, Vip, HaProxy, Memcached,
-    RabbitMq, RabbitMqAgent, RabbitMqOwn, CinderVolume,
+    RabbitMq, RabbitMqOwn, CinderVolume,
 )
 ALL = {kind.name: kind for kind in KINDS}

@@ -71,7 +71,6 @@ class PostgreSql(Service):
             if self.connect(self.addresses[0]).ask(streaming)[0][0]:
                 return False
             time.sleep(1)
-        # A stop that fails there has it fenced, perhaps once more and in the middle of this.
         wait_until("it is made anew", self.patience_s, lambda: self._follow(host, self.addresses[0]) is None, 2)
         self.stack.command(f"rota resource cleanup pgsqld node={host}")
         return True

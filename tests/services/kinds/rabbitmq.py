@@ -94,27 +94,10 @@ class RabbitMq(Service):
         return json.loads(said)["running_nodes"]
 
 
-class RabbitMqAgent(RabbitMq):
-    """The upstream agent, which makes the cluster itself."""
-
-    name, block = "rabbitmq-agent", 1
-    steps = ["kill -9", "power-cut", "left off", "isolated", "data lost", "all cut"]
-    data = "/var/lib/rabbitmq/mnesia"
-    process = "pgrep beam.smp"
-    uses_peer_discovery = False
-    # The agent deletes a broker's data at every start, under Pacemaker too.
-    lossy_steps = ["all cut"]
-
-    def come_back(self, host):
-        super().come_back(host)
-        run_step(self.lab, host, self.page, "restore-replicas")
-        return True
-
-
 class RabbitMqOwn(RabbitMq):
-    """With our own agent, which makes the cluster, too."""
+    """With our own agent, which makes the cluster itself."""
 
-    name, block = "rabbitmq-own", 2
+    name, block = "rabbitmq-own", 1
     steps = ["kill -9", "hung", "power-cut", "left off", "isolated", "data lost", "all cut"]
     data = "/var/lib/rabbitmq/mnesia"
     process = "pgrep beam.smp"

@@ -14,8 +14,6 @@ class Service:
     block = 0
     #: What happens to it, in this order.
     steps = ["kill -9", "power-cut", "isolated", "all cut"]
-    #: The steps in which its agent loses acknowledged writes by design, as its page says.
-    lossy_steps = []
     #: The directory with its data, where one host can lose it without harm.
     data = None
     #: Where a client connects, one after the other.

@@ -12,7 +12,7 @@ use rota_cib::{Cib, Config, Text};
 use rota_topology::{Cluster, DeploymentPlan, Migration, OPENSTACK_TAG, TAG};
 
 use super::agent_cache::CachedAgents;
-use super::{EXAMPLE_PASSWORD, example_password_error, leftovers};
+use super::leftovers;
 use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::document::diff;
@@ -74,10 +74,6 @@ fn prepare_change(
 ) -> Result<Option<Change>, Error> {
     let cluster = matching_cluster(plan, cib)?;
     let force = args.has_option("--force");
-    let is_example = |arg: &String| arg.ends_with(&format!("={EXAMPLE_PASSWORD}"));
-    if !force && cluster.commands.iter().any(|command| command.args().iter().any(is_example)) {
-        return Err(example_password_error());
-    }
     let wanted = merge_plan(cluster, cib, args)?;
     report_unjoined_hosts(cluster, &cib.config);
     let edits = diff(&cib.config, &wanted);

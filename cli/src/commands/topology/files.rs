@@ -11,7 +11,7 @@ use nix::unistd::Group;
 use rota_atomic_file::AtomicFile;
 use rota_topology::{DeploymentPlan, GeneratedFile, is_generated, migrations};
 
-use super::{EXAMPLE_PASSWORD, SpecFile, example_password_error, masks, render_script};
+use super::{SpecFile, masks, render_script};
 use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::host::files::write_private;
@@ -99,18 +99,7 @@ pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Resul
     if files.is_empty() {
         return Err(spec.unknown_host_error(host));
     }
-    let has_example = |file: &&GeneratedFile| {
-        [
-            format!(":{EXAMPLE_PASSWORD}@"),
-            format!("\"{EXAMPLE_PASSWORD}\""),
-            format!("= {EXAMPLE_PASSWORD}\n"),
-        ]
-        .iter()
-        .any(|form| file.text.contains(form))
-    };
-    if !args.has_option("--force") && files.iter().any(has_example) {
-        return Err(example_password_error());
-    }
+    spec.check_passwords()?;
     let updates = pending_updates(files.iter().copied(), |_| PathBuf::from("/"))?;
     let mask_changes = masks::pending_changes(spec, host, args.has_option("--dry-run"))?;
     if args.has_option("--dry-run") {

@@ -10,6 +10,7 @@ mod masks;
 
 use std::path::Path;
 
+use rota_topology::spec::{EXAMPLE_PASSWORD, keys_with_example_password};
 use rota_topology::{Cluster, DeploymentPlan, GeneratedFile, SpecError, Topology};
 
 use crate::args::Command;
@@ -22,7 +23,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     "topology",
     "example TOPOLOGY\n\
      generate TOPOLOGY --spec FILE [--output DIR] [--apply] [--disabled] [--dry-run] [--force]\n\
-     install TOPOLOGY --spec FILE [--node NAME] [--dry-run] [--force]\n\
+     install TOPOLOGY --spec FILE [--node NAME] [--dry-run]\n\
      check TOPOLOGY --spec FILE [--node NAME]",
     "Generate the configuration of an OpenStack control plane\n\nTOPOLOGY is collapsed \
          (every host runs everything), segregated (one cluster per kind of host) or mixed (one \
@@ -33,9 +34,6 @@ pub const COMMANDS: &[Command] = &[Command::new(
     run,
 )
 .with_target(CommandTarget::Any)];
-
-/// The placeholder password in the example topology specs.
-const EXAMPLE_PASSWORD: &str = "CHANGE-ME";
 
 fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     match args.positionals() {
@@ -113,6 +111,17 @@ impl<'a> SpecFile<'a> {
             .map_err(|error| self.located_error(&error))
     }
 
+    /// Refuses the example's password before it is written anywhere. `--force` has other uses, so it is no exception.
+    fn check_passwords(&self) -> Result<(), Error> {
+        match keys_with_example_password(&self.text).join(", ") {
+            keys if keys.is_empty() => Ok(()),
+            keys => Err(Error::Refused(format!(
+                "{}: replace the example password {EXAMPLE_PASSWORD} in {keys}",
+                self.path
+            ))),
+        }
+    }
+
     fn located_error(&self, error: &SpecError) -> Error {
         Error::Refused(format!("{}:{}: {error}", self.path, error.line))
     }
@@ -126,13 +135,6 @@ impl<'a> SpecFile<'a> {
     }
 }
 
-fn example_password_error() -> Error {
-    Error::Doubted(format!(
-        "the topology spec still has the example password {EXAMPLE_PASSWORD}; replace it with \
-         the real password, or use --force"
-    ))
-}
-
 fn generate(spec: &SpecFile<'_>, args: &CommandArgs<'_>) -> Result<(), Error> {
     reject_options(
         args,
@@ -143,14 +145,8 @@ fn generate(spec: &SpecFile<'_>, args: &CommandArgs<'_>) -> Result<(), Error> {
     for warning in warnings.map_err(|error| spec.located_error(&error))? {
         eprintln!("warning: {warning}");
     }
-    if spec
-        .text
-        .lines()
-        .any(|line| !line.trim_start().starts_with('#') && line.contains(EXAMPLE_PASSWORD))
-    {
-        eprintln!(
-            "warning: the generated files contain the example password {EXAMPLE_PASSWORD}; replace it in the spec"
-        );
+    if args.has_option("--apply") || args.has_option("--output") {
+        spec.check_passwords()?;
     }
     if let Some(directory) = args.value("--output") {
         files::write_tree(Path::new(directory), &plan, args.has_option("--dry-run"))?;

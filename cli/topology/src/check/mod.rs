@@ -161,7 +161,7 @@ impl HostCheck<'_> {
         let site = self.placement.site;
         let is_galera =
             self.runs(ServiceTier::Database) && site.database.kind == DatabaseKind::Galera;
-        let backup = is_galera && site.settings.sst == SstMethod::Mariabackup;
+        let backup = is_galera && site.settings.sst == Some(SstMethod::Mariabackup);
         let is_node = ServiceTier::ALL.into_iter().any(|tier| self.runs(tier))
             || self.host.role == Role::Compute && site.settings.has_remotes;
         for (is_needed, names, purpose) in [

@@ -21,9 +21,6 @@ pub(super) fn check_services(check: &mut HostCheck<'_>) {
             check.report(format!("Swift's proxy would collide with HAProxy. Set bind_ip = {address} in {SWIFT_CONFIG}"));
         }
     }
-    if check.runs(ServiceTier::Api) {
-        crate::notices::horizon_warning(site).into_iter().for_each(|problem| check.report(problem));
-    }
 }
 
 /// Debian 12's tooz passes an argument that its etcd3gw rejects.

@@ -31,9 +31,9 @@ pub(super) fn galera_config(placement: &Placement<'_>, host: &Host) -> String {
     let options: Vec<String> =
         options.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let (sst_section, sst) = match site.settings.sst {
-        SstMethod::Rsync => (String::new(), "rsync"),
+        Some(SstMethod::Rsync) | None => (String::new(), "rsync"),
         // The account mysql@localhost authenticates by its Unix socket.
-        SstMethod::Mariabackup => {
+        Some(SstMethod::Mariabackup) => {
             (format!("[sst]\nsockopt = bind={address}\n\n"), "mariabackup\nwsrep_sst_auth = mysql:")
         }
     };
@@ -79,6 +79,8 @@ innodb_flush_log_at_trx_commit = 1
 rpl_semi_sync_master_enabled = ON
 rpl_semi_sync_slave_enabled = ON
 rpl_semi_sync_master_wait_point = AFTER_SYNC
+# After this timeout the primary would commit alone, and a failover would lose those writes.
+rpl_semi_sync_master_timeout = 1000000000000
 # The primary hangs while a replica that has reconnected still has its old connection.
 tcp_keepalive_time = 2
 tcp_keepalive_interval = 1

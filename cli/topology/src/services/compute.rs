@@ -1,7 +1,7 @@
 //! The services of the compute hosts, and the notifier that has their instances evacuated.
 
-use super::CommandBuilder;
 use super::openstack::{create_clone, create_singleton};
+use super::{BLOCK_ON_FAILURE, CommandBuilder};
 use crate::placement::ServiceTier;
 
 /// Adds the services. None is ordered with the control plane, whose recovery must not wait for a compute host.
@@ -21,8 +21,11 @@ pub(super) fn add_compute_services(builder: &mut CommandBuilder<'_>) {
         builder.openstack_ids.push(clone);
     }
     if site.cloud.has_masakari {
-        let agent = "systemd:rota-masakari-notifier op monitor interval=10s timeout=60s";
-        create_singleton(builder, "masakari-notifier", agent, ServiceTier::Api);
+        let agent = format!(
+            "systemd:rota-masakari-notifier op monitor interval=10s timeout=60s op stop timeout=100s \
+             {BLOCK_ON_FAILURE}"
+        );
+        create_singleton(builder, "masakari-notifier", &agent, ServiceTier::Api);
         builder.openstack_ids.push("masakari-notifier".to_owned());
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{CommandBuilder, FAILURE_TIMEOUT_META};
+use super::{BLOCK_ON_FAILURE, CommandBuilder, FAILURE_TIMEOUT_META};
 use crate::command::Command;
 
 const GUARD_CLONE: &str = "connection-guard-clone";
@@ -28,7 +28,9 @@ pub(super) fn add_connection_guard(builder: &mut CommandBuilder<'_>) {
     let create = Command::new("resource create connection-guard ocf:rota:connection-guard")
         .with_param("address_map", &addresses.join(";"))
         .with_param("ports", &ports.iter().map(u16::to_string).collect::<Vec<_>>().join(","))
-        .with_args(&format!("meta {FAILURE_TIMEOUT_META} clone notify=true"));
+        .with_args(&format!(
+            "op stop timeout=60s {BLOCK_ON_FAILURE} meta {FAILURE_TIMEOUT_META} clone notify=true"
+        ));
     builder.commands.push(create);
     builder.resource_ids.push(GUARD_CLONE.to_owned());
 }

@@ -66,7 +66,7 @@ fn add_galera(builder: &mut CommandBuilder<'_>) {
     let hosts = builder.placement.hosts(ServiceTier::Database);
     let addresses: Vec<String> =
         hosts.iter().map(|host| format!("{}:{}", host.name, host.address)).collect();
-    let donor = if settings.sst == SstMethod::Mariabackup { "true" } else { "false" };
+    let donor = if settings.sst == Some(SstMethod::Mariabackup) { "true" } else { "false" };
     let health = Command::new("resource create galera-health ocf:rota:galera-health")
         .with_param("address_map", &addresses.join(";"))
         .with_param("available_when_donor", donor)

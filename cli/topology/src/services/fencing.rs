@@ -3,6 +3,7 @@
 use super::CommandBuilder;
 use crate::command::Command;
 use crate::site::Host;
+use crate::spec::Pdu;
 
 /// Makes a device leave its target off.
 const LEAVE_OFF: &str = "pcmk_reboot_action=off";
@@ -43,20 +44,39 @@ pub(super) fn add_fence_devices(builder: &mut CommandBuilder<'_>) {
     }
 }
 
+/// Adds the PDU, and the second one if there are two. A host's level switches all of its outlets.
 fn add_pdu(builder: &mut CommandBuilder<'_>, id: &str, hosts: &[&Host], options: &str) {
-    let Some(pdu) = builder.placement.site.pdu.as_ref().filter(|_| !hosts.is_empty()) else {
-        return;
-    };
-    let outlet = |host: &&Host| Some(format!("{}:{}", host.name, host.outlet.as_ref()?));
-    let outlets: Vec<String> = hosts.iter().filter_map(outlet).collect();
-    let device = Command::new(&format!("stonith create {id} {}", pdu.agent.get_ref()))
-        .with_param("ip", &pdu.address)
-        .with_param("username", &pdu.username)
-        .with_secret("password", "PDU_PASSWORD", &pdu.password)
-        .with_param("pcmk_host_map", &outlets.join(";"));
-    builder.commands.push(device.with_args(options).with_args("op monitor interval=60s"));
-    for host in hosts {
-        builder.push_command(&format!("stonith level add 1 {0} bmc-{0}", host.name));
-        builder.push_command(&format!("stonith level add 2 {} {id}", host.name));
+    let Some(pdu) = &builder.placement.site.pdu else { return };
+    let second_pdu = pdu.second_address.as_ref().map(|it| (format!("{id}-2"), it.get_ref()));
+    let (mut first_map, mut second_map, mut levels) = (Vec::new(), Vec::new(), Vec::new());
+    for Host { name, outlet, second_outlet, .. } in hosts {
+        let (mut outlets, mut devices) = (outlet.clone().unwrap_or_default(), id.to_owned());
+        match (second_outlet, &second_pdu) {
+            (Some(outlet), Some((second_id, _))) => {
+                second_map.push(format!("{name}:{outlet}"));
+                devices = format!("{id},{second_id}");
+            }
+            (Some(outlet), None) => outlets = format!("{outlets},{outlet}"),
+            (None, _) => {}
+        }
+        first_map.push(format!("{name}:{outlets}"));
+        levels.push(format!("stonith level add 1 {name} bmc-{name}"));
+        levels.push(format!("stonith level add 2 {name} {devices}"));
     }
+    let second = second_pdu.as_ref().map(|(id, address)| (id.as_str(), *address, second_map));
+    for (id, address, map) in [(id, &pdu.address, first_map)].into_iter().chain(second) {
+        if !map.is_empty() {
+            let device = pdu_device(pdu, id, address).with_param("pcmk_host_map", &map.join(";"));
+            builder.commands.push(device.with_args(options).with_args("op monitor interval=60s"));
+        }
+    }
+    levels.iter().for_each(|level| builder.push_command(level));
+}
+
+fn pdu_device(pdu: &Pdu, id: &str, address: &str) -> Command {
+    let device = Command::new(&format!("stonith create {id} {}", pdu.agent.get_ref()))
+        .with_param("ip", address)
+        .with_param("username", &pdu.username)
+        .with_secret("password", "PDU_PASSWORD", &pdu.password);
+    pdu.options.iter().fold(device, |device, (name, value)| device.with_param(name, value))
 }

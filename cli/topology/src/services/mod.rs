@@ -24,6 +24,9 @@ pub const OPENSTACK_TAG: &str = "topology-openstack";
 /// Expires failures, so that a failed start is retried after its dependencies have come up.
 const FAILURE_TIMEOUT_META: &str = "failure-timeout=60s";
 
+/// For the stop of a helper that holds no data, which is no reason to fence a host.
+const BLOCK_ON_FAILURE: &str = "on-fail=block";
+
 /// The commands that configure an empty cluster.
 pub fn commands(placement: &Placement<'_>, cluster: &ClusterLayout<'_>) -> Vec<Command> {
     let mut builder = CommandBuilder {

@@ -26,7 +26,7 @@ pub(crate) struct CloudSettings {
     pub rabbitmq_release: RabbitMqRelease,
     /// Whether reply and fanout queues are replicated, and so durable.
     pub replicates_all_queues: bool,
-    /// `None` with OVN, and in specs that leave these settings to the operator.
+    /// `None` without Neutron's agents.
     pub networks: Option<NetworkRedundancy>,
     pub has_ovn: bool,
     pub is_volume_active_active: bool,
@@ -44,7 +44,7 @@ impl CloudSettings {
         Ok(Self {
             release: spec.release,
             rabbitmq_release: spec.rabbitmq_release,
-            replicates_all_queues: spec.queue.kind == QueueType::Quorum
+            replicates_all_queues: spec.queue.kind == Some(QueueType::Quorum)
                 && spec.release >= Some(Release::CARACAL),
             networks: network_redundancy(spec)?,
             has_ovn: spec.has_ovn(),
@@ -133,7 +133,7 @@ fn check_keys(spec: &SpecDocument) -> Result<(), SpannedError> {
 fn network_redundancy(spec: &SpecDocument) -> Result<Option<NetworkRedundancy>, SpannedError> {
     let table = match &spec.tenant_networks {
         Some(table) => table.get_ref(),
-        None if spec.release.is_some() && spec.has_network_agents() => &TenantNetworks::default(),
+        None if spec.has_network_agents() => &TenantNetworks::default(),
         None => return Ok(None),
     };
     if let Some(count) = table.dhcp_agents.as_ref().filter(|count| *count.get_ref() == 0) {

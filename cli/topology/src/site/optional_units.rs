@@ -42,7 +42,7 @@ pub(super) fn control_units(spec: &SpecDocument) -> Vec<ServiceUnit> {
         Some(Port { number, is_public, check: Some(check.to_owned()), haproxy: Vec::new() })
     };
     [
-        (spec.release.is_some(), "heat-api-cfn", heat, port(8000, true, "/")),
+        (true, "heat-api-cfn", heat, port(8000, true, "/")),
         (has_workers, "neutron-periodic-workers", neutron, None),
         (
             has_workers && !spec.has_network_agents(),

@@ -26,7 +26,8 @@ pub struct Settings {
     /// with the site's own configuration of Apache and Erlang.
     pub distribution: Option<Distribution>,
     pub queue_type: QueueType,
-    pub sst: SstMethod,
+    /// `None` unless the database is Galera.
+    pub sst: Option<SstMethod>,
     /// Additional `wsrep_provider_options`.
     pub provider_options: BTreeMap<String, String>,
     /// Certificate files by the name of the VIP.
@@ -44,14 +45,14 @@ pub struct Settings {
 }
 
 impl Settings {
-    pub(super) fn new(spec: &SpecDocument) -> Result<Self, SpannedError> {
+    pub(super) fn new(spec: &SpecDocument, queue_type: QueueType) -> Result<Self, SpannedError> {
         check_galera(spec)?;
         let (volume_host, volume_backends) = volume_host_and_backends(spec)?;
         let provider_options = spec.database.provider_options.clone().map(Spanned::into_inner);
         Ok(Self {
             distribution: spec.distribution,
-            queue_type: spec.queue.kind,
-            sst: spec.database.sst.as_ref().map(|sst| *sst.get_ref()).unwrap_or_default(),
+            queue_type,
+            sst: spec.database.sst.as_ref().map(|sst| *sst.get_ref()),
             provider_options: provider_options.unwrap_or_default(),
             certificates: certificates(spec)?,
             volume_host,

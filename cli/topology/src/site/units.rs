@@ -217,7 +217,7 @@ fn built_in_unit(spec: &SpecDocument, entry: &CatalogEntry) -> Option<ServiceUni
 }
 
 fn health_check_path(spec: &SpecDocument, entry: &CatalogEntry) -> Option<&'static str> {
-    match (entry.name, spec.distribution.filter(|_| spec.release.is_some())) {
+    match (entry.name, spec.distribution) {
         (catalog::DASHBOARD_UNIT, Some(Distribution::Rhel)) => Some("/dashboard/auth/login/"),
         (catalog::DASHBOARD_UNIT, Some(_)) => Some("/horizon/auth/login/"),
         ("nova-novncproxy", Some(_)) => Some("/vnc.html"),

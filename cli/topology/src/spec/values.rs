@@ -162,6 +162,12 @@ pub(super) fn line<'de, D: Deserializer<'de>>(input: D) -> Result<String, D::Err
     Ok(SingleLine::deserialize(input)?.0)
 }
 
+pub(super) fn optional_line<'de, D: Deserializer<'de>>(
+    input: D,
+) -> Result<Option<SpannedString>, D::Error> {
+    Ok(Some(to_spanned_string(Spanned::<SingleLine>::deserialize(input)?, |line| line.0)))
+}
+
 pub(super) fn list<'de, D: Deserializer<'de>>(input: D) -> Result<SpannedString, D::Error> {
     Ok(to_spanned_string(Spanned::<List>::deserialize(input)?, |list| list.0))
 }
