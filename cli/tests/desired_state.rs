@@ -621,3 +621,38 @@ fn regrouping_does_not_end_maintenance() {
         site.converge(&format!("{renamed}rota resource meta store maintenance={value}"), "--prune");
     }
 }
+
+#[test]
+fn the_export_hides_every_secret_and_still_matches() {
+    let site = Site::new(EMPTY_CIB);
+    let file = "rota property set db_pass=S3CRET --force
+rota node attribute n1 api_token=S3CRET
+rota resource defaults set create id=d meta pwd=S3CRET --force
+rota resource create db ocf:test:x test_pass=S3CRET size='mysql -pS3CRET' op monitor interval=5 test_pass=S3CRET2 \\
+    meta test_pass=S3CRET3 --force
+rota resource clone db meta secret=S3CRET --force
+";
+    site.converge(file, "--force");
+    let export = site.export();
+    assert!(!export.contains("S3CRET") && export.matches(":?}").count() == 8, "{export}");
+    site.assert_no_change(&export, "", 0, "No change");
+    assert_eq!(
+        site.run("config --output-format cmd --show-secrets", 0).matches("S3CRET").count(),
+        8
+    );
+}
+
+#[test]
+fn a_file_withholds_secrets_only_from_new_remote_nodes() {
+    let site = Site::new(EMPTY_CIB);
+    site.converge("rota cluster node add-remote r1 10.0.0.1 meta remote-allow-secrets=true\n", "");
+    site.run("resource meta r1 remote-allow-secrets=", 0);
+    let file =
+        "rota cluster node add-remote r1 10.0.0.1\nrota cluster node add-remote r2 10.0.0.2\n";
+    site.converge(file, "");
+    let is_restricted =
+        |id| site.run(&format!("resource config {id}"), 0).contains("secrets=false");
+    assert_eq!(["r1", "r2"].map(is_restricted), [false, true]);
+    site.converge(&file.replace("0.1", "0.1 meta remote-allow-secrets=false"), "");
+    assert!(is_restricted("r1"));
+}

@@ -15,6 +15,7 @@ mod locked_memory;
 mod node_names;
 mod push;
 mod rejected_logins;
+mod report;
 mod thread_priority;
 mod tickets;
 mod tool_options;

@@ -43,24 +43,25 @@ pub(super) fn export_resources<'c>(
                 .flat_map(|one| export_primitive(one, parent_bundle, show_secrets)),
         );
     }
-    lines.extend(resources.clone().filter_map(Resource::group).flat_map(export_group));
+    let groups = resources.clone().filter_map(Resource::group);
+    lines.extend(groups.flat_map(|group| export_group(group, show_secrets)));
     for resource in resources {
         if let Resource::Clone(clone) = resource {
-            lines.extend(export_clone(clone));
+            lines.extend(export_clone(clone, show_secrets));
         }
     }
     lines
 }
 
-fn export_clone(clone: &Clone_) -> Vec<String> {
+fn export_clone(clone: &Clone_, show_secrets: bool) -> Vec<String> {
     let child = match &clone.child {
         CloneChild::Primitive(primitive) => &primitive.id,
         CloneChild::Group(group) => &group.id,
     };
     let verb = if clone.written_as_master { "promotable" } else { "clone" };
     let args = ["resource", verb, child, &clone.id].map(str::to_owned).to_vec();
-    let mut lines =
-        vec![command_line([args, with_keyword("meta", name_value_args(&clone.meta))].concat())];
+    let args = [args, with_keyword("meta", name_value_args(&clone.meta))].concat();
+    let mut lines = vec![command_line_with_secrets(&clone.id, &args, show_secrets)];
     lines.extend(conditional_set_comments(&clone.id, &[&clone.meta]));
     lines.extend(description_comment(&clone.id, &clone.description));
     lines.extend(parameters_comment(&clone.id, &clone.parameters));
@@ -74,13 +75,18 @@ fn command_line(args: Vec<String>) -> String {
 
 /// Like [`command_line`], with a variable for each secret of the element `id`, unless `show_secrets` is set.
 fn command_line_with_secrets(id: &str, args: &[String], show_secrets: bool) -> String {
+    format!("rota{}", args_with_secrets(id, args, show_secrets))
+}
+
+/// The arguments of [`command_line_with_secrets`], each with a space before it.
+fn args_with_secrets(id: &str, args: &[String], show_secrets: bool) -> String {
     let render = |word: &String| match word.split_once('=') {
         Some((name, value)) if !show_secrets && is_sensitive(name, value) => {
             secret_placeholder(id, name)
         }
         _ => format!(" {}", quote(word)),
     };
-    format!("rota{}", args.iter().map(render).collect::<String>())
+    args.iter().map(render).collect()
 }
 
 fn shell_join(args: &[String]) -> String {
@@ -209,18 +215,22 @@ fn export_primitive(
         (class, None) => ("resource", format!("{class}:{agent}")),
     };
     let prefix = [area, "create", "--no-default-ops", "--force", "--", &primitive.id, &agent];
-    let operations = primitive.operations.ops.iter().flat_map(operation_args).collect();
+    let render = |id: &str, args: Vec<String>| args_with_secrets(id, &args, show_secrets);
+    let operations = primitive.operations.ops.iter().map(|op| render(&op.id, operation_args(op)));
+    let operations: String = operations.collect();
     let ExportedParameters { public_args: public, secret_args: secret } =
         ExportedParameters::from_sets(&primitive.id, &primitive.parameters, show_secrets);
     let rest = [
-        with_keyword("op", operations),
-        with_keyword("meta", name_value_args(&primitive.meta)),
-        with_keyword("bundle", parent_bundle.iter().map(|it| it.id.to_string()).collect()),
+        if operations.is_empty() { operations } else { format!(" op{operations}") },
+        meta_args(&primitive.id, &primitive.meta, show_secrets),
+        render(
+            "",
+            with_keyword("bundle", parent_bundle.iter().map(|it| it.id.to_string()).collect()),
+        ),
     ]
     .concat();
-    let blank = if rest.is_empty() { "" } else { " " };
     let prefix = command_line([prefix.map(str::to_owned).to_vec(), public].concat());
-    let mut lines = vec![format!("{prefix}{secret}{blank}{}", shell_join(&rest))];
+    let mut lines = vec![format!("{prefix}{secret}{rest}")];
     // Even with --no-default-ops, a new resource gets a monitor.
     if primitive.operations.ops.iter().all(|op| op.name != "monitor") {
         lines.push(command_line(
@@ -246,6 +256,12 @@ fn export_primitive(
     lines
 }
 
+/// The meta attributes of an element that also has parameters, whose variables must have other names.
+fn meta_args(id: &str, sets: &[NvSet], show_secrets: bool) -> String {
+    let args = with_keyword("meta", name_value_args(sets));
+    args_with_secrets(&format!("{id}-meta"), &args, show_secrets)
+}
+
 fn operation_args(op: &Operation) -> Vec<String> {
     let own = [("interval", &op.interval), ("id", &op.id)];
     let own = own.iter().map(|(name, value)| format!("{name}={value}"));
@@ -254,14 +270,14 @@ fn operation_args(op: &Operation) -> Vec<String> {
     args.chain(name_value_args(&op.parameters)).chain(name_value_args(&op.meta)).collect()
 }
 
-fn export_group(group: &Group) -> Vec<String> {
+fn export_group(group: &Group, show_secrets: bool) -> Vec<String> {
     let members = group.members.iter().map(|member| member.id.to_string()).collect();
     let prefix = ["resource", "group", "add", &group.id].map(str::to_owned).to_vec();
     let mut lines = vec![command_line([prefix, members].concat())];
     let meta = name_value_args(&group.meta);
     if !meta.is_empty() {
         let prefix = ["resource", "meta", &group.id].map(str::to_owned).to_vec();
-        lines.push(command_line([prefix, meta].concat()));
+        lines.push(command_line_with_secrets(&group.id, &[prefix, meta].concat(), show_secrets));
     }
     lines.extend(conditional_set_comments(&group.id, &[&group.meta]));
     lines.extend(description_comment(&group.id, &group.description));

@@ -275,7 +275,7 @@ pub(super) fn show_properties(
         selected.properties.retain(|set| !set.pairs.is_empty());
     }
     let all = |_: &Config| serde_json::json!({ "nvsets": json::nvsets_json(&selected.properties) });
-    if session.write_json_or_commands(all, |_| export::export_properties(&selected))? {
+    if session.write_json_or_commands(all, |_| export::export_properties(&selected, false))? {
         return Ok(());
     }
     if session.args.is_pcs() {

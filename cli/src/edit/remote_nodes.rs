@@ -1,6 +1,7 @@
 //! Commands that add and remove remote and guest nodes.
 
-use rota_cib::resource::Resource;
+use rota_cib::id_generator::IdGenerator;
+use rota_cib::resource::{Primitive, Resource};
 use rota_cib::validate::unsupported::is_remote;
 use rota_cib::value::parse_bool;
 
@@ -31,7 +32,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "cluster node add-guest",
         "NAME RESOURCE [NAME=VALUE…]",
         "Make a virtual machine resource a guest node, and print its join token\n\n\
-         The options are remote-addr, remote-port and remote-connect-timeout.",
+         The options are remote-addr, remote-port, remote-connect-timeout and remote-allow-secrets.",
         add_guest,
     )
     .with_implied_flags(&["--skip-offline"]),
@@ -44,7 +45,11 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
     .with_implied_flags(&["--skip-offline"]),
 ];
 
-const GUEST_OPTIONS: [&str; 3] = ["remote-addr", "remote-port", "remote-connect-timeout"];
+/// The meta attribute that a new node gets as `false`. Its default is `true`, for existing and imported nodes.
+pub(super) const ALLOW_SECRETS: &str = "remote-allow-secrets";
+
+const GUEST_OPTIONS: [&str; 4] =
+    ["remote-addr", "remote-port", "remote-connect-timeout", ALLOW_SECRETS];
 
 /// The description of `ocf:pacemaker:remote`, which is built into the cluster.
 pub fn remote_agent_metadata() -> AgentInfo {
@@ -128,10 +133,19 @@ fn add_remote(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserEr
         agent: "remote".into(),
     };
     let mut ids = session.id_allocator();
-    let primitive = resource::build_primitive(session, name, &agent, &sections, &mut ids)?;
+    let mut primitive = resource::build_primitive(session, name, &agent, &sections, &mut ids)?;
+    withhold_secrets(&mut primitive, &mut ids);
     session.config.resources.push(primitive.into());
     session.outcome.new_node = Some((*name).into());
     Ok(())
+}
+
+/// Sets [`ALLOW_SECRETS`] on the resource that defines a new node, unless the user has.
+fn withhold_secrets(primitive: &mut Primitive, ids: &mut IdGenerator) {
+    if nvsets::first_value(&primitive.meta, ALLOW_SECRETS).is_none() {
+        let base = format!("{}-meta_attributes", primitive.id);
+        nvsets::set_values(&mut primitive.meta, &base, &[(ALLOW_SECRETS, "false")], ids);
+    }
 }
 
 fn remove_remote(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
@@ -187,6 +201,7 @@ fn add_guest(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserErr
     }
     pairs.push(("remote-node", name));
     nvsets::set_values(&mut parent.meta, &format!("{id}-meta_attributes"), &pairs, &mut ids);
+    withhold_secrets(parent, &mut ids);
     session.outcome.new_node = Some((*name).into());
     Ok(())
 }

@@ -84,7 +84,9 @@ pub(super) fn show_defaults(
     sets: &[NvSet],
 ) -> Result<(), UserError> {
     let all = |_: &Config| serde_json::json!({ "instance_attributes": [], "meta_attributes": json::nvsets_json(sets) });
-    if session.write_json_or_commands(all, |_| export::export_defaults(command_prefix, sets))? {
+    if session
+        .write_json_or_commands(all, |_| export::export_defaults(command_prefix, sets, false))?
+    {
         return Ok(());
     }
     if sets.is_empty() {
@@ -186,7 +188,7 @@ fn show_node_sets(
     only_shown.nodes.iter_mut().for_each(|node| kind.hidden_sets(node).clear());
     if session.write_json_or_commands(
         |_| json::nodes_json(&selected),
-        |_| export::export_nodes(&only_shown),
+        |_| export::export_nodes(&only_shown, false),
     )? {
         return Ok(());
     }

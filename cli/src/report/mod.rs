@@ -2,13 +2,13 @@
 
 mod redaction;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
-use rota_cib::{Cib, xml};
+use rota_cib::{Cib, Text, xml};
 use rota_settings::ConfigDir;
 use rota_status::history::HistoryEvent;
 
@@ -17,7 +17,9 @@ use crate::document::diff::render_edits;
 use crate::edit::REDACTED;
 use crate::error::Error;
 use crate::host::clock::{format_millis, parse_since_ms};
-use redaction::{collect_secrets, redact_document};
+use redaction::{
+    collect_secrets, edited_elements, redact_document, without_free_text, without_free_text_in_log,
+};
 
 /// How much of the end of a log file is included.
 const LOG_BYTES_MAX: u64 = 32 << 20;
@@ -65,6 +67,8 @@ impl Period {
 pub struct Report {
     files: Files,
     secrets: rota_cib::internal::Secrets,
+    /// The nodes' names. A list of them is not free text.
+    nodes: BTreeSet<Text>,
 }
 
 impl Report {
@@ -86,8 +90,13 @@ impl Report {
         self.files.insert(path.into(), text.into());
     }
 
+    fn add_log(&mut self, path: &str, log: &[u8]) {
+        self.add(path, without_free_text_in_log(&String::from_utf8_lossy(log)));
+    }
+
     fn add_cib(&mut self, path: &str, cib: &Cib) -> Result<(), Error> {
-        collect_secrets(cib, &mut self.secrets);
+        self.nodes.extend(cib.config.nodes.iter().map(|node| node.uname.clone()));
+        collect_secrets(&cib.config, &self.nodes, &mut self.secrets);
         self.add(
             path,
             redact_document(&xml::write(cib))
@@ -103,13 +112,18 @@ impl Report {
         self.add("status.json", client.status_json()?);
         let (mut history, mut transitions) = (String::new(), VecDeque::new());
         client.history(HistoryRange::default(), |position, record| {
+            // The logs may quote values from before the period.
+            if let HistoryEvent::Configured(change) = &record.what {
+                for edits in [&change.edits, &change.back] {
+                    collect_secrets(&edited_elements(edits), &self.nodes, &mut self.secrets);
+                }
+            }
             if period.contains(record.at_ms) {
-                let _ = writeln!(
-                    history,
-                    "{position}  {}  {}",
-                    format_millis(record.at_ms),
-                    record.what
-                );
+                let what = match record.what.as_command() {
+                    Some(_) => without_free_text(&record.what.to_string()),
+                    None => record.what.to_string(),
+                };
+                let _ = writeln!(history, "{position}  {}  {what}", format_millis(record.at_ms));
                 match &record.what {
                     HistoryEvent::Configured(change) => {
                         let _ = write!(
@@ -152,11 +166,11 @@ impl Report {
         }
         let log = crate::host::daemon_log::log_path(config_dir);
         if log.exists() {
-            self.add("rotad.log", String::from_utf8_lossy(&read_log_tail(&log)?));
+            self.add_log("rotad.log", &read_log_tail(&log)?);
         }
         // Include the journal even if a log file exists, because the file may predate the use of systemd.
         if let Some(text) = read_journal(&period.journal_options()) {
-            self.add("journal.log", String::from_utf8_lossy(&text));
+            self.add_log("journal.log", &text);
         }
         Ok(())
     }
@@ -183,7 +197,7 @@ impl Report {
         }
         create_tarball(&folder.0, archive)?;
         out!(
-            "Wrote {archive}, without passwords. The logs contain the output of agents: review them before you share it"
+            "Wrote {archive}, without passwords and free-text values. The logs contain the output of agents: review them before you share it"
         );
         Ok(())
     }

@@ -1,8 +1,14 @@
-//! Removes passwords from the files of a report.
+//! Removes passwords and free text from the files of a report.
+
+use std::collections::BTreeSet;
 
 use rota_access::internal::redact_element;
-use rota_cib::Cib;
+use rota_cib::change::Edit;
 use rota_cib::internal::Secrets;
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::resource::Resource;
+use rota_cib::secret::REDACTED;
+use rota_cib::{Config, Text};
 use rota_xml::Element;
 
 /// A document with all passwords redacted.
@@ -12,26 +18,82 @@ pub(super) fn redact_document(document: &str) -> Result<String, rota_xml::XmlErr
     Ok(root.text())
 }
 
-/// Adds the configuration's secrets, which the logs of agents and of older releases may quote.
-pub(super) fn collect_secrets(cib: &Cib, secrets: &mut Secrets) {
-    cib.config.for_each_set(|_, _, set| {
+/// Adds the configuration's secrets, which the logs of agents and of older releases may quote. Free text, such as a
+/// command, counts too, because it can hold a secret in any form.
+pub(super) fn collect_secrets(config: &Config, nodes: &BTreeSet<Text>, secrets: &mut Secrets) {
+    let mut add = |name: &str, value: &str| {
+        secrets.add_parameter(name, value);
+        let words = || value.split_whitespace();
+        if words().count() > 1 && !words().all(|word| nodes.contains(word)) {
+            secrets.add(value);
+        }
+    };
+    config.for_each_set(|_, _, set| {
         for (name, value) in
             set.pairs.iter().filter_map(|it| it.name.as_ref().zip(it.value.as_ref()))
         {
-            secrets.add_parameter(name, value);
+            add(name, value);
         }
     });
-    for op in cib.config.all_primitives().flat_map(|it| &it.operations.ops) {
-        op.attributes.iter().for_each(|(name, value)| secrets.add_parameter(name, value));
+    let operations = config.all_primitives().flat_map(|it| &it.operations.ops);
+    let containers = config.resources.iter().filter_map(|resource| match resource {
+        Resource::Bundle(bundle) => Some(&bundle.container),
+        _ => None,
+    });
+    for (name, value) in operations.flat_map(|op| &op.attributes).chain(containers.flatten()) {
+        add(name, value);
     }
-    for recipient in cib.config.alerts.iter().flat_map(|alert| &alert.recipients) {
+    for description in config.all_primitives().filter_map(|it| it.description.as_ref()) {
+        add("", description);
+    }
+    for recipient in config.alerts.iter().flat_map(|alert| &alert.recipients) {
         secrets.add_recipient(&recipient.value);
     }
 }
 
+/// The elements that edits set, for [`collect_secrets`].
+pub(super) fn edited_elements(edits: &[Edit]) -> Config {
+    let mut config = Config::default();
+    for edit in edits {
+        match edit {
+            Edit::Put { item, .. } => item.clone().add_to(&mut config),
+            Edit::SetProperties { values, .. } => {
+                let pair = |(name, value): &(Text, Text)| NvPair {
+                    name: Some(name.clone()),
+                    value: Some(value.clone()),
+                    ..NvPair::default()
+                };
+                let pairs = values.iter().map(pair).collect();
+                config.properties.push(NvSet { pairs, ..NvSet::default() });
+            }
+            // The report does not show their content.
+            Edit::Remove { .. } | Edit::ReplaceAll(_) => {}
+        }
+    }
+    config
+}
+
+/// Cuts a recorded command off at its first argument with spaces, which is quoted. A command that was refused, or whose
+/// record is truncated, has free text that no configuration holds.
+pub(super) fn without_free_text(command: &str) -> String {
+    match command.split_once('"') {
+        Some((start, _)) => format!("{start}{REDACTED}"),
+        None => command.to_owned(),
+    }
+}
+
+/// Applies [`without_free_text`] to the commands in a daemon log.
+pub(super) fn without_free_text_in_log(log: &str) -> String {
+    let redact = |line: &str| {
+        let start = line.find("command: ").or_else(|| line.find("command ended: "));
+        let (before, command) = line.split_at(start.unwrap_or(line.len()));
+        format!("{before}{}\n", without_free_text(command))
+    };
+    log.lines().map(redact).collect()
+}
+
 #[cfg(test)]
 mod tests {
-    use rota_cib::secret::REDACTED;
     use rota_cib::xml;
 
     use super::*;
@@ -70,7 +132,11 @@ mod tests {
             provider="x" type="y"><instance_attributes id="i"><nvpair id="p" name="password" value="a&amp;b&quot;c"/>
             <nvpair id="u" name="user" value="keystone"/></instance_attributes></primitive></resources></configuration></cib>"#;
         let mut secrets = Secrets::default();
-        collect_secrets(&xml::read(text.as_bytes()).expect("a document"), &mut secrets);
+        collect_secrets(
+            &xml::read(text.as_bytes()).expect("a document").config,
+            &BTreeSet::new(),
+            &mut secrets,
+        );
         let redacted = secrets.redact(r#"keystone: a&b"c a&amp;b&quot;c a&b\"c"#);
         assert_eq!(redacted, format!("keystone: {REDACTED} {REDACTED} {REDACTED}"));
     }

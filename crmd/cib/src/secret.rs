@@ -1,14 +1,14 @@
 //! Decides what is a secret. All redaction derives from this module.
 
+mod command_options;
 pub(crate) mod known;
 pub(crate) mod patterns;
 pub(crate) mod reference;
 
 pub use crate::compat::secret_aliases::*;
 
-/// Substrings of secret parameter names, as in `passwd`, `snmp_priv_passwd`, `secret_key` or SNMP's `community`.
-const SECRET_NAME_PARTS: [&str; 10] = [
-    "passw",
+/// Substrings of secret parameter names, as in `secret_key` or SNMP's `community`.
+const SECRET_NAME_PARTS: [&str; 9] = [
     "passphrase",
     "secret",
     "token",
@@ -20,6 +20,9 @@ const SECRET_NAME_PARTS: [&str; 10] = [
     "hexadecimal_kg",
 ];
 
+/// Abbreviations that count only at the end of a name, as in `test_pass`, `dbpass` or `MYSQL_PWD`.
+const PASSWORD_SUFFIXES: [&str; 3] = ["pass", "pwd", "_pw"];
+
 /// Suffixes of parameters that hold only the location of a secret.
 const SECRET_LOCATION_SUFFIXES: [&str; 3] = ["_script", "_file", "_path"];
 
@@ -29,14 +32,22 @@ pub const REDACTED: &str = "********";
 /// Whether a parameter's name marks it as a secret.
 pub fn is_secret(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace('-', "_");
-    SECRET_NAME_PARTS.iter().any(|part| name.contains(part))
+    (is_password(&name) || SECRET_NAME_PARTS.iter().any(|part| name.contains(part)))
         && !SECRET_LOCATION_SUFFIXES.iter().any(|end| name.ends_with(end))
+}
+
+/// Whether a name in lower case has the word "password", or an abbreviation of it.
+fn is_password(name: &str) -> bool {
+    name.contains("passw")
+        || PASSWORD_SUFFIXES.iter().any(|end| name.ends_with(end)) && !name.ends_with("bypass")
 }
 
 /// Whether a parameter is secret by name or its value assigns a secret, as container options (`-e DB_PASSWORD=x`) and
 /// mount options (`username=u,password=x`) can.
 pub fn contains_secret(name: &str, value: &str) -> bool {
-    is_secret(name) || patterns::assignments(value).any(|(key, _)| is_secret(key))
+    is_secret(name)
+        || patterns::assignments(value).any(|(key, _)| is_secret(key))
+        || command_options::passwords(value).next().is_some()
 }
 
 /// Whether the values of this name must not be displayed. This adds shared secrets such as `erlang_cookie`, which agents

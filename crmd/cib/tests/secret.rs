@@ -15,6 +15,9 @@ fn common_fence_agent_secrets_are_recognized_by_name() {
         "secret_key",
         "access_key",
         "token",
+        "test_pass",
+        "dbpass",
+        "MYSQL_PWD",
     ];
     assert!(secrets.into_iter().all(is_secret));
     let open = [
@@ -26,6 +29,8 @@ fn common_fence_agent_secrets_are_recognized_by_name() {
         "snmp_priv_prot",
         "key_value",
         "tlskey",
+        "bypass",
+        "smb_passdb_backend",
     ];
     assert!(!open.into_iter().any(is_secret));
 }
@@ -44,6 +49,8 @@ fn value_that_assigns_a_secret_is_private() {
 fn text_loses_the_secrets_that_their_form_gives_away() {
     for pattern in [
         "mount -o user=u,password={} /mnt",
+        "mysqladmin -uprobe -p{} ping; redis-cli -p 6379 -a '{}' ping | tool --password {}",
+        "mysql -p -e 1; mysql -p$PASSWORD; mkdir -pv /run/db; ls -a /",
         r#"{"reason":"-e DB_PASSWORD=\"{}\" and token='{}'","empty":"password=","next":"x"}"#,
         r#"<op name="monitor" password="{}"/>"#,
         "POST https://hooks.example.org/{} and https://chat.example.org/{} failed",

@@ -22,3 +22,4 @@ mod option_values;
 mod promotion;
 mod recheck_time;
 mod relevant_attributes;
+mod remote_secrets;

@@ -1,13 +1,18 @@
 //! Builds a configuration from commands.
 
+use std::collections::BTreeSet;
+
 use rota_cib::change::{Author, apply};
 use rota_cib::node::Node;
-use rota_cib::resource::Resource;
+use rota_cib::resource::{Primitive, Resource};
+use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Cib, Config, Text};
 
 use super::script::{ScriptCommand, ScriptError, split_commands};
 use super::source::SourceMap;
 use super::workspace::Workspace;
+use crate::edit::nvsets::{first_value, remove_value};
+use crate::edit::remote_nodes::ALLOW_SECRETS;
 use crate::edit::{CibScope, Context, EditRequest, export};
 use crate::error::UserError;
 
@@ -23,7 +28,30 @@ pub(crate) fn replay(
             .map_err(|error| ScriptError { line: command.line, problem: error.to_string() })?;
         source.add(command, ids, &findings.overridden, findings.messages);
     }
-    Ok((workspace.into_config(), source))
+    let mut config = workspace.into_config();
+    keep_secrets_allowed(&mut config, &context.cib.config, commands);
+    Ok((config, source))
+}
+
+/// `add-remote` and `add-guest` restrict only new nodes. An unchanged file must not take services from an existing one.
+fn keep_secrets_allowed(desired: &mut Config, current: &Config, commands: &[ScriptCommand]) {
+    let is_unrestricted = |it: &&Primitive| {
+        (is_remote(it) || first_value(&it.meta, "remote-node").is_some())
+            && first_value(&it.meta, ALLOW_SECRETS).is_none()
+    };
+    let mut ids: BTreeSet<&str> =
+        current.all_primitives().filter(is_unrestricted).map(|it| it.id.as_str()).collect();
+    let explicit =
+        commands.iter().filter(|it| it.words.iter().any(|it| it.starts_with(ALLOW_SECRETS)));
+    for word in explicit.flat_map(|command| &command.words) {
+        ids.remove(word.as_str());
+    }
+    for primitive in desired.resources.iter_mut().flat_map(Resource::primitives_mut) {
+        if ids.contains(primitive.id.as_str()) {
+            remove_value(&mut primitive.meta, ALLOW_SECRETS);
+            primitive.meta.retain(|set| !set.pairs.is_empty());
+        }
+    }
 }
 
 /// The current configuration as far as commands can express it, and a warning for each omitted part.

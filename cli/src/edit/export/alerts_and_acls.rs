@@ -6,7 +6,7 @@ use rota_cib::{Config, Text};
 
 use super::{
     ExportedParameters, command_line, command_line_with_secrets, conditional_set_comments,
-    name_value_args, not_exported_comment, optional_arg, shell_join, with_keyword,
+    meta_args, not_exported_comment, optional_arg,
 };
 
 /// The commands that recreate all alerts and their recipients.
@@ -59,11 +59,9 @@ fn command_with_options(
         ExportedParameters::from_sets(id, parameters, show_secrets);
     let keyword = (!public.is_empty() || !secret.is_empty()).then(|| "options".to_owned());
     let args = [prefix, keyword.into_iter().chain(public).collect()].concat();
-    let mut text = command_line_with_secrets(id, &args, show_secrets) + &secret;
-    let meta_args = with_keyword("meta", name_value_args(meta));
-    if !meta_args.is_empty() {
-        text = format!("{text} {}", shell_join(&meta_args));
-    }
+    let text = command_line_with_secrets(id, &args, show_secrets)
+        + &secret
+        + &meta_args(id, meta, show_secrets);
     [vec![text], conditional_set_comments(id, &[parameters, meta])].concat()
 }
 

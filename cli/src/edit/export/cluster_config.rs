@@ -9,8 +9,9 @@ use super::super::desired::remove_rolling_state;
 use super::super::stonith::format_target;
 use super::alerts_and_acls::{export_acls, export_alerts};
 use super::{
-    command_line, conditional_set_comments, export_constraint, export_resources, is_unconditional,
-    name_value_args, not_exported_comment, optional_arg, rule_expression, with_keyword,
+    command_line, command_line_with_secrets, conditional_set_comments, export_constraint,
+    export_resources, is_unconditional, name_value_args, not_exported_comment, optional_arg,
+    rule_expression, with_keyword,
 };
 
 fn owned_args<const N: usize>(args: [&str; N]) -> Vec<String> {
@@ -18,9 +19,10 @@ fn owned_args<const N: usize>(args: [&str; N]) -> Vec<String> {
 }
 
 /// The commands that set the cluster properties.
-pub(in super::super) fn export_properties(config: &Config) -> Vec<String> {
+pub(in super::super) fn export_properties(config: &Config, show_secrets: bool) -> Vec<String> {
     let set = |set: &NvSet| {
-        command_line([owned_args(["property", "set", "--force", "--"]), set_args(set)].concat())
+        let args = [owned_args(["property", "set", "--force", "--"]), set_args(set)].concat();
+        command_line_with_secrets("property", &args, show_secrets)
     };
     let plain = config
         .properties
@@ -40,14 +42,15 @@ fn set_args_ignoring_rule(set: &NvSet) -> Vec<String> {
 }
 
 /// The commands that set node attributes and utilization.
-pub(in super::super) fn export_nodes(config: &Config) -> Vec<String> {
+pub(in super::super) fn export_nodes(config: &Config, show_secrets: bool) -> Vec<String> {
     let mut lines = Vec::new();
     for mut node in config.nodes.iter().cloned() {
         remove_rolling_state(&mut node);
         for (verb, sets) in [("attribute", &node.attributes), ("utilization", &node.utilization)] {
             let pairs = name_value_args(sets);
             if !pairs.is_empty() {
-                lines.push(command_line([owned_args(["node", verb, &node.uname]), pairs].concat()));
+                let args = [owned_args(["node", verb, &node.uname]), pairs].concat();
+                lines.push(command_line_with_secrets(&node.uname, &args, show_secrets));
             }
             lines.extend(conditional_set_comments(&node.uname, &[sets]));
         }
@@ -76,7 +79,11 @@ pub(in super::super) fn export_tags(config: &Config) -> Vec<String> {
 }
 
 /// The commands that recreate resource or operation defaults. `command_prefix` holds the words before `defaults`.
-pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet]) -> Vec<String> {
+pub(in super::super) fn export_defaults(
+    command_prefix: &[&str],
+    sets: &[NvSet],
+    show_secrets: bool,
+) -> Vec<String> {
     let one = |set: &NvSet| {
         let rule = set.rule.as_ref().map(rule_expression);
         if set.id_ref.is_some() || rule == Some(None) {
@@ -85,8 +92,9 @@ pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet])
         let prefix: Vec<String> = command_prefix.iter().map(|word| (*word).to_owned()).collect();
         let options = [optional_arg("id", set.id.as_ref()), optional_arg("score", set.score)];
         let rule = rule.flatten().into_iter().collect();
-        command_line(
-            [
+        command_line_with_secrets(
+            set.id.as_deref().unwrap_or("defaults"),
+            &[
                 prefix,
                 owned_args(["defaults", "set", "create", "--force", "--"]),
                 options.into_iter().flatten().collect(),
@@ -94,6 +102,7 @@ pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet])
                 with_keyword("rule", rule),
             ]
             .concat(),
+            show_secrets,
         )
     };
     sets.iter().map(one).collect()
@@ -102,10 +111,10 @@ pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet])
 /// The commands that recreate the whole configuration, in dependency order.
 pub(in super::super) fn export_config(config: &Config, show_secrets: bool) -> Vec<String> {
     [
-        export_properties(config),
-        export_nodes(config),
-        export_defaults(&["resource"], &config.rsc_defaults),
-        export_defaults(&["resource", "op"], &config.op_defaults),
+        export_properties(config, show_secrets),
+        export_nodes(config, show_secrets),
+        export_defaults(&["resource"], &config.rsc_defaults, show_secrets),
+        export_defaults(&["resource", "op"], &config.op_defaults, show_secrets),
         config.templates.iter().map(|one| not_exported_comment(&one.id, "a template")).collect(),
         export_resources(config.resources.iter(), show_secrets),
         export_fencing_levels(config),

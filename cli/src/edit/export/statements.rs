@@ -70,8 +70,8 @@ fn export(item: &Item, is_bare: bool) -> Vec<String> {
         }
     }
     match item {
-        Item::Resource(Resource::Group(group)) => export_group(&group),
-        Item::Resource(Resource::Clone(clone)) => export_clone(&clone),
+        Item::Resource(Resource::Group(group)) => export_group(&group, true),
+        Item::Resource(Resource::Clone(clone)) => export_clone(&clone, true),
         Item::Resource(Resource::Bundle(bundle)) => export_bundle(&bundle, true),
         other => {
             let mut alone = Config::default();

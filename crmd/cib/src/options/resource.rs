@@ -96,6 +96,12 @@ pub const META: &[OptionSpec] = &[
         "true",
         "Whether the guest node can be live-migrated",
     ),
+    OptionSpec::new(
+        "remote-allow-secrets",
+        Truth,
+        "true",
+        "Whether the remote or guest node gets resources with secrets without a location constraint that allows them there",
+    ),
     OptionSpec::new("clone-max", Integer, "", "Number of clone instances; by default the number of nodes")
         .with_aliases(&["clone_max"]),
     OptionSpec::new("clone-node-max", Integer, "1", "Maximum clone instances per node")

@@ -29,7 +29,7 @@ impl Secrets {
             return;
         }
         // A short password is still a password, whereas a short token is a switch.
-        let is_password = name.contains("passw") && value.parse::<u8>().is_err();
+        let is_password = super::is_password(name) && value.parse::<u8>().is_err();
         if is_sensitive_name(name) && (is_password || value.len() >= SECRET_BYTES_MIN) {
             self.add(value);
         }

@@ -1,4 +1,4 @@
-//! Finds secrets by their form: in assignments, and in URLs.
+//! Finds secrets by their form: in assignments, in commands, and in URLs.
 
 use std::ops::Range;
 
@@ -59,6 +59,7 @@ pub(super) fn embedded_secrets(text: &str) -> impl Iterator<Item = Range<usize>>
     });
     url_passwords(text)
         .chain(assigned.map(|(_, value)| value))
+        .chain(super::command_options::passwords(text))
         .chain(webhooks.map(|(_, path)| path))
 }
 
@@ -73,7 +74,7 @@ pub(super) fn assignments(text: &str) -> impl Iterator<Item = (&str, Range<usize
     })
 }
 
-fn quoted(text: &str, start: usize) -> Option<Range<usize>> {
+pub(super) fn quoted(text: &str, start: usize) -> Option<Range<usize>> {
     let quote = QUOTES.into_iter().find(|quote| text[start..].starts_with(quote))?;
     let start = start + quote.len();
     let (value, _) = text[start..].lines().next()?.split_once(quote)?;
@@ -82,7 +83,7 @@ fn quoted(text: &str, start: usize) -> Option<Range<usize>> {
     is_value.then(|| start..start + value.len())
 }
 
-fn word(text: &str, start: usize) -> Option<Range<usize>> {
+pub(super) fn word(text: &str, start: usize) -> Option<Range<usize>> {
     let word = text[start..].split(is_delimiter).next()?.trim_end_matches([',', ')', '\\', '\'']);
     (!word.is_empty()).then(|| start..start + word.len())
 }

@@ -29,6 +29,7 @@ pub(crate) fn init_scores(world: &mut Assignment<'_>) {
             world.record_tree_scores(location.rid, ScoreSource::Location(i));
         }
     }
+    super::secrets::withhold_secrets(world);
     allow_guest_connections(world);
     for ban in &world.input.constraints.bans {
         apply_scores(world, ban.rid, &[(ban.nid, -INF)], Discovery::Always, true);

@@ -26,6 +26,8 @@ pub(crate) enum ScoreSource {
     MigrationThreshold,
     /// The resource has `resource-discovery=exclusive` constraints, and none of them names the node.
     Discovery,
+    /// The resource has a secret, and no location constraint allows it on the remote node.
+    Secret,
     /// Resource stickiness.
     Stickiness,
     /// Connections, guest containers and fence devices are banned from remote and guest nodes.

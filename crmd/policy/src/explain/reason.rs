@@ -116,6 +116,8 @@ pub enum Reason {
     NodeScore,
     /// The resource may run only on nodes with `resource-discovery=exclusive`, and this node is not one of them.
     Exclusive,
+    /// The resource has a secret, the node has `remote-allow-secrets=false`, and no location constraint allows it there.
+    Secret,
     /// The cluster is opt-in (`symmetric-cluster=false`) and nothing allows this node.
     OptIn,
     /// This kind of resource cannot run on this kind of node, such as a fence device on a remote node.

@@ -9,6 +9,7 @@ use crate::score;
 
 const EXCLUSIVE_DISCOVERY_TEXT: &str =
     "only nodes with resource-discovery=exclusive are allowed, and this is not one";
+const SECRET_TEXT: &str = "it has a secret, and no location constraint allows it on this node (remote-allow-secrets=false)";
 const OPT_IN_TEXT: &str =
     "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node";
 
@@ -85,6 +86,7 @@ pub(super) fn render_reason(reason: &Reason, score: Option<i32>, ctx: RenderCont
         Reason::Health { attributes, strategy } => render_health(attributes, strategy),
         Reason::NodeScore => "the node's own score".into(),
         Reason::Exclusive => EXCLUSIVE_DISCOVERY_TEXT.into(),
+        Reason::Secret => SECRET_TEXT.into(),
         Reason::OptIn => OPT_IN_TEXT.into(),
         Reason::Unsuitable => format!("{} cannot run on a node of this kind", ctx.resource),
         Reason::Locked { node } => format!("locked to {node} until it runs there (shutdown-lock)"),
@@ -222,7 +224,7 @@ pub(super) fn suggested_command(
             let name = attributes.first()?.split('=').next()?.to_owned();
             format!("rota node attribute {} '{name}=green'", ctx.node)
         }
-        Reason::OptIn | Reason::Exclusive => {
+        Reason::OptIn | Reason::Exclusive | Reason::Secret => {
             format!("rota constraint location {resource} prefers {}=0", ctx.node)
         }
         Reason::Locked { node } => format!("rota resource refresh {resource} node={node}"),

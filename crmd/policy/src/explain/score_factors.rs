@@ -394,6 +394,7 @@ impl FactorCollector<'_, '_> {
                     Reason::Locked { node: node.unwrap_or_default() }
                 }
                 ScoreSource::NodeScore => Reason::NodeScore,
+                ScoreSource::Secret => Reason::Secret,
                 ScoreSource::Discovery => Reason::Exclusive,
                 ScoreSource::Stickiness if rsc.is_blocked() => {
                     let failure = failure::on_any_node(world, self.rid);

@@ -1,0 +1,94 @@
+//! A node with `remote-allow-secrets=false` gets no action of a resource with a secret.
+
+use std::collections::BTreeSet;
+
+use rota_ids::WallTime;
+use rota_policy::{Options, plan};
+use rota_transition::Task;
+
+const RESTRICTED: &str = "<nvpair id='s' name='remote-allow-secrets' value='false'/>";
+
+fn primitive(id: &str, name: &str, value: &str) -> String {
+    format!(
+        "<primitive id='{id}' class='ocf' provider='t' type='db'><instance_attributes id='{id}-p'>\
+         <nvpair id='{id}-v' name='{name}' value='{value}'/></instance_attributes></primitive>"
+    )
+}
+
+fn clone_of(child: &str) -> String {
+    format!("<clone id='c'>{child}</clone>")
+}
+
+/// The operations on the remote node r1, whose connection has `meta`.
+fn operations(meta: &str, resources: &str, constraints: &str, history: &str) -> BTreeSet<String> {
+    let online = "in_ccm='true' crmd='online' join='member' expected='member'";
+    let enrolled = rota_cib::remote::ENROLLED_ATTRIBUTE;
+    let text = format!(
+        "<cib have-quorum='1' dc-uuid='1'><configuration><crm_config><cluster_property_set id='o'>\
+         <nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>\
+         <nodes><node id='1' uname='n1'/><node id='r1' uname='r1' type='remote'/></nodes><resources>\
+         <primitive id='r1' class='ocf' provider='pacemaker' type='remote'><meta_attributes id='m'>{meta}\
+         </meta_attributes></primitive>{resources}</resources><constraints>{constraints}</constraints>\
+         </configuration><status><node_state id='1' uname='n1' {online}/>\
+         <node_state id='r1' uname='r1' remote_node='true' {enrolled}='true' {online}>{history}</node_state>\
+         </status></cib>"
+    );
+    let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+    let graph = plan(&cib, WallTime(1_700_000_000), &Options::default()).graph;
+    let on_remote =
+        graph.actions.iter().filter(|it| it.node.as_ref().is_some_and(|it| it.0 == "r1"));
+    let names = on_remote.filter_map(|action| match &action.task {
+        Task::Resource(op) => Some(op.operation.to_string()),
+        _ => None,
+    });
+    names.collect()
+}
+
+fn is_started(meta: &str, resources: &str, constraints: &str) -> bool {
+    let found = operations(meta, resources, constraints, "");
+    assert!(found.is_empty() || found.iter().eq(["monitor", "start"]), "{found:?}");
+    !found.is_empty()
+}
+
+#[test]
+fn only_a_restricted_node_is_denied_a_secret() {
+    let database = clone_of(&primitive("db", "password", "x"));
+    assert!(is_started("", &database, ""));
+    assert!(!is_started(RESTRICTED, &database, ""));
+    for (name, value, is_secret) in [
+        ("url", "mysql://app:x@db/app", true),
+        ("password", "secret-file:/etc/rota/db", false),
+        ("user", "app", false),
+    ] {
+        let database = clone_of(&primitive("db", name, value));
+        assert_eq!(is_started(RESTRICTED, &database, ""), !is_secret, "{value}");
+    }
+    let members = primitive("ip", "ip", "::1") + &primitive("db", "password", "x");
+    assert!(!is_started(RESTRICTED, &clone_of(&format!("<group id='g'>{members}</group>")), ""));
+}
+
+#[test]
+fn a_location_constraint_that_selects_the_node_allows_the_secret() {
+    let database = clone_of(&primitive("db", "password", "x"));
+    let rule = "><rule id='r' score='0'><expression id='e' attribute='#kind' operation='eq' value='remote'/></rule>";
+    for (location, is_allowed) in [
+        ("node='r1' score='0'>", true),
+        (rule, true),
+        ("node='n1' score='-INFINITY' resource-discovery='never'>", true),
+        ("node='n1' score='-INFINITY'>", false),
+        ("node='r1' score='-1'>", false),
+        ("node='n1' score='1'>", false),
+    ] {
+        let constraint = format!("<rsc_location id='l' rsc='c' {location}</rsc_location>");
+        assert_eq!(is_started(RESTRICTED, &database, &constraint), is_allowed, "{location}");
+    }
+}
+
+#[test]
+fn a_running_resource_is_not_stopped() {
+    let history = "<lrm id='r1'><lrm_resources><lrm_resource id='db' class='ocf' provider='t' type='db'>\
+        <lrm_rsc_op id='db_last_0' operation='start' call-id='1' rc-code='0' op-status='0' interval='0'/>\
+        </lrm_resource></lrm_resources></lrm>";
+    let found = operations(RESTRICTED, &clone_of(&primitive("db", "password", "x")), "", history);
+    assert!(!found.contains("stop") || found.contains("start"), "{found:?}");
+}
