@@ -11,6 +11,7 @@ mod edit_equivalence;
 mod error_advice;
 mod history;
 mod import;
+mod killed_commands;
 mod locked_memory;
 mod node_names;
 mod push;

@@ -58,6 +58,7 @@ pub use preview::preview_transition;
 pub(crate) use preview::{describe_change, outage_warning};
 
 pub use crate::compat::edit_aliases::*;
+pub use desired::{PreliminaryStop, preliminary_stop};
 pub use fencing_guard::disable_fencing_refusal;
 pub use full_config::no_fencing_warning;
 pub use promotion_scores::PromotedRoleMove;
@@ -69,12 +70,10 @@ pub use session::{Context, Outcome, Restart, WaitTimeout};
 
 use std::time::Duration;
 
+pub use rota_cib::internal::RESTART_BAN_PREFIX;
 use rota_cib::{Config, Text};
 
 use crate::error::UserError;
-
-/// The id prefix of the bans that keep a resource stopped during a restart.
-pub const RESTART_BAN_PREFIX: &str = "cli-restart-";
 
 /// The id prefix of the meta attribute set that leaves a resource unmanaged while it is run by hand.
 pub(crate) const MANUAL_RUN_PREFIX: &str = "cli-debug-";

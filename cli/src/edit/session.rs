@@ -85,8 +85,8 @@ pub struct Outcome {
     pub moved_role: Option<PromotedRoleMove>,
     /// The restart to wait for, if the command restarts a resource.
     pub restart: Option<Restart>,
-    /// An intermediate configuration that stops resources before their deletion.
-    pub stopped_first: Option<Config>,
+    /// Whether resources are deleted even if the cluster cannot stop them.
+    pub skips_stop: bool,
     /// The deleted resources, which must have stopped when the command returns.
     pub deleted: Vec<Text>,
     /// A new remote or guest node, for which a join token is printed.

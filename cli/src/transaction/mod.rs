@@ -2,6 +2,7 @@
 
 mod attempts;
 mod attribute_fallback;
+mod deletion;
 mod file;
 pub(crate) mod judgement;
 pub(crate) mod manual_run;
@@ -17,13 +18,11 @@ use std::time::Duration;
 
 pub use crate::compat::transaction_aliases::*;
 pub(crate) use attempts::Attempts;
+pub(crate) use deletion::Deletion;
 pub use file::CibFile;
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
 use rota_status::SchedulerContext;
-pub(crate) use wait::{
-    check_stoppable, report_fenced_hosts, stop_before_delete, wait_until_stopped,
-};
 
 use crate::agents::HostAgents;
 use crate::args::CommandArgs;
@@ -68,9 +67,10 @@ fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     let full_cib = if has_wait && !reads_history { Some(client.cib()?) } else { None };
     // Ignore an invalid `--wait` duration here; it is reported when the command is evaluated.
     client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
-    let (outcome, goal, before) = commit_with_goal(&mut client, request)?;
+    let ((outcome, goal, before), deletion) = commit_request(&mut client, request)?;
     let before = full_cib.unwrap_or(before);
     report_and_wait(&mut client, &outcome, &goal, &before)?;
+    deletion.report_fencing(&mut client)?;
     Ok(outcome)
 }
 
@@ -82,6 +82,13 @@ pub(crate) fn commit_with_goal(
     client: &mut Client,
     request: &EditRequest,
 ) -> Result<(Outcome, Goal, Cib), Error> {
+    commit_request(client, request).map(|(committed, _)| committed)
+}
+
+fn commit_request(
+    client: &mut Client,
+    request: &EditRequest,
+) -> Result<((Outcome, Goal, Cib), Deletion), Error> {
     // Catch up with the leader first, because the version check does not detect stale operation history.
     if request.is_change() && request.decisive_cib_scope() == CibScope::Histories {
         client.catch_up()?;
@@ -96,16 +103,16 @@ pub(crate) fn commit_with_goal(
         };
         outcome.messages.retain(|message| !earlier_messages.contains(message));
         outcome.messages.splice(..0, earlier_messages.iter().cloned());
-        match stop_before_delete(client, &goal, &outcome, &cib) {
-            Ok(false) => {}
-            Ok(true) => {
+        let deletion = match Deletion::prepare(client, &outcome, &cib) {
+            Ok(Some(deletion)) => deletion,
+            Ok(None) => {
                 attempts.record_stop();
                 earlier_messages = outcome.messages;
                 continue;
             }
             Err(Error::Stale(_)) => continue,
             Err(error) => return Err(error),
-        }
+        };
         if !outcome.remove_when_settled.is_empty() {
             // Disable the timeout: temporary constraints that commit after it would stay until they expire.
             client.set_write_timeout(None);
@@ -121,7 +128,7 @@ pub(crate) fn commit_with_goal(
             changes.push(version_check_change(&cib));
         }
         match changes.into_iter().try_for_each(|change| client.commit_step(change)).err() {
-            None => return Ok((outcome, goal, cib)),
+            None => return Ok(((outcome, goal, cib), deletion)),
             // Another client committed first.
             Some(Error::Stale(_)) if !attempts.is_last() => {}
             Some(error @ Error::Stale(_)) => return Err(attempts.exhausted(error)),

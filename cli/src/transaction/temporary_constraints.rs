@@ -1,5 +1,5 @@
 //! The temporary constraints and meta attribute sets of a move or restart. They expire in case the command is killed,
-//! and the command extends them while it waits.
+//! and the command extends them while it waits. The DC removes those of a restart sooner.
 
 use std::time::Instant;
 

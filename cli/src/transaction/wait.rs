@@ -14,7 +14,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
 use crate::edit::goal::Goal;
-use crate::edit::{Outcome, TEMPORARY_CONSTRAINT_LIFETIME};
+use crate::edit::{Outcome, PreliminaryStop, TEMPORARY_CONSTRAINT_LIFETIME};
 use crate::error::Error;
 use crate::transaction::temporary_constraints::TemporaryConstraints;
 
@@ -141,20 +141,20 @@ fn report_unclean_nodes(client: &mut Client, reported: &mut BTreeSet<NodeName>) 
 pub fn stop_before_delete(
     client: &mut Client,
     goal: &Goal,
-    outcome: &Outcome,
+    PreliminaryStop { ids, config }: &PreliminaryStop,
+    wait_limit: Option<Duration>,
     cib: &Cib,
 ) -> Result<bool, Error> {
-    let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
-    let Some(report) = check_stoppable(client, &outcome.deleted)? else { return Ok(false) };
-    let (base, edits) = (Some(cib.header.version), diff(&cib.config, stopped));
+    let Some(report) = check_stoppable(client, ids)? else { return Ok(false) };
+    let (base, edits) = (Some(cib.header.version), diff(&cib.config, config));
     let stop = Configure { base, edits, force: true, author: Author::default() };
     client.commit_step(Change::Configure(stop))?;
     let before = verify::StateBeforeCommand { cib, fenced: Some(report.fencing_history.clone()) };
     let check = |client: &mut Client| verify::print_verdict(client, goal, &before);
-    let ended = wait_until_stopped(client, &outcome.deleted, super::wait_timeout(outcome), &check);
+    let ended = wait_until_stopped(client, ids, wait_limit, &check);
     let current = client.status()?;
-    if are_all_stopped(client, &current, &outcome.deleted)? {
-        report_fenced_hosts(&outcome.deleted, &report, &current);
+    if are_all_stopped(client, &current, ids)? {
+        report_fenced_hosts(ids, &report, &current);
         return Ok(true);
     }
     let reason =
@@ -208,6 +208,39 @@ pub(crate) fn check_stoppable(
         )));
     }
     Ok(Some(report))
+}
+
+/// Waits for the probes of resources that a command will delete. Once they are deleted, the cluster would not look for
+/// an instance that it does not know of.
+///
+/// # Errors
+/// When a probe is still due after `wait_limit`.
+pub(super) fn wait_for_probes(
+    client: &mut Client,
+    deleted: &[Text],
+    wait_limit: Option<Duration>,
+) -> Result<(), Error> {
+    let mut are_probed = |client: &mut Client, report: &Status| {
+        let is_due = |id: &Text| {
+            let id = std::slice::from_ref(id);
+            let mut instances =
+                report.resources.iter().filter(|it| is_instance_of(&it.id, id)).peekable();
+            instances.peek().is_some()
+                && instances.all(|it| it.nodes.is_empty())
+                && !are_all_stopped(client, report, id).unwrap_or(false)
+        };
+        !deleted.iter().any(is_due)
+    };
+    let report = client.status()?;
+    if are_probed(client, &report) {
+        return Ok(());
+    }
+    let waiter = spawn_idle_waiter(wait_limit.unwrap_or(DEFAULT_WAIT_TIMEOUT));
+    poll_status_until(client, &waiter, &mut are_probed).map_err(|error| {
+        Error::TimedOut(format!(
+            "the resource was not deleted, because it has not been probed yet: {error}"
+        ))
+    })
 }
 
 /// Reports the nodes that ran a deleted resource at the time of `report`, and have been fenced since.

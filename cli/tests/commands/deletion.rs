@@ -1,13 +1,14 @@
 //! Resources are stopped in their configured order before deletion.
 
 use rota_cib::xml;
-use rota_cli::edit::Outcome;
+use rota_cli::edit::{Outcome, preliminary_stop};
 
-use super::resource_scope::run_ok;
+use super::resource_scope::{run_ok, sample_cib};
 
-/// The stop phase's configuration as XML.
+/// The stop phase's configuration as XML, in a cluster that does not retain the ordering of deleted resources.
 fn stop_phase_xml(outcome: &Outcome) -> String {
-    outcome.stopped_first.as_ref().map(xml::write_config).unwrap_or_default()
+    let stop = preliminary_stop(&sample_cib().config, outcome, false);
+    stop.map(|it| xml::write_config(&it.config)).unwrap_or_default()
 }
 
 #[test]

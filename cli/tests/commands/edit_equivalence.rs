@@ -50,7 +50,9 @@ fn slow_stop_phase_dry_run_and_undo_agree_with_the_file_edit() {
             let (Ok((file, outcome)), Ok((untouched, forecast))) = (file, dry) else { continue };
             assert!(untouched == cib && forecast.messages == outcome.messages, "{case}");
             let mut steps = vec![cib.config.clone(), file.config.clone()];
-            if let Some(stopped) = outcome.stopped_first {
+            if let Some(stopped) =
+                rota_cli::edit::preliminary_stop(&cib.config, &outcome, false).map(|it| it.config)
+            {
                 assert!(
                     execute(&with_config(&cib, &stopped), line).expect(&case).0.config
                         == file.config,

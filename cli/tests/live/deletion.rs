@@ -1,4 +1,4 @@
-//! Deleting running resources, which are stopped first.
+//! Deleting running resources.
 
 use std::fs;
 
@@ -72,7 +72,8 @@ fn assert_kept_until_probed(was_probed: bool) {
     fs::write(&hold, "").unwrap();
     cluster.run_ok(if was_probed { "resource refresh --force" } else { create });
 
-    cluster.assert_fails("resource delete target --wait=3", "The deletion is incomplete");
+    cluster.assert_fails("resource delete target --wait=3", "has not been probed yet");
+    assert!(!cluster.run_ok("resource config target").contains("Stopped"));
     fs::remove_file(hold).unwrap();
     cluster.run_ok("resource delete target");
     assert!(!ocf.path().join("target").exists());

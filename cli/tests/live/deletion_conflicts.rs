@@ -98,26 +98,17 @@ fn delete(cluster: &Cluster, is_stale: fn(usize) -> bool) -> (bool, String, usiz
 }
 
 #[test]
-fn a_stop_on_the_last_attempt_leaves_the_deletion_its_own_attempts() {
+fn a_deletion_is_one_commit_so_a_steady_writer_cannot_leave_it_half_done() {
     let Some((cluster, ocf)) = running_resource() else { return };
-    let (is_success, errors, commits) = delete(&cluster, |number| number % MAX_ATTEMPTS != 0);
+    let (is_success, errors, commits) = delete(&cluster, |number| number != MAX_ATTEMPTS);
     assert!(is_success, "{errors}");
-    assert_eq!(commits, 2 * MAX_ATTEMPTS);
+    assert_eq!(commits, MAX_ATTEMPTS);
     assert!(!ocf.path().join(RESOURCE).exists());
     assert!(!cluster.run_ok("cluster cib --config").contains(RESOURCE));
 }
 
 #[test]
-fn giving_up_after_the_stop_reports_an_incomplete_deletion() {
-    let Some((cluster, ocf)) = running_resource() else { return };
-    let (is_success, errors, _) = delete(&cluster, |number| number > 1);
-    assert!(!is_success && errors.contains("The deletion is incomplete"), "{errors}");
-    assert!(!ocf.path().join(RESOURCE).exists());
-    assert!(cluster.run_ok("resource config").contains("target-role=Stopped"));
-}
-
-#[test]
-fn giving_up_before_the_stop_changes_nothing() {
+fn giving_up_changes_nothing() {
     let Some((cluster, ocf)) = running_resource() else { return };
     let before = cluster.run_ok("resource config");
     let (is_success, errors, _) = delete(&cluster, |_| true);

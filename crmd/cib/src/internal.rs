@@ -36,6 +36,9 @@ pub fn bans_promotion_elsewhere(location: &Location) -> bool {
         && test.operation == Comparison::Ne
 }
 
+/// The id prefix of the bans and meta attribute sets that keep a resource stopped during a restart.
+pub const RESTART_BAN_PREFIX: &str = "cli-restart-";
+
 /// The id of the property set that records which elements each desired-state file owns.
 pub const OWNERS_SET: &str = "rota-owners";
 

@@ -37,6 +37,7 @@ mod replica_health;
 pub mod report;
 mod request_checks;
 mod request_error;
+mod restarts;
 mod restore;
 mod retries;
 mod shutdown;

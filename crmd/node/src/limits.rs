@@ -126,6 +126,10 @@ pub const TRANSITION_BACKOFF: Duration = Duration::from_secs(1);
 /// A scheduler run longer than this is logged as slow. The largest supported cluster needs a quarter of it.
 pub const SLOW_SCHEDULER_THRESHOLD: Duration = Duration::from_secs(4);
 
+/// How long the DC leaves it to `rota resource restart` to remove its bans after the stop. The command must have seen
+/// the stop by then, or it reports that there was none.
+pub const ABANDONED_RESTART_WAIT: Duration = Duration::from_secs(5);
+
 /// How many times a resource may start on a node in quick succession before further starts are delayed.
 pub const RESTART_BURST_MAX: u32 = 4;
 

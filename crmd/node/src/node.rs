@@ -30,6 +30,7 @@ use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
 use crate::replica_health::ReplicaHealth;
+use crate::restarts::Restarts;
 use crate::shutdown::Shutdown;
 use crate::tickets::Tickets;
 use crate::upgrade;
@@ -54,6 +55,7 @@ pub struct Node<S: LogStore> {
     fencing: Fencing,
     remotes: Remotes,
     quorum_loss: QuorumLoss,
+    restarts: Restarts,
     tickets: Tickets,
     watchdog: Watchdog,
     watchdog_expiry: WatchdogExpiry,
@@ -83,6 +85,7 @@ impl<S: LogStore> Node<S> {
             fencing: Fencing::new(power_ons, &cx),
             remotes: Remotes::default(),
             quorum_loss: QuorumLoss::new(&cx.config, now.moment),
+            restarts: Restarts::default(),
             tickets: Tickets::default(),
             watchdog: Watchdog::new(now.moment),
             watchdog_expiry: WatchdogExpiry::default(),

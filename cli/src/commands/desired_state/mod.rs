@@ -1,6 +1,5 @@
 //! `rota config diff` and `rota config apply`: the configuration as a desired-state file.
 
-mod deletion;
 mod file;
 mod output;
 mod variables;
@@ -20,9 +19,9 @@ use crate::edit::{Context, Outcome};
 use crate::error::Error;
 use crate::host::clock::now;
 use crate::host::input;
+use crate::transaction::Deletion;
 use crate::transaction::verify::{StateBeforeCommand, verify_goal};
 use crate::transaction::{Attempts, CibFile};
-use deletion::Deletion;
 use file::Declaration;
 use output::Format;
 use variables::Variables;
@@ -165,7 +164,7 @@ impl<'a> DesiredState<'a> {
         &self,
         client: &mut Client,
         plan: &Plan,
-        deletion: &Deletion<'_>,
+        deletion: &Deletion,
         before: &Cib,
     ) -> Result<(), Error> {
         if !plan.differences.is_empty() && self.format == Format::Text {

@@ -35,7 +35,7 @@ use record::Record;
 
 pub(crate) use super::export::secret_variable;
 pub(crate) use difference::Difference;
-pub(crate) use preliminary_stop::preliminary_stop;
+pub use preliminary_stop::{PreliminaryStop, preliminary_stop};
 pub(crate) use replay::{replay, replay_export};
 pub(crate) use runtime_state::is_runtime_attribute;
 pub(crate) use script::{ScriptCommand, ScriptError, split_commands};

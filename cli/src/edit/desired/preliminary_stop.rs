@@ -1,4 +1,4 @@
-//! The deletions that the cluster cannot carry out in the same commit as the rest of a file.
+//! The deletions that the cluster cannot carry out in the same commit as the rest of a change.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,21 @@ use crate::edit::nvsets::first_value;
 use crate::edit::resource::config_with_stopped;
 use crate::edit::session::Outcome;
 
+/// Resources that are disabled by a commit of their own before they are deleted.
+pub struct PreliminaryStop {
+    /// Their ids.
+    pub ids: Vec<Text>,
+    /// The configuration in which they are stopped.
+    pub config: Config,
+}
+
 /// The part of `outcome` that has to stop before the commit, if any. Remote nodes, guests and bundles do, because their
 /// nodes leave the cluster with their definition. Unless the cluster `retains_ordering`, every deleted resource does.
-pub(crate) fn preliminary_stop(
+pub fn preliminary_stop(
     current: &Config,
     outcome: &Outcome,
     retains_ordering: bool,
-) -> Option<Outcome> {
+) -> Option<PreliminaryStop> {
     let defines_node =
         |it: &Primitive| is_remote(it) || first_value(&it.meta, "remote-node").is_some();
     let deleted: BTreeSet<&str> = outcome.deleted.iter().map(Text::as_str).collect();
@@ -30,10 +38,9 @@ pub(crate) fn preliminary_stop(
     let early = current.resources.iter().filter(|it| !retains_ordering || loses_node(it));
     let early: BTreeSet<Text> =
         early.flat_map(Resource::ids).filter(|id| deleted.contains(id)).map(Text::from).collect();
-    (!early.is_empty()).then(|| Outcome {
-        stopped_first: config_with_stopped(current, &early),
-        deleted: early.into_iter().collect(),
-        wait: outcome.wait,
-        ..Outcome::default()
-    })
+    if early.is_empty() || outcome.skips_stop {
+        return None;
+    }
+    let config = config_with_stopped(current, &early)?;
+    Some(PreliminaryStop { ids: early.into_iter().collect(), config })
 }

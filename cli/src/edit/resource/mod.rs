@@ -265,9 +265,7 @@ pub(super) fn delete_resources(
     let ids: Vec<_> = args.iter().map(|id| rota_cib::Text::from(*id)).collect();
     let removed = references::expand_deletion(&session.config, &ids);
     let force_skips_stop = !session.has_option("--future") && session.is_forced();
-    if !session.has_option("--no-stop") && !force_skips_stop {
-        session.outcome.stopped_first = config_with_stopped(&session.config, &removed);
-    }
+    session.outcome.skips_stop = session.has_option("--no-stop") || force_skips_stop;
     for message in references::remove_with_references(&mut session.config, &removed) {
         session.add_message(message);
     }

@@ -1,4 +1,4 @@
-//! Stops resources before deleting them, because their ordering, stop timeout and `on-fail` are deleted with them.
+//! Stops resources before deleting them, where the cluster cannot retain their ordering, stop timeout and `on-fail`.
 //!
 //! Without its ordering and timeout, a stop can fail and get the node fenced: a volume may still be in use by its
 //! filesystem, or a database may need more than the default timeout.

@@ -39,6 +39,7 @@ impl<S: LogStore> Node<S> {
         self.report_activity();
         self.advance_quorum_loss(quorate);
         self.advance_tickets(quorate);
+        self.advance_restarts(quorate);
         self.execution.advance(quorate, self.shutdown.is_departing(), &mut self.cx);
         if self.controller.is_some() {
             controller_inputs::assume_lost_nodes_down(&mut self.cx);
@@ -197,6 +198,13 @@ impl<S: LogStore> Node<S> {
         if was_enforcing && !self.tickets.is_enforcing() {
             let report = self.execution.report_unrequested_actions(cx);
             self.step_controller(report);
+        }
+    }
+
+    fn advance_restarts(&mut self, quorate: bool) {
+        match self.controller.as_ref().filter(|_| quorate && self.health.is_trusted()) {
+            Some(controller) => self.restarts.advance(controller.is_idle(), &mut self.cx),
+            None => self.restarts = Default::default(),
         }
     }
 
