@@ -181,6 +181,21 @@ fn a_split_that_heals_leaves_no_hold() {
 }
 
 #[test]
+fn a_short_contact_that_ends_one_hold_does_not_prevent_the_next() {
+    for contact in [300 * MS, 900 * MS, 1_500 * MS] {
+        let pair = fence_after_lone_writes(LATEST, 1, |pair| {
+            pair.run_for(10 * SECOND);
+            pair.set_split(false);
+            pair.run_for(contact);
+            pair.set_split(true);
+            assert!(pair.run_until_true(60 * SECOND, |it| it.is_outdated(0)));
+        });
+        assert_no_violation(&pair.world);
+        assert_eq!(pair.primary(), None, "{}", log_tail(&pair.world));
+    }
+}
+
+#[test]
 fn slow_random_splits_lose_no_row_and_need_no_operator() {
     for seed in 1..=8 {
         let outcome = run_with_database(&RunOptions {

@@ -32,13 +32,12 @@ pub(super) struct PeerWindow {
     saved: Option<Moment>,
     /// When the present contact began, and when it was last seen.
     contact: Option<(Moment, Moment)>,
-    has_proposed_hold: bool,
 }
 
 impl PeerWindow {
     pub fn new(saved: Option<Duration>) -> Self {
         let saved = saved.map(Moment::since_origin);
-        Self { earliest_split: saved, saved, contact: None, has_proposed_hold: false }
+        Self { earliest_split: saved, saved, contact: None }
     }
 
     pub fn to_save(&self) -> Option<Duration> {
@@ -63,7 +62,6 @@ impl PeerWindow {
         });
         let continued = self.contact.filter(|(_, last)| now.since(*last) <= ROUND_GAP_MAX);
         self.contact = is_in_contact.then(|| (continued.map_or(now, |(since, _)| since), now));
-        self.has_proposed_hold &= !is_in_contact;
         if self.contact.is_some_and(|(since, _)| now.since(since) >= STEADY_CONTACT) {
             let common = Timers::configured(cx.state.lost_after, cx.state.reached);
             self.earliest_split = Some(now + common.detection().min(cx.timers().detection()));
@@ -79,20 +77,15 @@ impl PeerWindow {
     /// Proposes the hold if the window may have opened. That precedes the result of any later fencing in the log.
     ///
     /// The turns begin after a short grace, which is left out here to cover the difference between the nodes' timers.
-    pub fn hold_if_open(
-        &mut self,
-        peer: NodeId,
-        fencing: &Fencing,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn hold_if_open(&self, peer: NodeId, fencing: &Fencing, cx: &mut Context<impl LogStore>) {
         let may_be_running = cx.state.is_online(peer) || cx.state.is_lost(peer);
-        if self.has_proposed_hold || !may_be_running || cx.state.reached < RELEASE_0_5 {
+        // A committed hold is not enough: the peer may have ended it during a short contact.
+        if is_hold_pending(peer, cx) || !may_be_running || cx.state.reached < RELEASE_0_5 {
             return;
         }
         let turns = fencing.turns_against(peer, cx);
         let first_turn_end = turns.own.delay() + turns.length;
         if self.earliest_split.is_none_or(|split| cx.now.moment >= split + first_turn_end) {
-            self.has_proposed_hold = true;
             let update = HoldUpdate::Begin(cx.state.possibly_promoted_on(peer));
             cx.propose(Extension::PromotionHold(peer, update));
         }
