@@ -243,10 +243,7 @@ fn execute_agent(
 
 /// The environment that the daemon gives agents, so that a manual run fails in the same way.
 fn daemon_runner_config(settings: Option<&Settings>) -> Config {
-    // A forced start passes the guard of a systemd unit, as the daemon's start does.
-    let run_dir = settings.map_or(std::path::Path::new(""), |it| &it.run_dir);
-    let guards = Some(rota_runner::GuardStore::new(std::path::Path::new("/"), run_dir));
-    let mut config = Config { ocf_root: ocf_root(), guards, ..Config::default() };
+    let mut config = Config { ocf_root: ocf_root(), ..Config::default() };
     if let Some(settings) = settings {
         config.tools = Some(settings.effective_tools_dir()).filter(|dir| dir.is_dir());
         config.extra_env = settings.agent_env.clone();
