@@ -69,6 +69,12 @@ if [ "$1" = 0 ]; then
         link=/usr/sbin/$(basename "$tool")
         case "$(readlink "$link")" in ../lib/rota/tools/*) rm -f "$link" ;; esac
     done
+    # Without the cluster, nothing could start the units that it has guarded.
+    for guard in /etc/systemd/system/*.d/zz-rota-guard.conf; do
+        rm -f "$guard"
+        rmdir "$(dirname "$guard")" 2>/dev/null || true
+    done
+    [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
     /usr/lib/rota/selinux-policy remove || true
 fi
 

@@ -13,7 +13,7 @@ POSTGRESQL_VERSION = "15"
 SYSTEMCTL = """systemctl() {
     case $1 in
     start | stop) "/etc/init.d/${2%@*}" "$1" </dev/null >>/var/log/init-scripts.log 2>&1 ;;
-    disable) test -f "/lib/systemd/system/${!#}.service" ;;
+    disable | mask) test -f "/lib/systemd/system/${!#}.service" ;;
     daemon-reload) ;;
     *) echo "the lab does not emulate systemctl $1" >&2; return 1 ;;
     esac
