@@ -172,13 +172,7 @@ impl EffectDispatcher {
             Output::FeedWatchdog { timeout_s, until } => self.watchdog.feed(timeout_s, until),
             Output::StopWatchdog => self.watchdog.stop(),
             Output::ResetHost => watchdog::reset_host(&self.settings),
-            Output::Depart => {
-                tracing::info!("leaving the cluster");
-                if let Err(error) = self.heartbeat.leave() {
-                    tracing::error!(%error, "could not announce this node's shutdown to the other nodes");
-                    return Some(ExitCode::FAILURE);
-                }
-            }
+            Output::Depart => return self.depart(),
             Output::Exit(reason) => {
                 tracing::error!("{reason}");
                 return Some(ExitCode::from(FATAL));
@@ -198,6 +192,13 @@ impl EffectDispatcher {
             }
         }
         None
+    }
+
+    fn depart(&self) -> Option<ExitCode> {
+        tracing::info!("leaving the cluster");
+        let error = self.heartbeat.leave().err()?;
+        tracing::error!(%error, "could not announce this node's shutdown to the other nodes");
+        Some(ExitCode::FAILURE)
     }
 
     /// Records a completed graceful shutdown, and returns the exit code.

@@ -230,7 +230,7 @@ async fn exit_reason_comes_from_the_unit_result() {
     }
 }
 
-/// Each boot would start a second instance in addition to the cluster's.
+/// Each boot would start a second instance in addition to the cluster's, unless the unit has a guard.
 #[tokio::test]
 async fn unit_enabled_at_boot_is_warned_about_once() {
     let log = LogBuffer::default();
@@ -242,13 +242,14 @@ async fn unit_enabled_at_boot_is_warned_about_once() {
         "show*static*) echo UnitFileState=static;;
          show*) echo LoadState=loaded; echo ActiveState=inactive; echo UnitFileState=enabled;;",
     );
-    let mut clone = request("systemd:everywhere", "e", Action::Monitor);
+    let mut clone = request("service:everywhere", "e", Action::Monitor);
     clone.meta.insert("clone_max".into(), "3".into());
     for req in [
         clone,
-        request("systemd:static", "s", Action::Monitor),
-        request("systemd:web", "w", Action::Monitor),
-        request("systemd:web", "w", Action::Monitor),
+        request("service:static", "s", Action::Monitor),
+        request("systemd:guarded", "g", Action::Monitor),
+        request("service:web", "w", Action::Monitor),
+        request("service:web", "w", Action::Monitor),
     ] {
         assert_eq!(runner.run(req).await.code, OcfCode::NotRunning);
     }
