@@ -18,6 +18,9 @@ use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
 use crate::common::skip::{record_skip, should_skip};
 use crate::debian_package;
 
+/// The commit of 0.4.0.
+const PREVIOUS_RELEASE: &str = "d5a97af0";
+
 /// The directory of a release, unless the test has to be skipped.
 fn release_dir(commit: &str) -> Option<PathBuf> {
     let releases = std::env::var_os("ROTA_RELEASES");
@@ -237,6 +240,16 @@ fn rolling_upgrade(commit: &str, level: u32, method: UpgradeMethod, dc_first: bo
 }
 
 #[test]
+fn rolling_upgrade_from_d5a97af0_succeeds_with_the_dc_first() {
+    rolling_upgrade(PREVIOUS_RELEASE, 34, UpgradeMethod::Reload, true);
+}
+
+#[test]
+fn rolling_upgrade_from_d5a97af0_succeeds_with_the_dc_last() {
+    rolling_upgrade(PREVIOUS_RELEASE, 34, UpgradeMethod::Reload, false);
+}
+
+#[test]
 fn rolling_upgrade_from_44cc0599_succeeds_with_the_dc_first() {
     rolling_upgrade("44cc0599", 33, UpgradeMethod::Reload, true);
 }
@@ -277,8 +290,8 @@ fn rolling_upgrade_from_bbe5289_succeeds_with_the_dc_last() {
 }
 
 #[test]
-fn package_upgrade_from_deba5c04_succeeds_under_systemd() {
-    let Some(release) = release_dir("deba5c04") else { return };
+fn package_upgrade_from_d5a97af0_succeeds_under_systemd() {
+    let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
     let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
     let (new, old) = (debian_package::build_package(lab.dir()), lab.dir().join("old"));
     let mut packager = Command::new(release.join("src/packaging/deb"));
@@ -303,18 +316,18 @@ fn package_upgrade_from_deba5c04_succeeds_under_systemd() {
             assert!(!output.contains("rota: "), "{output}");
             let is_replaced =
                 "test /proc/$(systemctl show -P MainPID rotad)/exe -ef /usr/sbin/rotad";
-            // Only the new package waits for its reload.
-            assert!(package == &old || host.sh(is_replaced).is_ok());
+            host.sh(is_replaced).expect("the package waits for its reload");
             let is_back = || Ok(host.sh(is_replaced).is_ok() && debian_package::is_healthy(host));
             wait_until("the node is back", WAIT_TIMEOUT, is_back).unwrap();
         }
         assert_eq!((lab.boot_counts(), starts()), before);
         assert!(rota(&hosts[0], "upgrade finalize").contains("finalized"));
     });
-    // Finalizing replaces the history with new probes, so any start in it is a restart.
     wait_until("the probes are done", WAIT_TIMEOUT, || Ok(debian_package::is_healthy(&hosts[0])))
         .unwrap();
-    assert_eq!((lab.boot_counts(), starts()), (before.0, String::new()));
+    assert_eq!(lab.boot_counts(), before.0);
+    // A probe may replace the record of the start. Any other record is a restart.
+    assert!([before.1, String::new()].contains(&starts()), "{}", starts());
 }
 
 /// Upgrades a cluster in which every node voted, then fails each host in turn, and finally all of them.
@@ -474,4 +487,14 @@ fn a_remote_node_of_44cc0599_works_with_new_members() {
 #[test]
 fn a_new_remote_node_works_with_members_of_44cc0599() {
     assert_mixed_remote_works("44cc0599", "0.3.0", false);
+}
+
+#[test]
+fn a_remote_node_of_d5a97af0_works_with_new_members() {
+    assert_mixed_remote_works(PREVIOUS_RELEASE, "0.4.0", true);
+}
+
+#[test]
+fn a_new_remote_node_works_with_members_of_d5a97af0() {
+    assert_mixed_remote_works(PREVIOUS_RELEASE, "0.4.0", false);
 }

@@ -31,6 +31,8 @@ pub struct Cluster {
     pub bin_dir: PathBuf,
     /// Gives node `nN` the address `PREFIX.N`; without it, each gets a free port.
     pub address_prefix: Option<String>,
+    /// Keeps other tests from the addresses of a fixture.
+    pub address_lock: Option<File>,
     daemons: BTreeMap<String, Daemon>,
     arbiter: Option<Daemon>,
     root: tempfile::TempDir,
@@ -60,8 +62,14 @@ impl Cluster {
         let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned();
         let bin_dir = std::env::var_os("ROTA_BIN_DIR").map_or_else(built, PathBuf::from);
         let root = tempfile::tempdir().unwrap();
-        let cluster =
-            Self { bin_dir, address_prefix: None, daemons: BTreeMap::new(), arbiter: None, root };
+        let cluster = Self {
+            bin_dir,
+            address_prefix: None,
+            address_lock: None,
+            daemons: BTreeMap::new(),
+            arbiter: None,
+            root,
+        };
         cluster.sh(&format!(
             "mkdir -p services ocf/resource.d/t && cp '{MANIFEST_DIR}/agent' ocf/resource.d/t/service"
         ));
@@ -189,6 +197,11 @@ impl Cluster {
     pub fn kill(&mut self, nodes: &[&str]) {
         nodes.iter().for_each(|node| self.signal(node, nix::sys::signal::SIGKILL));
         nodes.iter().for_each(|node| self.await_exit(node));
+    }
+
+    pub fn kill_all(&mut self) {
+        let running = Vec::from_iter(self.daemons.keys().cloned());
+        self.kill(&Vec::from_iter(running.iter().map(String::as_str)));
     }
 
     #[track_caller]

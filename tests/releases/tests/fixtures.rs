@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::{ARBITER, Cluster, MANIFEST_DIR, REMOTE_NODE, wait_until};
 
-const NODES: [&str; 3] = ["n1", "n2", "n4"];
+pub const NODES: [&str; 3] = ["n1", "n2", "n4"];
 pub const PAIR: [&str; 2] = ["n1", "n2"];
 
 /// The members of a fixture, and its remote node if it has one.
@@ -18,7 +18,7 @@ pub fn hosts(cluster: &Cluster) -> Vec<&'static str> {
     NODES.into_iter().chain([REMOTE_NODE]).filter(|node| cluster.path(node).exists()).collect()
 }
 
-fn unpack_fixture(name: &str) -> (Cluster, Cib) {
+pub fn unpack_fixture(name: &str) -> (Cluster, Cib) {
     let cluster = Cluster::empty();
     cluster.sh(&format!(
         "cp '{MANIFEST_DIR}/fixtures/{name}'/* . && tar -xf nodes.tar.xz --no-same-owner"
@@ -31,9 +31,19 @@ fn unpack_fixture(name: &str) -> (Cluster, Cib) {
     (cluster, expected)
 }
 
-/// 44cc0599 stores a number as the ID of a guest or remote node, and shows its name instead.
+/// Unpacks a fixture whose daemons will run. Addresses are part of the state, so tests that share them take turns.
+pub fn unpack_to_start(name: &str) -> (Cluster, Cib) {
+    let (mut cluster, expected) = unpack_fixture(name);
+    let origin = if name.ends_with("finalized") { "44cc0599" } else { name };
+    let lock = fs::File::open(format!("{MANIFEST_DIR}/fixtures/{origin}/cib.xml")).unwrap();
+    lock.lock().unwrap();
+    cluster.address_lock = Some(lock);
+    (cluster, expected)
+}
+
+/// Since 44cc0599, a release stores a number as the ID of a guest or remote node, and shows its name instead.
 fn as_shown_by(release: &str, mut text: String) -> String {
-    if release == "44cc0599" {
+    if release == "44cc0599" || release.starts_with("d5a97af0") {
         for (id, name) in [("1000001", "g1"), ("1000002", "r1")] {
             for place in ["<node id=", "<node_state id=", ":"] {
                 text = text.replace(&format!("{place}\"{id}\""), &format!("{place}\"{name}\""));
@@ -44,10 +54,11 @@ fn as_shown_by(release: &str, mut text: String) -> String {
 }
 
 /// `digest` must never change: replicas of different releases compare it.
-fn assert_replays_exactly(name: &str, level: u32, digest: &str) {
+pub fn assert_replays_exactly(name: &str, level: u32, digest: &str) {
     let (cluster, expected) = unpack_fixture(name);
     let replayed = NODES.map(|node| rota_replica::salvage(&cluster.store(node)).unwrap().entries);
-    assert!(replayed.iter().any(|entries| entries.len() > 80), "no node replays the scenario");
+    let least = if name.ends_with("-offline") { 30 } else { 80 };
+    assert!(replayed.iter().any(|entries| entries.len() > least), "no node replays the scenario");
     let reference = cluster.replay("n4");
     for node in NODES {
         let state = cluster.replay(node);
@@ -67,7 +78,7 @@ fn digest_of(state: ClusterState) -> String {
     format!("{:032x}", u128::from_be_bytes(value))
 }
 
-fn assert_starts_and_finalizes(name: &str, level: u32) {
+pub fn assert_starts_and_finalizes(name: &str, level: u32) {
     let (mut cluster, expected) = unpack_fixture(name);
     cluster.start(&NODES);
     let is_at = |cluster: &Cluster, level| {
@@ -154,8 +165,8 @@ fn slow_a_cluster_of_deba5c04_starts_and_is_finalized() {
 }
 
 /// Returns the cluster, which is finalized and has been restarted.
-fn assert_starts_with_its_remote_node(name: &str, level: u32) -> Cluster {
-    let (mut cluster, mut expected) = unpack_fixture(name);
+pub fn assert_starts_with_its_remote_node(name: &str, level: u32) -> Cluster {
+    let (mut cluster, mut expected) = unpack_to_start(name);
     // Clients get a remote node's name as its ID, where f44fe766 showed the stored number.
     expected.config.nodes.iter_mut().find(|it| it.uname == "r1").unwrap().id = "r1".into();
     cluster.start(&hosts(&cluster));
@@ -219,25 +230,31 @@ fn slow_a_pair_of_44cc0599_keeps_its_arbiter() {
 }
 
 /// Read without a daemon, which would expire the records once they are old enough.
-fn assert_history_complete(name: &str) {
+pub fn assert_history_complete(name: &str) {
     let (cluster, _) = unpack_fixture(name);
     let archive = rota_store::Archive::open(&cluster.path("n2/state/history")).unwrap();
     let archive = archive.with_encryption(cluster.store_key("n2"));
     let decode = |(_, bytes): (_, Vec<u8>)| {
         let record = rota_events::history::Record::decode(&bytes).unwrap();
-        as_shown_by(name, json!([record.at_ms, record.via, record.what]).to_string())
+        let what = match record.what.as_command() {
+            Some((_, command)) => json!(command),
+            None => json!(record.what),
+        };
+        as_shown_by(name, json!([record.at_ms, record.via, what]).to_string())
     };
     let records: Vec<String> = archive.range(..).map(|event| decode(event.unwrap())).collect();
     let expected = fs::read_to_string(cluster.path("history.json")).unwrap();
     assert!(expected.lines().count() > 50);
     for line in expected.lines() {
         let shown: Value = serde_json::from_str(line).unwrap();
-        let shown = json!([shown["at_ms"], shown["via"], shown["what"]]).to_string();
+        let shown =
+            json!([shown["at_ms"], shown["via"], shown.get("command").unwrap_or(&shown["what"])])
+                .to_string();
         assert!(records.contains(&shown), "{line}");
     }
 }
 
-fn assert_backup_restores(name: &str) {
+pub fn assert_backup_restores(name: &str) {
     let (old, expected) = unpack_fixture(name);
     let new = Cluster::empty().with_nodes(&NODES);
     new.sh("echo throwaway >passphrase");

@@ -11,5 +11,6 @@ mod maintenance_procedures;
 mod parameter_changes;
 mod probes;
 mod record;
+mod release_0_4;
 mod restore;
 mod validation;

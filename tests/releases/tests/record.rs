@@ -9,22 +9,32 @@ use rota_cib::change::{OperationFilter, TicketAction};
 use crate::cluster::{
     ARBITER, Cluster, MANIFEST_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until,
 };
-use crate::fixtures::{PAIR, hosts};
+use crate::fixtures::{NODES, PAIR, hosts, unpack_to_start};
 
 #[test]
 #[ignore = "not a test: writes the fixture named by ROTA_RECORD"]
 fn record() {
     let name = std::env::var("ROTA_RECORD").expect("ROTA_RECORD");
     let releases = PathBuf::from(std::env::var_os("ROTA_RELEASES").expect("ROTA_RELEASES"));
-    let commits = name.trim_end_matches("-pair");
+    let (commits, variant) = match name.rsplit_once('-') {
+        Some(parts) if !name.contains("-then-") => parts,
+        _ => (name.as_str(), ""),
+    };
     let mut programs = commits.split("-then-").map(|commit| releases.join(commit).join("bin"));
     let mut cluster = Cluster::empty();
     cluster.bin_dir = programs.next().unwrap();
     // Addresses are part of the state, so each fixture needs its own.
     let unique = name.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
     cluster.address_prefix = Some(format!("127.76.{unique}"));
-    if commits != name {
-        return record_pair(cluster, &name);
+    match variant {
+        "" => {}
+        "pair" => return record_pair(cluster, &name),
+        "unfinalized" | "finalized" => {
+            return record_upgrade(cluster.bin_dir.clone(), &name, variant == "finalized");
+        }
+        "tails" => return record_tails(cluster, &name),
+        "offline" => return record_offline_node(cluster, &name),
+        other => panic!("there is no fixture of the kind '{other}'"),
     }
     let mut cluster = cluster.with_nodes(&THREE_NODES);
     run_resource_operations(&cluster);
@@ -65,6 +75,65 @@ fn record_pair(cluster: Cluster, name: &str) {
     save_nodes(&mut cluster, name, "n2", &[ARBITER, "arbiter.address"]);
 }
 
+/// Continues the stores of 0.3.0. No daemon reloads, so the snapshots stay as that release wrote them.
+fn record_upgrade(programs: PathBuf, name: &str, finalizes: bool) {
+    let (mut cluster, _) = unpack_to_start("44cc0599");
+    cluster.bin_dir = programs;
+    cluster.start(&hosts(&cluster));
+    cluster.run_and_settle("resource create upgraded ocf:t:service");
+    if finalizes {
+        wait_until("the upgrade is finalized", || {
+            cluster.try_rota("n2", "upgrade finalize").is_ok()
+        });
+        cluster.run_and_settle("resource delete upgraded");
+        cluster.run_and_settle("resource create finalized ocf:t:service");
+    }
+    save_stores(&mut cluster, name);
+}
+
+/// n1 logs a change without its peers, which then commit another one without n1.
+fn record_tails(cluster: Cluster, name: &str) {
+    let mut cluster = cluster.with_nodes(&NODES);
+    cluster.run_and_settle("resource create web ocf:t:service");
+    assert_eq!(cluster.status("n1")["dc"], "n1");
+    cluster.kill(&["n2", "n4"]);
+    cluster.try_rota("n1", "resource create uncommitted ocf:t:service --wait=3").unwrap_err();
+    cluster.kill(&["n1"]);
+    cluster.start(&["n2", "n4"]);
+    cluster.run_rota("n2", "resource create committed ocf:t:service");
+    wait_until("n4 has the change", || cluster.run_rota("n4", "cluster cib").contains("committed"));
+    save_stores(&mut cluster, name);
+}
+
+/// n3 has the best promotion score, and fails.
+fn record_offline_node(cluster: Cluster, name: &str) {
+    let mut cluster = cluster.with_nodes(&THREE_NODES);
+    for line in [
+        "node attribute n3 master-db=20",
+        "node attribute n2 master-db=10",
+        "resource create db ocf:t:service promotable --force",
+    ] {
+        cluster.run_and_settle(line);
+    }
+    // With fencing and no device, n3 stays unclean, which forbids its removal.
+    cluster.run_rota("n1", "property set stonith-enabled=true --force");
+    cluster.kill(&["n3"]);
+    cluster.sh("rm services/n3.*");
+    wait_until("n3 is lost", || cluster.status("n1")["nodes"][2]["state"] == "unclean");
+    cluster.try_rota("n1", "cluster node remove n3 --force").unwrap_err();
+    cluster.run_and_settle("stonith confirm n3 --force");
+    cluster.run_and_settle("property set stonith-enabled=false");
+    assert_eq!(fs::read_to_string(cluster.path("services/n2.db")).unwrap(), "8\n");
+    cluster.add_node("n4");
+    cluster.run_rota("n1", "wait");
+    save_stores(&mut cluster, name);
+}
+
+/// Like [`save_nodes`], without the history, which is large.
+fn save_stores(cluster: &mut Cluster, name: &str) {
+    save_nodes(cluster, name, "n4", &["--exclude=history"]);
+}
+
 /// API tokens, a resource that depends on a ticket, and definitions that the agent rejects.
 fn run_level_33_operations(cluster: &Cluster) {
     cluster.run_rota("n1", "api token create revoked");
@@ -78,12 +147,17 @@ fn run_level_33_operations(cluster: &Cluster) {
         "resource create changed ocf:t:strict address=a --disabled",
         "constraint location changed prefers n1",
         "resource enable changed",
-        "resource update changed reject=6 --force",
-        "resource create unstartable ocf:t:strict address=b reject=6 --force",
     ] {
         cluster.run_and_settle(line);
     }
-    assert!(cluster.has_warning("n1", "changed keeps running with its old parameters"));
+    if cluster.run_rota("n1", "upgrade status").contains("is at feature level 33.") {
+        cluster.run_and_settle("resource update changed reject=6 --force");
+        assert!(cluster.has_warning("n1", "changed keeps running with its old parameters"));
+    } else {
+        // Later levels log a validation, and refuse the change before its commit.
+        cluster.try_rota("n1", "resource update changed reject=6").unwrap_err();
+    }
+    cluster.run_and_settle("resource create unstartable ocf:t:strict address=b reject=6 --force");
 }
 
 fn run_resource_operations(cluster: &Cluster) {
@@ -221,15 +295,15 @@ fn save_outputs(cluster: &Cluster, name: &str) {
     }
 }
 
-/// Saves the CIB as `via` shows it, then kills the daemons and packs their files together with `others`.
+/// Saves the CIB as `via` shows it, then kills the daemons and packs their files together with the tar arguments `others`.
 fn save_nodes(cluster: &mut Cluster, name: &str, via: &str, others: &[&str]) {
     let fixture = fixture_dir(name);
     fs::write(format!("{fixture}/cib.xml"), cluster.run_rota(via, "cluster cib")).unwrap();
     let hosts = hosts(cluster);
-    cluster.kill(&hosts);
+    cluster.kill_all();
     let root = cluster.path("").display().to_string();
     hosts.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace(&root, "@ROOT@/")));
     cluster.sh(&format!(
-        "rm -rf [nr]?/run n?/last-* [nr]?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' {}", [&hosts, others].concat().join(" ")
+        "rm -rf [nr]?/run n?/last-* [nr]?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' {}", [others, &hosts].concat().join(" ")
     ));
 }

@@ -1,4 +1,4 @@
-//! A 0.3.0 pair of each kind is upgraded node by node. No service restarts, and the same failures are tolerated before
+//! A 0.4.0 pair of each kind is upgraded node by node. No service restarts, and the same failures are tolerated before
 //! the upgrade, in each mix of releases, and after finalizing.
 
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use rota_lab::{BootstrapOptions, Cluster, Host, Lab, wait_until};
 use serde_json::Value;
 
-use super::release_dir;
+use super::{PREVIOUS_RELEASE, release_dir};
 use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
 use crate::common::tie_breaker_store::{Model, TieBreakerStore, wait_until_usable};
 
@@ -26,7 +26,6 @@ struct Pair<'a> {
     new_release: Cluster<'a>,
     old_daemon: PathBuf,
     store: Option<TieBreakerStore<'a>>,
-    is_finalized: bool,
 }
 
 impl<'a> Pair<'a> {
@@ -54,7 +53,7 @@ impl<'a> Pair<'a> {
         };
         store.iter().for_each(|store| store.add_to(&fixture));
         let new_release = Cluster::attach(lab).unwrap();
-        let pair = Self { kind, fixture, new_release, old_daemon, store, is_finalized: false };
+        let pair = Self { kind, fixture, new_release, old_daemon, store };
         pair.restore();
         pair
     }
@@ -121,7 +120,7 @@ impl<'a> Pair<'a> {
         host.sh("test /proc/$(cat /run/rotad-supervised.pid)/exe -ef /etc/rota-lab/rotad").unwrap();
     }
 
-    fn finalize(&mut self) {
+    fn finalize(&self) {
         let first = self.fixture.host(1);
         let is_pending = || self.status(first)["warnings"].to_string().contains("not finalized");
         self.wait("the upgrade can be finalized", is_pending);
@@ -132,7 +131,6 @@ impl<'a> Pair<'a> {
         };
         self.assert_undisturbed(|| self.wait("the upgrade is finalized", finalize));
         assert!(!is_pending());
-        self.is_finalized = true;
     }
 
     fn place_service(&self, host: &Host) {
@@ -146,16 +144,10 @@ impl<'a> Pair<'a> {
         assert_eq!(self.fixture.vip_host().name(), host.name());
     }
 
-    /// Without fencing, the survivor of a 0.3.0 pair stops its services until the peer is confirmed down.
-    fn needs_confirmation(&self) -> bool {
-        self.kind == Kind::Unfenced && !self.is_finalized
-    }
-
     /// Waits until the survivor serves, checks that it commits a change alone, and brings the other host back.
     fn assert_continues_alone(&self, survivor: &Host, lost: &Host) {
-        // Without fencing or a confirmation, nothing shows that the lost node is down.
-        let is_assumed_down = self.kind == Kind::Unfenced && self.is_finalized;
-        let state = if is_assumed_down { "unclean" } else { "offline" };
+        // Without fencing, nothing shows that the lost node is down.
+        let state = if self.kind == Kind::Unfenced { "unclean" } else { "offline" };
         self.wait("the survivor serves alone", || {
             self.node_field(survivor, lost, "state") == state
                 && self.status(survivor)["quorum"] == true
@@ -174,13 +166,8 @@ impl<'a> Pair<'a> {
     fn assert_tolerates_power_cut(&self, victim: &Host, survivor: &Host) {
         let before = service_pid(survivor);
         victim.power_off().unwrap();
-        if self.needs_confirmation() {
-            self.wait("the survivor loses quorum", || self.status(survivor)["quorum"] == false);
-            let confirm = format!("stonith confirm {} --i-verified-it-is-off", victim.name());
-            self.fixture.run(survivor, &confirm);
-        }
         self.assert_continues_alone(survivor, victim);
-        if before.is_some() && !self.needs_confirmation() {
+        if before.is_some() {
             assert_eq!(service_pid(survivor), before, "the survivor's service was restarted");
         }
     }
@@ -200,17 +187,7 @@ impl<'a> Pair<'a> {
         }
     }
 
-    /// Before finalizing, neither side of a split without fencing takes over, so nothing runs twice.
-    fn assert_split_duplicates_nothing(&self, holder: &Host, peer: &Host) {
-        self.fixture.lab.disconnect(holder, peer).unwrap();
-        self.wait("the peer loses quorum", || self.status(peer)["quorum"] == false);
-        // Longer than the new release would need to take over.
-        std::thread::sleep(Duration::from_secs(15));
-        assert!(!self.fixture.has_vip(peer));
-        self.restore();
-    }
-
-    /// After finalizing, both sides continue. The fixture has then seen a duplicate, so this is the last check.
+    /// Without fencing, both sides continue. The fixture has then seen a duplicate, so this is the last check.
     fn assert_healed_split_leaves_one_instance(&self) {
         let (holder, peer) = (self.fixture.host(1), self.fixture.host(2));
         self.place_service(holder);
@@ -239,8 +216,6 @@ impl<'a> Pair<'a> {
             self.place_service(peer);
             if self.kind != Kind::Unfenced {
                 self.assert_split_has_one_survivor(peer, node);
-            } else if !self.is_finalized {
-                self.assert_split_duplicates_nothing(peer, node);
             }
         }
         if self.kind == Kind::Witness {
@@ -255,11 +230,13 @@ fn service_pid(host: &Host) -> Option<String> {
 }
 
 fn check_upgrade(kind: Kind) {
-    let Some(programs) = release_dir("44cc0599").map(|release| release.join("bin")) else { return };
+    let Some(programs) = release_dir(PREVIOUS_RELEASE).map(|release| release.join("bin")) else {
+        return;
+    };
     let lab = Lab::start(if kind == Kind::Witness { 3 } else { 2 }).unwrap();
     let mut pair = Pair::start(&lab, kind, &programs);
     let (first, others) = lab.hosts().split_first().unwrap();
-    pair.assert_tolerates_failures("0.3.0");
+    pair.assert_tolerates_failures("0.4.0");
     pair.install(first, true);
     pair.assert_tolerates_failures("only node1 is new");
     // The nodes' roles in a fence race or a claim differ, so the other mix is checked too.
