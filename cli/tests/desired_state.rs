@@ -645,14 +645,14 @@ rota resource clone db meta secret=S3CRET --force
 #[test]
 fn a_file_withholds_secrets_only_from_new_remote_nodes() {
     let site = Site::new(EMPTY_CIB);
-    site.converge("rota cluster node add-remote r1 10.0.0.1 meta remote-allow-secrets=true\n", "");
-    site.run("resource meta r1 remote-allow-secrets=", 0);
+    site.converge("rota cluster node add-remote r1 10.0.0.1 meta remote-trusted=true\n", "");
+    site.run("resource meta r1 remote-trusted=", 0);
     let file =
         "rota cluster node add-remote r1 10.0.0.1\nrota cluster node add-remote r2 10.0.0.2\n";
     site.converge(file, "");
     let is_restricted =
-        |id| site.run(&format!("resource config {id}"), 0).contains("secrets=false");
+        |id| site.run(&format!("resource config {id}"), 0).contains("remote-trusted=false");
     assert_eq!(["r1", "r2"].map(is_restricted), [false, true]);
-    site.converge(&file.replace("0.1", "0.1 meta remote-allow-secrets=false"), "");
+    site.converge(&file.replace("0.1", "0.1 meta remote-trusted=false"), "");
     assert!(is_restricted("r1"));
 }

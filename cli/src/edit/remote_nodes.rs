@@ -32,7 +32,7 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
         "cluster node add-guest",
         "NAME RESOURCE [NAME=VALUE…]",
         "Make a virtual machine resource a guest node, and print its join token\n\n\
-         The options are remote-addr, remote-port, remote-connect-timeout and remote-allow-secrets.",
+         The options are remote-addr, remote-port, remote-connect-timeout and remote-trusted.",
         add_guest,
     )
     .with_implied_flags(&["--skip-offline"]),
@@ -46,10 +46,9 @@ pub(super) const CIB_COMMANDS: &[CibCommand] = &[
 ];
 
 /// The meta attribute that a new node gets as `false`. Its default is `true`, for existing and imported nodes.
-pub(super) const ALLOW_SECRETS: &str = "remote-allow-secrets";
+pub(super) const TRUSTED: &str = "remote-trusted";
 
-const GUEST_OPTIONS: [&str; 4] =
-    ["remote-addr", "remote-port", "remote-connect-timeout", ALLOW_SECRETS];
+const GUEST_OPTIONS: [&str; 4] = ["remote-addr", "remote-port", "remote-connect-timeout", TRUSTED];
 
 /// The description of `ocf:pacemaker:remote`, which is built into the cluster.
 pub fn remote_agent_metadata() -> AgentInfo {
@@ -140,11 +139,11 @@ fn add_remote(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserEr
     Ok(())
 }
 
-/// Sets [`ALLOW_SECRETS`] on the resource that defines a new node, unless the user has.
+/// Sets [`TRUSTED`] on the resource that defines a new node, unless the user has.
 fn withhold_secrets(primitive: &mut Primitive, ids: &mut IdGenerator) {
-    if nvsets::first_value(&primitive.meta, ALLOW_SECRETS).is_none() {
+    if nvsets::first_value(&primitive.meta, TRUSTED).is_none() {
         let base = format!("{}-meta_attributes", primitive.id);
-        nvsets::set_values(&mut primitive.meta, &base, &[(ALLOW_SECRETS, "false")], ids);
+        nvsets::set_values(&mut primitive.meta, &base, &[(TRUSTED, "false")], ids);
     }
 }
 

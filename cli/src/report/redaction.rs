@@ -120,6 +120,14 @@ mod tests {
     }
 
     #[test]
+    fn a_logged_command_ends_before_its_free_text() {
+        let log = "INFO command: rota resource update job \"check=login as abc…\nINFO node \"n1\" joined\n";
+        let expected =
+            format!("INFO command: rota resource update job {REDACTED}\nINFO node \"n1\" joined\n");
+        assert_eq!(without_free_text_in_log(log), expected);
+    }
+
+    #[test]
     fn urls_and_cookies_are_redacted() {
         let text = r#"<a><nvpair name="erlang_cookie" value="abc"/><recipient value="https://u:abc@h/"/></a>"#;
         assert!(!redact_document(text).expect("a document").contains("abc"));

@@ -112,7 +112,7 @@ fn giving_up_changes_nothing() {
     let Some((cluster, ocf)) = running_resource() else { return };
     let before = cluster.run_ok("resource config");
     let (is_success, errors, _) = delete(&cluster, |_| true);
-    assert!(!is_success && errors.contains("the change was not applied"), "{errors}");
+    assert!(!is_success && errors.contains("repeat the change"), "{errors}");
     assert!(ocf.path().join(RESOURCE).exists());
     assert_eq!(cluster.run_ok("resource config"), before);
 }

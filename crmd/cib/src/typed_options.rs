@@ -230,9 +230,9 @@ pub const TARGET_ROLE: TypedOption<Role> = TypedOption::new(META, &["target-role
 pub const IS_MANAGED: TypedOption<bool> = TypedOption::new(META, &["is-managed"], bool_value);
 /// `maintenance`.
 pub const MAINTENANCE: TypedOption<bool> = TypedOption::new(META, &["maintenance"], bool_value);
-/// `remote-allow-secrets`.
-pub const REMOTE_ALLOW_SECRETS: TypedOption<bool> =
-    TypedOption::new(META, &["remote-allow-secrets"], bool_value);
+/// `remote-trusted`.
+pub const REMOTE_TRUSTED: TypedOption<bool> =
+    TypedOption::new(META, &["remote-trusted"], bool_value);
 /// `resource-stickiness`.
 pub const RESOURCE_STICKINESS: TypedOption<Score> =
     TypedOption::new(META, &["resource-stickiness"], score_value);

@@ -1,4 +1,4 @@
-//! A node with `remote-allow-secrets=false` gets no action of a resource with a secret.
+//! A node with `remote-trusted=false` gets no action of a resource with a secret.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use rota_ids::WallTime;
 use rota_policy::{Options, plan};
 use rota_transition::Task;
 
-const RESTRICTED: &str = "<nvpair id='s' name='remote-allow-secrets' value='false'/>";
+const RESTRICTED: &str = "<nvpair id='s' name='remote-trusted' value='false'/>";
 
 fn primitive(id: &str, name: &str, value: &str) -> String {
     format!(

@@ -12,7 +12,7 @@ use super::script::{ScriptCommand, ScriptError, split_commands};
 use super::source::SourceMap;
 use super::workspace::Workspace;
 use crate::edit::nvsets::{first_value, remove_value};
-use crate::edit::remote_nodes::ALLOW_SECRETS;
+use crate::edit::remote_nodes::TRUSTED;
 use crate::edit::{CibScope, Context, EditRequest, export};
 use crate::error::UserError;
 
@@ -37,18 +37,17 @@ pub(crate) fn replay(
 fn keep_secrets_allowed(desired: &mut Config, current: &Config, commands: &[ScriptCommand]) {
     let is_unrestricted = |it: &&Primitive| {
         (is_remote(it) || first_value(&it.meta, "remote-node").is_some())
-            && first_value(&it.meta, ALLOW_SECRETS).is_none()
+            && first_value(&it.meta, TRUSTED).is_none()
     };
     let mut ids: BTreeSet<&str> =
         current.all_primitives().filter(is_unrestricted).map(|it| it.id.as_str()).collect();
-    let explicit =
-        commands.iter().filter(|it| it.words.iter().any(|it| it.starts_with(ALLOW_SECRETS)));
+    let explicit = commands.iter().filter(|it| it.words.iter().any(|it| it.starts_with(TRUSTED)));
     for word in explicit.flat_map(|command| &command.words) {
         ids.remove(word.as_str());
     }
     for primitive in desired.resources.iter_mut().flat_map(Resource::primitives_mut) {
         if ids.contains(primitive.id.as_str()) {
-            remove_value(&mut primitive.meta, ALLOW_SECRETS);
+            remove_value(&mut primitive.meta, TRUSTED);
             primitive.meta.retain(|set| !set.pairs.is_empty());
         }
     }

@@ -97,7 +97,7 @@ pub const META: &[OptionSpec] = &[
         "Whether the guest node can be live-migrated",
     ),
     OptionSpec::new(
-        "remote-allow-secrets",
+        "remote-trusted",
         Truth,
         "true",
         "Whether the remote or guest node gets resources with secrets without a location constraint that allows them there",

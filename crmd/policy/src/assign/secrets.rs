@@ -1,9 +1,9 @@
-//! Keeps resources with secrets away from the nodes that have `remote-allow-secrets=false`.
+//! Keeps resources with secrets away from the nodes that have `remote-trusted=false`.
 //!
 //! A probe carries the parameters too, so the effect is that of a ban with `resource-discovery=never`.
 
 use rota_cib::internal::is_sensitive;
-use rota_cib::options::REMOTE_ALLOW_SECRETS;
+use rota_cib::options::REMOTE_TRUSTED;
 use rustc_hash::FxHashSet;
 
 use super::initial_scores::apply_scores;
@@ -32,9 +32,9 @@ pub(super) fn withhold_secrets(world: &mut Assignment<'_>) {
 
 /// A replica of a bundle is never restricted, because it gets only its own resource.
 fn restricted_nodes(world: &Assignment<'_>) -> Vec<NodeIdx> {
-    let hosts = world.connections.iter().filter(|it| !it.allows_secrets).map(|it| it.node);
+    let hosts = world.connections.iter().filter(|it| !it.is_trusted).map(|it| it.node);
     let is_restricted = |rid: ResourceIdx| {
-        !world.in_bundle(rid) && !REMOTE_ALLOW_SECRETS.get_or_default(&world.rscs[rid].meta.pairs)
+        !world.in_bundle(rid) && !REMOTE_TRUSTED.get_or_default(&world.rscs[rid].meta.pairs)
     };
     // A guest has the option on its virtual machine, and the host in an exported CIB on its connection.
     let others = world.nodes.ids().filter(|&nid| {

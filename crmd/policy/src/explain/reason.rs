@@ -116,7 +116,7 @@ pub enum Reason {
     NodeScore,
     /// The resource may run only on nodes with `resource-discovery=exclusive`, and this node is not one of them.
     Exclusive,
-    /// The resource has a secret, the node has `remote-allow-secrets=false`, and no location constraint allows it there.
+    /// The resource has a secret, the node has `remote-trusted=false`, and no location constraint allows it there.
     Secret,
     /// The cluster is opt-in (`symmetric-cluster=false`) and nothing allows this node.
     OptIn,

@@ -9,7 +9,8 @@ use crate::score;
 
 const EXCLUSIVE_DISCOVERY_TEXT: &str =
     "only nodes with resource-discovery=exclusive are allowed, and this is not one";
-const SECRET_TEXT: &str = "it has a secret, and no location constraint allows it on this node (remote-allow-secrets=false)";
+const SECRET_TEXT: &str =
+    "it has a secret, and no location constraint allows it on this node (remote-trusted=false)";
 const OPT_IN_TEXT: &str =
     "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node";
 
@@ -57,6 +58,13 @@ fn render_relative_location(node: Option<&Text>, context: RenderContext<'_>) -> 
     }
 }
 
+fn render_failed(failure: Option<&Failure>, consequence: &str) -> String {
+    match failure {
+        Some(failure) => format!("{} ({consequence})", failure.describe()),
+        None => format!("it failed ({consequence})"),
+    }
+}
+
 /// Renders a reason as text.
 pub(super) fn render_reason(reason: &Reason, score: Option<i32>, ctx: RenderContext<'_>) -> String {
     let at = |node: &Option<Text>| render_relative_location(node.as_ref(), ctx);
@@ -79,10 +87,7 @@ pub(super) fn render_reason(reason: &Reason, score: Option<i32>, ctx: RenderCont
         Reason::Threshold { count, limit, failure, expires } => {
             render_threshold(*count, *limit, failure.as_ref(), *expires, ctx)
         }
-        Reason::Failed { failure, consequence } => match failure {
-            Some(failure) => format!("{} ({consequence})", failure.describe()),
-            None => format!("it failed ({consequence})"),
-        },
+        Reason::Failed { failure, consequence } => render_failed(failure.as_ref(), consequence),
         Reason::Health { attributes, strategy } => render_health(attributes, strategy),
         Reason::NodeScore => "the node's own score".into(),
         Reason::Exclusive => EXCLUSIVE_DISCOVERY_TEXT.into(),

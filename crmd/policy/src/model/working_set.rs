@@ -101,8 +101,8 @@ pub(crate) struct NativeRemoteConnection {
     pub is_disabled: bool,
     /// Whether the cluster manages the connection resource.
     pub is_managed: bool,
-    /// The connection resource's `remote-allow-secrets`.
-    pub allows_secrets: bool,
+    /// The connection resource's `remote-trusted`.
+    pub is_trusted: bool,
 }
 
 impl NativeRemoteConnection {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
-use rota_cib::options::{MAINTENANCE, REMOTE_ALLOW_SECRETS};
+use rota_cib::options::{MAINTENANCE, REMOTE_TRUSTED};
 use rota_cib::resource::Resource;
 use rota_cib::validate::unsupported::is_remote;
 use rota_cib::zone::Zone;
@@ -51,8 +51,8 @@ pub(crate) fn native_connection<'a>(
         let pairs = builder.with_defaults(own, agent);
         let is_managed =
             resources::is_managed(&pairs, &world.props) && !MAINTENANCE.get_or_default(&pairs);
-        let allows_secrets = REMOTE_ALLOW_SECRETS.get_or_default(&pairs);
-        NativeRemoteConnection { node, gateway: None, is_disabled, is_managed, allows_secrets }
+        let is_trusted = REMOTE_TRUSTED.get_or_default(&pairs);
+        NativeRemoteConnection { node, gateway: None, is_disabled, is_managed, is_trusted }
     })
 }
 
