@@ -236,21 +236,23 @@ pub fn assert_history_complete(name: &str) {
     let archive = archive.with_encryption(cluster.store_key("n2"));
     let decode = |(_, bytes): (_, Vec<u8>)| {
         let record = rota_events::history::Record::decode(&bytes).unwrap();
-        let what = match record.what.as_command() {
-            Some((_, command)) => json!(command),
-            None => json!(record.what),
+        // The history shows a command's result at the time of its start.
+        let shown = match record.what.as_command() {
+            Some((_, command)) => json!([record.via, command]),
+            None => json!([record.at_ms, record.via, record.what]),
         };
-        as_shown_by(name, json!([record.at_ms, record.via, what]).to_string())
+        as_shown_by(name, shown.to_string())
     };
     let records: Vec<String> = archive.range(..).map(|event| decode(event.unwrap())).collect();
     let expected = fs::read_to_string(cluster.path("history.json")).unwrap();
     assert!(expected.lines().count() > 50);
     for line in expected.lines() {
         let shown: Value = serde_json::from_str(line).unwrap();
-        let shown =
-            json!([shown["at_ms"], shown["via"], shown.get("command").unwrap_or(&shown["what"])])
-                .to_string();
-        assert!(records.contains(&shown), "{line}");
+        let shown = match shown.get("command") {
+            Some(command) => json!([shown["via"], command]),
+            None => json!([shown["at_ms"], shown["via"], shown["what"]]),
+        };
+        assert!(records.contains(&shown.to_string()), "{line}");
     }
 }
 
