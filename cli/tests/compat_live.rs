@@ -57,7 +57,8 @@ fn tools_that_agents_call_work_on_a_live_cluster() {
     check("attrd_updater -n a1 -Q -A", 0, "name=\"a1\" host=\"n1\" value=\"6\"\n");
     check("attrd_updater -p -n a1 -N 1 -U 7", 0, "");
     check("attrd_updater -n a1 -Q", 0, "name=\"a1\" host=\"n1\" value=\"7\"\n");
-    check("attrd_updater -p -n a1 -N far -U 7", 105, "");
+    check("attrd_updater -p -n a1 -N far -U 7", 0, "");
+    check("attrd_updater -p -n a1 -N far -D", 0, "");
     check("attrd_updater -D -S state -n a1", 64, "");
     check("attrd_updater -n held -U 1 -d 300", 0, "");
     check("attrd_updater -R 2>&1 | grep -c 'held is not written until'", 0, "1\n");

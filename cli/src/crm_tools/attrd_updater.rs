@@ -16,7 +16,7 @@ use super::attribute::{
 use super::cib_source::CibSource;
 use super::failure::{EXIT_BAD_CONFIG, EXIT_USAGE, Failure, ToolResult};
 use crate::client::Client;
-use crate::status_view::canonical_node_name;
+use crate::status_view::{canonical_node_name, node_id};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[
@@ -163,8 +163,9 @@ fn write_attribute(
     if args.has("private")
         && let Some(client) = source.client()
     {
-        let id = attribute::require_node_id(TOOL_NAME, cib, &node)?;
-        let known = cib.config.nodes.iter().find(|known| known.id == id);
+        // A private attribute's host need not be a node: fence_compute uses the name that Nova has for it.
+        let id = node_id(cib, &node);
+        let known = cib.config.nodes.iter().find(|known| Some(&known.id) == id.as_ref());
         client.set_private_attribute(known.map_or(&node, |known| &known.uname), &name, value)?;
         return Ok(());
     }

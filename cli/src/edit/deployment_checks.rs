@@ -7,11 +7,14 @@ use rota_cib::node::NodeKind;
 use rota_cib::resource::{Bundle, Resource};
 use rota_cib::{Config, Score, Text, remote, zone};
 use rota_fencing::agents::{is_evacuation_agent, is_heuristic};
+use rota_fencing::shared_outlets;
 use rota_ids::WallTime;
 
 /// The settings that cannot work. Adding or importing one needs `--force`.
 pub(crate) fn unusable_settings(config: &Config) -> Vec<String> {
-    let mut problems = Vec::new();
+    let (now, zone) = (crate::host::clock::now(), rota_settings::system_zone());
+    let mut problems =
+        shared_outlets::conflicts(&rota_fencing::config::devices(config, now, &zone));
     for level in &config.fencing_topology {
         let agents = || level.devices.iter().map(|id| agent_of(config, id).unwrap_or_default());
         if agents().all(|it| is_evacuation_agent(it) || is_heuristic(it))

@@ -65,6 +65,7 @@ pub(super) fn check(session: &mut EditSession<'_>) -> Result<(), UserError> {
     }
     found.into_iter().try_for_each(|problem| session.fail_unless_forced(problem))?;
     check_placeholders(session)?;
+    super::watchdog_guard::check(session)?;
     // Only a warning, because older agents do not list all of their actions.
     for agent in
         &promotable_agents(&session.config) - &promotable_agents(&session.context.cib.config)

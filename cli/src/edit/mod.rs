@@ -49,6 +49,7 @@ mod show;
 mod status_query;
 mod stonith;
 mod tag;
+mod watchdog_guard;
 
 pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use command::{CibCommand, CibScope};

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use rota_protocol::watchdog::SOFTDOG_IDENTITY;
+
 /// The device node that the kernel assigns to the first watchdog driver loaded.
 const DEFAULT_DEVICE: &str = "/dev/watchdog";
 
@@ -34,7 +36,7 @@ pub fn list_devices(sysfs: &Path) -> Vec<Watchdog> {
             (read_sysfs_attribute(&directory, "state").as_deref() == Some("active"))
                 .then_some("armed"),
             nowayout_note(&directory),
-            (identity == "Software Watchdog").then_some("fails if the kernel hangs"),
+            (identity == SOFTDOG_IDENTITY).then_some("fails if the kernel hangs"),
         ];
         found.push(Watchdog {
             paths: first.into_iter().chain([Path::new("/dev").join(name)]).collect(),
@@ -43,6 +45,17 @@ pub fn list_devices(sysfs: &Path) -> Vec<Watchdog> {
         });
     }
     found
+}
+
+/// The device node that rotad on this host would use.
+pub fn selected_device() -> Option<PathBuf> {
+    super::config_directory(None).settings().ok()?.watchdog_device()?.canonicalize().ok()
+}
+
+/// Whether this device node belongs to `softdog`.
+pub fn is_softdog(sysfs: &Path, device: &Path) -> bool {
+    let is_device = |it: &Watchdog| it.paths.iter().any(|path| path == device);
+    list_devices(sysfs).iter().any(|it| is_device(it) && it.identity == SOFTDOG_IDENTITY)
 }
 
 fn ipmi_watchdog(parameters: &Path) -> Option<Watchdog> {
@@ -89,5 +102,9 @@ mod tests {
             (&[DEFAULT_DEVICE.into()][..], &["action=none".to_owned()][..])
         );
         assert_eq!(both[1].paths, [Path::new("/dev/watchdog0")]);
+
+        write("class/watchdog/watchdog1/identity", "Software Watchdog\n");
+        let is_softdog = |device| is_softdog(sysfs.path(), Path::new(device));
+        assert_eq!([DEFAULT_DEVICE, "/dev/watchdog1"].map(is_softdog), [false, true]);
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn warn_if_exceeded(client: &mut Client, before: &Config, outcome: &O
     if let Some(watchdog) = detection.watchdog.filter(|it| it.wait_ms > it.configured_wait_ms) {
         eprintln!(
             "warning: watchdog fencing will wait {:?}, because the failure detection time of {:?} needs a watchdog \
-             timeout of {}s. For a shorter wait, shorten that time with 'rota cluster timing TIME'",
+             timeout of {}s, and a reset can take several timeouts, depending on the driver. For a shorter wait, shorten that time with 'rota cluster timing TIME'",
             Duration::from_millis(watchdog.wait_ms),
             detection.time(),
             watchdog.timeout_s

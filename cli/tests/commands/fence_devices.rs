@@ -47,10 +47,11 @@ fn bmc_accepts_only_one_target() {
 }
 
 #[test]
-fn two_bmcs_at_one_address_cause_a_warning() {
+fn two_bmcs_at_one_address_are_refused() {
     let create = "stonith create f2 fence_rota_ipmi ip=10.0.0.1 pcmk_host_list";
-    let warning = command_messages(&format!("{create}=n2")).expect("it may be meant");
-    assert!(warning.contains("'f1' has the same address (10.0.0.1)"), "{warning}");
+    let refusal = command_messages(&format!("{create}=n2")).unwrap_err();
+    assert!(refusal.contains("the same address (10.0.0.1) as 'f1'"), "{refusal}");
+    assert!(command_messages(&format!("{create}=n2 --force")).is_ok());
     for harmless in ["=n1", "=n2 ipport=6230"] {
         let warning = command_messages(&format!("{create}{harmless}"))
             .expect("a second way to the same host");

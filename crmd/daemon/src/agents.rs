@@ -63,8 +63,10 @@ impl Agents {
                 node.state().fenceable_hosts().map(|host| host.name.clone()).collect::<Vec<_>>()
             });
             let Some(names) = names.await else { return };
-            let outcome = monitor::run(&registry, &op, &names).await;
+            let (outcome, reply) = monitor::run(&registry, &op, &names).await;
             inputs.send(LoopInput::Node(Input::AgentEnded { run, outcome }));
+            let power = monitor::read_power(&registry, &op, &names, reply).await;
+            inputs.send(LoopInput::Node(Input::DeviceMonitored(power)));
         });
     }
 }

@@ -124,18 +124,11 @@ pub fn build_roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster
 
 /// The environment of alert agents and web UI commands. Rota's tools come first in `PATH`.
 pub fn command_environment(settings: &Settings) -> BTreeMap<String, String> {
-    let tools = settings.effective_tools_dir();
-    let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-    let path = format!("{}:{standard}", tools.display());
-    let socket = settings.run_dir.join("rota.sock").to_string_lossy().into_owned();
+    let (tools, socket) = (settings.effective_tools_dir(), settings.run_dir.join("rota.sock"));
     // Only resource agents get secrets; alert agents and web UI commands may run as other users.
     let mut all = settings.agent_env.clone();
     all.retain(|name, _| !is_secret(name));
-    all.extend([
-        ("LC_ALL".to_owned(), "C".to_owned()),
-        ("PATH".to_owned(), path),
-        ("ROTA_SOCKET".to_owned(), socket),
-    ]);
+    all.extend(rota_runner::agent_environment(Some(&tools), Some(&socket)));
     all
 }
 

@@ -146,7 +146,9 @@ impl Driver for EventLoop {
                         self.effects.on_membership(report, self.node.state());
                     }
                     if let Input::HostAcknowledged(HostAcknowledgement::Watchdog(reply)) = &input {
-                        self.effects.watchdog_timeout.record(reply);
+                        self.effects
+                            .watchdog_timeout
+                            .record(reply.as_ref().ok().map(|it| it.timeout_s));
                     }
                     return Some(input);
                 }

@@ -30,6 +30,19 @@ pub struct ObservedPowerStatus {
     pub misleads: bool,
 }
 
+/// What a fence device's start or monitor has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MonitoredPower {
+    /// The fence device.
+    pub device: rota_fencing::DeviceId,
+    /// The device's only target, if it has just one and reports its power state.
+    pub target: Option<NodeName>,
+    /// That target's power state, or else the result of the device's test.
+    pub reply: rota_fencing::Reply,
+    /// Whether the operation was a start, which follows each change of the device.
+    pub is_start: bool,
+}
+
 /// A host's completed part of a cluster-wide change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostAcknowledgement {
@@ -47,6 +60,6 @@ pub enum HostAcknowledgement {
         /// Why the host cannot use the new links; `None` if it can.
         refused: Option<Text>,
     },
-    /// The timeout in seconds of the watchdog that was fed, or why it is unusable.
-    Watchdog(Result<u32, Text>),
+    /// The watchdog that was fed, or why it is unusable.
+    Watchdog(Result<crate::protocol::watchdog::ArmedDevice, Text>),
 }

@@ -15,6 +15,7 @@ mod node_names;
 mod power_on;
 mod power_status;
 mod progress;
+mod readings;
 pub(crate) mod rejected_logins;
 mod results;
 mod targets;
@@ -35,7 +36,7 @@ use rota_transition::FenceAction;
 use crate::cib;
 use crate::context::Context;
 use crate::controller::Controller;
-use crate::event::ObservedPowerStatus;
+use crate::event::{MonitoredPower, ObservedPowerStatus};
 use crate::protocol::entry::ProposalId;
 use crate::protocol::message::FenceDeviceRequest;
 use crate::remote::Remotes;
@@ -50,7 +51,7 @@ use power_status::PowerQueries;
 use two_node::TwoNode;
 use unfencing::Unfencing;
 
-pub(crate) use manual::request_entry;
+pub(crate) use manual::{cancel_abandoned, request_entry};
 pub use power_on::SavedPowerOns;
 pub(crate) use power_status::PowerStatus;
 pub use progress::progress;
@@ -95,6 +96,8 @@ pub(crate) enum Input<'a> {
     PeerReply(AttemptId, Reply),
     /// The power status that devices report for reachable nodes.
     PowerStatus(Vec<ObservedPowerStatus>),
+    /// A fence device's start or monitor has ended on this node.
+    Monitored(&'a MonitoredPower),
     /// The result of the ARP reachability check in a two-node fence race.
     ArpChecked(AttemptId, IsolatedHost),
 }
@@ -197,6 +200,7 @@ impl Fencing {
                 self.device_replied(attempt, reply, cx, deps);
             }
             Input::PowerStatus(reports) => self.record_power_status(reports, cx, deps),
+            Input::Monitored(power) => devices.readings.device_monitored(power, cx, deps.remotes),
             Input::ArpChecked(race, result) => two_node.arp_checked(cx.now.moment, race, result),
         }
         debug_assert_eq!(
@@ -224,6 +228,11 @@ impl Fencing {
     /// The pending power-ons for the runtime state, and whether they have changed since the last call.
     pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&SavedPowerOns, bool) {
         self.devices.power_ons_to_save(cx)
+    }
+
+    /// Whether this node is running a fence device's "off" action against a host.
+    pub fn is_powering_off(&self, target: &NodeName) -> bool {
+        self.devices.is_powering_off(target)
     }
 
     /// The running fencing jobs; empty unless this node is the DC.
@@ -393,10 +402,6 @@ impl Fencing {
         {
             jobs.mark_outdated();
         }
-        if matches!(change, StateChange::Configuration | StateChange::View(_) | StateChange::Doubt)
-        {
-            self.evidence.configuration_changed(&cx.state);
-        }
         match change {
             StateChange::Configuration | StateChange::Roster => self.devices.update_power_ons(cx),
             StateChange::View(change) => {
@@ -437,10 +442,8 @@ impl Fencing {
             let schedules_fencing = cib::schedules_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
             suspects.retain(|node| schedules_fencing && (is_dc || is_other_voter(*node, cx)));
         }
+        self.devices.readings.advance(cx);
         self.evidence.query_suspects(&suspects, cx, &mut self.devices, &self.two_node);
-        if deps.controller.as_ref().is_some_and(|it| it.is_idle()) && self.is_idle() {
-            self.evidence.read_members(cx, &mut self.devices);
-        }
     }
 
     fn record_power_status(
@@ -450,7 +453,7 @@ impl Fencing {
         deps: &mut Dependencies<'_>,
     ) {
         if deps.controller.is_some() {
-            evidence::record_checks(&reports, cx);
+            readings::record_checks(&reports, cx);
         }
         for event in self.two_node.record_power_status(reports, cx) {
             self.step_jobs(event, cx, deps);
@@ -464,6 +467,7 @@ impl Fencing {
         cx: &mut Context<impl LogStore>,
         deps: &mut Dependencies<'_>,
     ) {
+        self.devices.readings.device_replied(attempt, &reply, cx, deps.remotes);
         if self.devices.run_ended(attempt, &reply, cx) {
             self.power.device_replied(attempt, &reply, cx.now.moment);
             self.evidence.device_replied(attempt, &reply, cx);

@@ -1,6 +1,6 @@
 //! The engine's interface to the daemon and the simulator. It is not public API, and changes between releases.
 
-pub use crate::event::{Input, Output};
+pub use crate::event::{Input, MonitoredPower, Output};
 pub use crate::event_loop::driver::{Driver, run_iteration};
 pub use crate::fencing::rejected_logins::{LOGIN_REJECTED, recorded_rejection};
 pub use crate::peers::{Evidence, Suspicion};

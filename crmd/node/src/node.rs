@@ -16,13 +16,14 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::{self, Controller, ControllerRequest, DcContext};
 use crate::dampening::DampeningTimers;
-use crate::event::{AgentOutcome, HostAcknowledgement, Input, Now, Output, RunId};
+use crate::event::{AgentOutcome, HostAcknowledgement, Input, Now, Output, RequestId, RunId};
 use crate::execution::Execution;
 use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
 use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::parameter_checks::ParameterChecks;
+use crate::planner::SchedulerResult;
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::Extension;
@@ -142,6 +143,7 @@ impl<S: LogStore> Node<S> {
                 self.step_fencing(fencing::Input::LocalReply(attempt, reply))
             }
             Input::PowerStatus(reports) => self.step_fencing(fencing::Input::PowerStatus(reports)),
+            Input::DeviceMonitored(power) => self.step_fencing(fencing::Input::Monitored(&power)),
             Input::ArpChecked { race, isolated } => {
                 self.step_fencing(fencing::Input::ArpChecked(race, isolated))
             }
@@ -152,10 +154,8 @@ impl<S: LogStore> Node<S> {
                 self.step_remotes(remote::Input::NetworksChecked(&answered))
             }
             Input::Request { id, request } => self.route_client_request(id, request),
-            Input::RequestsAbandoned(requests) => {
-                self.parameter_checks.abandon(&requests);
-                self.provisional.abandon(&requests, cx)
-            }
+            Input::RequestsAbandoned(requests) => self.abandon_requests(&requests),
+            Input::FencingAbandoned { target, by } => fencing::cancel_abandoned(&target, &by, cx),
             Input::ProvisionalWrites(bytes) => self.provisional.load(&bytes, cx),
             Input::ProvisionalWritesSaved(serial, error) => {
                 self.provisional.save_ended(serial, error.as_ref(), cx)
@@ -177,10 +177,7 @@ impl<S: LogStore> Node<S> {
             Input::UnmaskedUnits(units) => {
                 self.health.update_status(|own| own.unmasked_units = units)
             }
-            Input::Scheduled(result) => self.step_controller([controller::Input::Planned {
-                result,
-                may_act: self.is_quorate(),
-            }]),
+            Input::Scheduled(result) => self.route_scheduler_result(result),
         }
         Ok(())
     }
@@ -242,6 +239,15 @@ impl<S: LogStore> Node<S> {
         let mut outputs = std::mem::take(&mut self.cx.outputs);
         upgrade::fit_messages_to_level(&mut outputs, &self.cx, &self.health);
         Ok(outputs)
+    }
+
+    fn abandon_requests(&mut self, requests: &[RequestId]) {
+        self.parameter_checks.abandon(requests);
+        self.provisional.abandon(requests, &mut self.cx);
+    }
+
+    fn route_scheduler_result(&mut self, result: Box<SchedulerResult>) {
+        self.step_controller([controller::Input::Planned { result, may_act: self.is_quorate() }]);
     }
 
     fn route_agent_result(&mut self, run: RunId, outcome: AgentOutcome) {

@@ -43,8 +43,6 @@ pub enum Retry {
     RecordWrongTargets,
     /// Record the silences that have ended.
     RecordInterruptions,
-    /// Look for members whose fence devices have not reported their power yet.
-    ReadPower,
 }
 
 impl Retry {
@@ -58,7 +56,6 @@ impl Retry {
             Self::AnnounceLevel => RESEND_LEVEL,
             Self::RecordWrongTargets => RESEND_MISWIRED_DEVICES,
             Self::RecordInterruptions => INTERRUPTIONS_INTERVAL,
-            Self::ReadPower => RECONCILE_INTERVAL,
         }
     }
 }

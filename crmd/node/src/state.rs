@@ -140,6 +140,9 @@ pub struct ClusterState {
     /// The private attributes, which are not in the CIB.
     #[serde(default)]
     pub private: PrivateAttributes,
+    /// The private attributes that were written during their node's fencing, and outlive its incarnation.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    lasting_attributes: BTreeSet<(NodeName, Text)>,
     /// The dampened attributes.
     #[serde(default)]
     pub dampened: BTreeMap<Text, DampenedAttribute>,

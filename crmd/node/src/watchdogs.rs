@@ -15,8 +15,11 @@ use crate::event::Output;
 use crate::execution::Execution;
 use crate::limits::WATCHDOG_RESET_GRACE;
 use crate::protocol::entry::Entry;
-use crate::protocol::level::WATCHDOGS;
-use crate::protocol::watchdog::{self, ArmedWatchdogRecord, Lease, WatchdogReport, lease_duration};
+use crate::protocol::extension::Extension;
+use crate::protocol::level::{RELEASE_0_5, WATCHDOGS};
+use crate::protocol::watchdog::{
+    self, ArmedDevice, ArmedWatchdogRecord, Lease, WatchdogReport, lease_duration,
+};
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
 
@@ -28,8 +31,8 @@ pub(crate) struct Watchdog {
     fed_timeout_s: Option<u32>,
     /// The time of the last feed, or the start of this incarnation.
     fed_at: Moment,
-    /// The device's last result: [`WatchdogReport::Armed`] or [`WatchdogReport::Unusable`].
-    device_state: Option<WatchdogReport>,
+    /// The device's last result: how it is armed, or why it is unusable.
+    device_state: Option<Result<ArmedDevice, Text>>,
     /// Whether the watchdog is fed without a lease because no resource runs here. Starts then wait for a lease.
     is_fed_without_lease: bool,
     /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
@@ -91,10 +94,13 @@ impl Watchdog {
         std::mem::take(&mut self.held_requests)
     }
 
-    /// Records the result of feeding the watchdog device: its timeout in seconds, or an error.
-    pub fn device_replied(&mut self, result: Result<u32, Text>, cx: &mut Context<impl LogStore>) {
-        self.device_state =
-            Some(result.map_or_else(WatchdogReport::Unusable, WatchdogReport::Armed));
+    /// Records the result of feeding the watchdog device.
+    pub fn device_replied(
+        &mut self,
+        result: Result<ArmedDevice, Text>,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        self.device_state = Some(result);
         cx.retries.make_due(Retry::FeedWatchdog);
     }
 
@@ -184,12 +190,8 @@ impl Watchdog {
         may_exit
     }
 
-    const fn device_timeout_s(&self) -> Option<u32> {
-        if let Some(WatchdogReport::Armed(timeout_s)) = self.device_state {
-            Some(timeout_s)
-        } else {
-            None
-        }
+    fn device_timeout_s(&self) -> Option<u32> {
+        Some(self.device_state.as_ref()?.as_ref().ok()?.timeout_s)
     }
 
     /// The timeout in seconds to arm the watchdog with, or `None` if it should not be armed.
@@ -243,23 +245,34 @@ impl Watchdog {
     fn propose_state(&self, cx: &mut Context<impl LogStore>, shutdown: &Shutdown) {
         let (node, boot) = (cx.config.me, cx.config.life.boot);
         let Some(device) = &self.device_state else { return };
-        let report = match (self.wanted_timeout_s(cx, shutdown), device) {
-            (None, _) => WatchdogReport::Off,
+        let (report, driver) = match (self.wanted_timeout_s(cx, shutdown), device) {
+            (None, _) => (WatchdogReport::Off, None),
             // Devices round the timeout, and a longer one must be committed before the device uses it.
-            (Some(wanted), WatchdogReport::Armed(actual)) => {
-                WatchdogReport::Armed(wanted.max(*actual))
-            }
-            (Some(_), unusable) => unusable.clone(),
+            (Some(wanted), Ok(ArmedDevice { timeout_s, driver })) => (
+                WatchdogReport::Armed(wanted.max(*timeout_s)),
+                (cx.state.reached >= RELEASE_0_5).then_some(*driver),
+            ),
+            (Some(_), Err(reason)) => (WatchdogReport::Unusable(reason.clone()), None),
         };
-        let unusable =
-            cx.state.watchdogs.unusable.get(&node).cloned().map(WatchdogReport::Unusable);
-        let logged =
-            logged_watchdog(cx).map(|armed| WatchdogReport::Armed(armed.timeout_s)).or(unusable);
-        if report != logged.unwrap_or(WatchdogReport::Off)
-            && cx.state.may_feed_watchdog(node, boot)
-            && !cx.proposals.has_pending(ProposalPurpose::Watchdog)
+        let unusable = cx.state.watchdogs.unusable.get(&node).cloned();
+        let logged = match logged_watchdog(cx) {
+            Some(armed) => (WatchdogReport::Armed(armed.timeout_s), armed.driver),
+            None => (unusable.map_or(WatchdogReport::Off, WatchdogReport::Unusable), None),
+        };
+        if (&report, driver) == (&logged.0, logged.1)
+            || !cx.state.may_feed_watchdog(node, boot)
+            || cx.proposals.has_pending(ProposalPurpose::Watchdog)
         {
-            cx.propose_for(ProposalPurpose::Watchdog, Entry::Watchdog { node, boot, word: report });
+            return;
+        }
+        match (report, driver) {
+            (WatchdogReport::Armed(timeout_s), Some(driver)) => cx.propose_for(
+                ProposalPurpose::Watchdog,
+                Extension::WatchdogArmed(node, boot, ArmedDevice { timeout_s, driver }),
+            ),
+            (word, _) => {
+                cx.propose_for(ProposalPurpose::Watchdog, Entry::Watchdog { node, boot, word })
+            }
         }
     }
 

@@ -90,8 +90,7 @@ pub(crate) mod remote_aliases {
 pub(crate) mod watchdog_aliases {
     pub use crate::watchdog::{
         ArmedWatchdogRecord as Armed, TIMEOUT_PROPERTIES as OPTION, WatchdogReport as Word,
-        fencing_wait as wait, parse_fencing_wait as wait_of, reset_delay as needs,
-        timeout_for_wait as timeout_for,
+        fencing_wait as wait, parse_fencing_wait as wait_of, timeout_for_wait as timeout_for,
     };
 }
 

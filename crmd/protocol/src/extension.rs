@@ -5,7 +5,7 @@
 
 pub use rota_fencing::FenceCause;
 use rota_fencing::HistoryEntry;
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_instance::management::Management;
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ use crate::limits::PROPOSAL_HEAD_BYTES;
 use crate::promotion_hold::HoldUpdate;
 use crate::quorum_device::QuorumDevice;
 use crate::ticket::TicketUpdate;
+use crate::watchdog::ArmedDevice;
 
 /// A state change that [`Entry`] cannot express.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -52,6 +53,10 @@ pub enum Extension {
     /// Fence devices have reported another power status for running nodes than the log records.
     #[doc(hidden)]
     PowerReadings(Vec<PowerReading>),
+    /// This boot of a node has armed its watchdog.
+    WatchdogArmed(NodeId, BootId, ArmedDevice),
+    /// A write of a host's private attribute during its fencing. The attribute outlives the host's incarnation.
+    LastingAttribute(NodeName, Text, rota_cib::change::NewValue),
     /// A fence device took this long to power a member off.
     #[doc(hidden)]
     PowerOffTime(NodeId, std::time::Duration),

@@ -176,6 +176,7 @@ impl Extension {
             | Self::ConfirmStopped(_)
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
             Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
+            Self::WatchdogArmed(..) | Self::LastingAttribute(..) => RELEASE_0_5,
             Self::Rolling(..) => crate::internal::rolling::ROLLING_JOBS,
             Self::Validation(_) => crate::internal::VALIDATION_BEFORE_COMMIT,
             Self::Interruptions(_) | Self::PowerReadings(_) | Self::PowerOffTime(..) => SUSPICION,

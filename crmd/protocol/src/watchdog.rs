@@ -5,7 +5,7 @@
 //! resources. In the latter case it starts none before its next lease.
 //!
 //! Once the Raft log marks a node as lost or due for watchdog fencing, the node runs no resources or is reset within
-//! the [`reset_delay`] for its timeout, measured only by the waiting node's clock. This is a lease (Gray and Cheriton,
+//! the [`reset_delay`] for its timeout and its driver, measured only by the waiting node's clock. This is a lease (Gray and Cheriton,
 //! 1989); the option is `stonith-watchdog-timeout` in "Pacemaker Explained".
 
 use std::collections::BTreeSet;
@@ -38,7 +38,7 @@ pub const VOTERS_MIN: usize = 3;
 /// A logged change of a node's watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WatchdogReport {
-    /// The watchdog is armed, and resets the host at most this many seconds after it was last fed.
+    /// The watchdog is armed with at most this timeout, in seconds. Its driver is not known.
     Armed(u32),
     /// A watchdog is required but unusable, for the given reason.
     Unusable(Text),
@@ -48,17 +48,75 @@ pub enum WatchdogReport {
     Doomed,
 }
 
+/// How late a watchdog's driver can reset the host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DriverKind {
+    /// The host resets when the timeout has passed.
+    Prompt,
+    /// The same, but a feed passes through a BMC, which can delay it by up to the timeout.
+    Ipmi,
+    /// The host may reset only when the timeout has passed twice, as with `iTCO_wdt`.
+    Late,
+}
+
+/// The identity of `softdog`, which cannot reset a host whose kernel hangs.
+pub const SOFTDOG_IDENTITY: &str = "Software Watchdog";
+
+impl DriverKind {
+    /// The kind of the driver that reports this identity. One that has not been measured counts as the worst.
+    pub fn from_identity(identity: &str) -> Self {
+        match identity {
+            "i6300ESB timer" | SOFTDOG_IDENTITY => Self::Prompt,
+            "IPMI" => Self::Ipmi,
+            _ => Self::Late,
+        }
+    }
+
+    /// How many timeouts can pass from a feed that has reached the device to the reset.
+    pub const fn periods(self) -> u32 {
+        match self {
+            Self::Prompt | Self::Ipmi => 1,
+            Self::Late => 2,
+        }
+    }
+
+    /// How many timeouts can pass from the daemon's last feed to the reset. The periods count twice, because the kernel
+    /// feeds the watchdog once more when the process that holds it dies ("The Linux Watchdog driver API").
+    const fn factor(self) -> u32 {
+        2 * self.periods() + matches!(self, Self::Ipmi) as u32
+    }
+}
+
+/// A watchdog device that has been fed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArmedDevice {
+    /// The device's timeout in seconds.
+    pub timeout_s: u32,
+    /// The kind of its driver.
+    pub driver: DriverKind,
+}
+
 /// An armed watchdog, as recorded in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArmedWatchdogRecord {
     /// The ID of the boot in which the watchdog was armed.
     pub boot: BootId,
-    /// The maximum time from the last watchdog keepalive to the reset, in seconds.
+    /// The upper bound of the device's timeout, in seconds.
     pub timeout_s: u32,
     /// The ID of the first membership in which the node is denied watchdog leases.
     pub starves_since: Option<ViewId>,
     /// Whether watchdog leases are denied permanently. A node that is merely lost may return.
     pub is_doomed: bool,
+    /// The kind of the device's driver, which nodes report from feature level 35 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<DriverKind>,
+}
+
+impl ArmedWatchdogRecord {
+    /// The [`reset_delay`] of this watchdog. A driver that is not reported counts as the worst.
+    pub fn reset_delay(self) -> Duration {
+        reset_delay(self.timeout_s, self.driver.unwrap_or(DriverKind::Late))
+    }
 }
 
 /// A request for a lease, which the leader grants by returning it.
@@ -70,10 +128,9 @@ pub struct Lease {
     pub asked: Duration,
 }
 
-/// The maximum time from a node's last lease until its watchdog resets it. The timeout counts twice, because the kernel
-/// feeds the watchdog once more when the process that holds it dies ("The Linux Watchdog driver API").
-pub fn reset_delay(timeout_s: u32) -> Duration {
-    lease_duration(timeout_s) + 2 * Duration::from_secs(timeout_s.into()) + MARGIN
+/// The maximum time from a node's last lease until its watchdog resets it.
+pub fn reset_delay(timeout_s: u32, driver: DriverKind) -> Duration {
+    lease_duration(timeout_s) + driver.factor() * Duration::from_secs(timeout_s.into()) + MARGIN
 }
 
 /// How long a lease permits feeding the watchdog, counted from the lease request.
@@ -81,7 +138,7 @@ pub fn lease_duration(timeout_s: u32) -> Duration {
     Duration::from_secs(timeout_s.into()) / 4
 }
 
-/// The longest watchdog timeout, in seconds, whose [`reset_delay`] does not exceed `wait`.
+/// The longest watchdog timeout, in seconds, whose [`reset_delay`] does not exceed `wait` with a prompt driver.
 pub fn timeout_for_wait(wait: Duration) -> u32 {
     let quarters = 4 * (wait.max(WAIT_MIN) - MARGIN).as_secs().min(u32::MAX.into());
     u32::try_from(quarters / 9).unwrap_or(u32::MAX)
@@ -145,10 +202,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_reset_delay_follows_from_the_driver() {
+        let delay = |identity| reset_delay(12, DriverKind::from_identity(identity)).as_secs();
+        assert_eq!(["i6300ESB timer", "IPMI", "iTCO_wdt", "new"].map(delay), [28, 40, 52, 52]);
+    }
+
+    #[test]
     fn the_watchdog_timeout_fits_into_the_configured_wait() {
         for seconds in 1..200 {
             let wait = parse_fencing_wait(&seconds.to_string()).unwrap();
-            assert!(reset_delay(timeout_for_wait(wait)) <= wait, "{seconds}");
+            assert!(reset_delay(timeout_for_wait(wait), DriverKind::Prompt) <= wait, "{seconds}");
         }
         assert_eq!(timeout_for_wait(WAIT_MIN), 4);
         assert_eq!(

@@ -25,6 +25,15 @@ pub fn is_unsafe_parameter(agent: &str, parameter: &str) -> bool {
     agent == "fence_azure_arm" && matches!(parameter, "network_fencing" | "network-fencing")
 }
 
+/// Whether an agent talks to a host's own management controller, and so needs no plug.
+pub(crate) fn is_bmc_agent(agent: &str) -> bool {
+    const FAMILIES: [&str; 8] =
+        ["alom", "amt", "idrac", "ilo", "imm", "ipmilan", "redfish", "rota_"];
+    let name = agent.strip_prefix("fence_").unwrap_or(agent);
+    let is_single = matches!(name, "drac" | "rsa" | "rsb");
+    is_single || FAMILIES.iter().any(|it| name.starts_with(it)) && name != "ilo_moonshot"
+}
+
 /// Whether an agent uses a cloud API, which accepts a request at once and executes it later.
 pub(crate) fn is_cloud_agent(agent: &str) -> bool {
     const CLOUD_AGENTS: [&str; 7] = [

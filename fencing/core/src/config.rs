@@ -1,36 +1,98 @@
 //! Reads fence devices and the targets of fencing levels from the configuration.
 
 use rota_cib::Config;
-use rota_cib::evaluate::{RuleContext, resolve};
+use rota_cib::evaluate::{AgentName, RuleContext, resolve};
 use rota_cib::fencing::LevelTarget;
 use rota_cib::index::Index;
+use rota_cib::nvset::NvSet;
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime};
 
 use crate::{Device, DeviceId, TIMEOUT, Targets};
 
+/// Where a device's `target-role` is looked up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RoleScope {
+    /// In the device and its template, as below feature level 35.
+    Device,
+    /// Also in its group, its clone and the resource defaults, as for any resource.
+    Inherited,
+}
+
 /// The enabled devices of a configuration. `zone` applies to dates without a time zone in rules.
 pub fn devices(config: &Config, now: WallTime, zone: &Zone) -> Vec<Device> {
-    devices_for_nodes(config, &node_names(config), now, zone)
+    devices_for_nodes(config, &node_names(config), RoleScope::Inherited, now, zone)
 }
 
 /// Like [`devices`], with host lists matched against these sorted node names.
 pub fn devices_for_nodes(
     config: &Config,
     nodes: &[&str],
+    scope: RoleScope,
     now: WallTime,
     zone: &Zone,
 ) -> Vec<Device> {
     let index = Index::new(config);
     let context = RuleContext { zone, ..RuleContext::new(now, &index) };
-    let fences = primitives(config).filter(|primitive| {
-        let class = || template(config, primitive)?.class.as_ref();
-        primitive.class.as_ref().or_else(class) == Some(&AgentClass::Stonith)
-    });
     let options = resolve(&config.properties, Some("cib-bootstrap-options"), &context);
     let timeout = options.get("fencing-timeout").or_else(|| options.get(TIMEOUT));
-    fences.filter_map(|p| resolve_device(config, p, timeout, nodes, &context)).collect()
+    let fences = primitives(config).filter(|(top, primitive)| {
+        let class = || template(config, primitive)?.class.as_ref();
+        primitive.class.as_ref().or_else(class) == Some(&AgentClass::Stonith)
+            && is_enabled(config, top, primitive, scope, &context)
+    });
+    fences.filter_map(|(_, p)| resolve_device(config, p, timeout, nodes, &context)).collect()
+}
+
+/// Whether the nearest `target-role` of a device, which is or is part of `top`, lets it run.
+fn is_enabled<'a>(
+    config: &'a Config,
+    top: &'a Resource,
+    primitive: &'a Primitive,
+    scope: RoleScope,
+    context: &RuleContext<'a>,
+) -> bool {
+    let template = template(config, primitive);
+    let mut layers: Vec<&[NvSet]> = vec![&primitive.meta];
+    layers.extend(template.map(|it| it.meta.as_slice()));
+    if scope == RoleScope::Inherited {
+        layers.extend(top.group().map(|group| group.meta.as_slice()));
+        layers.extend([top.meta().as_slice(), config.rsc_defaults.as_slice()]);
+    }
+    let agent = primitive.agent.as_deref().or_else(|| template?.agent.as_deref());
+    let agent = agent.map(|agent| AgentName { class: "stonith", provider: None, agent });
+    let context = RuleContext { agent, ..*context };
+    let role = layers.iter().find_map(|sets| resolve(sets, None, &context).get("target-role"));
+    !role.is_some_and(|role| role.eq_ignore_ascii_case("stopped"))
+}
+
+/// The nodes that can be fenced only with devices which a parent or the resource defaults disable.
+pub fn nodes_relying_on_disabled_devices(
+    config: &Config,
+    now: WallTime,
+    zone: &Zone,
+) -> Vec<NodeName> {
+    let nodes = node_names(config);
+    let [before, after] = [RoleScope::Device, RoleScope::Inherited]
+        .map(|scope| devices_for_nodes(config, &nodes, scope, now, zone));
+    if before.len() == after.len() {
+        return Vec::new();
+    }
+    let can_be_fenced = |node: &NodeName, devices: &[Device]| {
+        let levels = config.fencing_topology.iter();
+        let mut levels =
+            levels.filter(|it| is_target(config, &nodes, &it.target, node.as_str())).peekable();
+        let is_enabled = |id: &Text| devices.iter().any(|device| device.id.0 == *id);
+        match levels.peek() {
+            Some(_) => levels.any(|level| level.devices.iter().all(is_enabled)),
+            None => {
+                devices.iter().any(|it| it.can_fence(node) || it.targets == Targets::Listed(None))
+            }
+        }
+    };
+    let names = nodes.iter().map(|node| NodeName::from(*node));
+    names.filter(|node| can_be_fenced(node, &before) && !can_be_fenced(node, &after)).collect()
 }
 
 fn template<'a>(config: &'a Config, primitive: &Primitive) -> Option<&'a Primitive> {
@@ -50,10 +112,6 @@ fn resolve_device<'a>(
     let template = template(config, primitive);
     let own_meta = resolve(&primitive.meta, None, context);
     let template_meta = template.map(|template| resolve(&template.meta, None, context));
-    let role = own_meta.get("target-role").or_else(|| template_meta.as_ref()?.get("target-role"));
-    if role.is_some_and(|role| role.eq_ignore_ascii_case("stopped")) {
-        return None;
-    }
     let agent = primitive.agent.clone().or_else(|| template?.agent.clone())?;
     let own = resolve(&primitive.parameters, None, context).pairs;
     let template_params =
@@ -71,9 +129,10 @@ fn resolve_device<'a>(
     Some(device)
 }
 
-fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
+/// Each primitive with its top-level resource.
+fn primitives(config: &Config) -> impl Iterator<Item = (&Resource, &Primitive)> {
     let outside = config.resources.iter().filter(|one| !matches!(one, Resource::Bundle(_)));
-    outside.flat_map(Resource::primitives)
+    outside.flat_map(|top| top.primitives().iter().map(move |primitive| (top, primitive)))
 }
 
 /// Whether a name in the configuration refers to `node`, and to no other of `nodes`.

@@ -70,6 +70,6 @@ pub fn is_single_host<'a>(
     }
 }
 
-fn is_truthy(value: &str) -> bool {
+pub(crate) fn is_truthy(value: &str) -> bool {
     matches!(value.to_ascii_lowercase().as_str(), "1" | "yes" | "on" | "true")
 }

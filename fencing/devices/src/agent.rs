@@ -8,9 +8,10 @@ use std::path::Path;
 use rota_agent_process::metadata::Metadata;
 use rota_cib::internal::Secrets;
 use rota_cib::validate::corosync;
+use rota_fencing::off_state::SETTLING_TIME;
 use rota_fencing::{Action, Reply, agents};
 use rota_ids::Text;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use zeroize::Zeroizing;
 
 use crate::child::{self, ExitKind, ProcessResult};
@@ -41,6 +42,9 @@ const SUSPENDABLE_VM_AGENTS: [&str; 7] = [
     "fence_vmware_rest",
     "fence_vmware_soap",
 ];
+
+/// The upstream agent that reads only a Redfish system's power state, which can be "off" seconds before the power goes.
+const REDFISH_AGENT: &str = "fence_redfish";
 
 /// What upstream agents print for "off" when they sent no power command.
 const ALREADY_OFF_OUTPUT: &str = "Already OFF";
@@ -220,7 +224,22 @@ impl ExternalAgent<'_> {
         None
     }
 
+    /// The power state, for status queries and for the confirmation of a power-off.
     async fn status(&self) -> Reply {
+        let reply = self.query_status().await;
+        if reply != Reply::Off || self.call.agent != REDFISH_AGENT {
+            return reply;
+        }
+        if Instant::now() + SETTLING_TIME >= self.deadline {
+            let why =
+                format!("the power is reported as off, which counts only after {SETTLING_TIME:?}");
+            return Reply::TimedOut { why: why.into() };
+        }
+        sleep(SETTLING_TIME).await;
+        self.query_status().await
+    }
+
+    async fn query_status(&self) -> Reply {
         match self.invoke_with_retries("status").await {
             Ok(ProcessResult { end: ExitKind::Exited(STATUS_OFF), .. }) => Reply::Off,
             Ok(ProcessResult { end: ExitKind::Exited(0), .. }) => Reply::On,
@@ -273,8 +292,7 @@ impl ExternalAgent<'_> {
         let input = self
             .build_stdin(action)
             .map_err(|error| Reply::Refused { why: error.to_string().into() })?;
-        let socket = self.tools.map(|tools| tools.socket.as_path());
-        let output = child::run(self.path, &[], &input, socket, self.deadline).await;
+        let output = child::run(self.path, &[], &input, self.tools, self.deadline).await;
         match &output.end {
             ExitKind::TimedOut => {
                 let why = format!("{action}: the agent timed out and was killed");

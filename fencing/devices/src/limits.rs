@@ -59,6 +59,9 @@ pub(crate) const SLOW_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The number of consecutive "off" status results that confirm a power-off.
 pub(crate) const OFF_CONFIRMATIONS: u32 = 2;
 
+/// The maximum number of a Redfish system's chassis that are read. A GPU server links one for each of its boards.
+pub(crate) const CHASSIS_MAX: usize = 4;
+
 /// An accepted "off" is sent again if it has had no effect for this long.
 pub(crate) const POWER_RESEND_DELAY: Duration = Duration::from_secs(5);
 

@@ -14,7 +14,7 @@ use crate::{cluster_glue, ipmi, redfish};
 /// The result of [`Registry::monitor`].
 #[derive(Debug)]
 pub struct MonitorResult {
-    /// The device's reply.
+    /// The device's reply. A success is the power state if the test has read that.
     pub reply: Reply,
     /// Whether the device rejected the user name or password. External agents do not reveal this.
     pub is_login_rejected: bool,
@@ -46,9 +46,9 @@ impl Registry {
         };
         match result {
             // The host checks log in too, so they wait until the password is known to work.
-            Ok(Reply::Works) => {
+            Ok(reply @ (Reply::Works | Reply::On | Reply::Off)) => {
                 let checked = self.run_host_checks(call, Action::Monitor, left()).await;
-                checked.err().unwrap_or(Reply::Works).into()
+                checked.err().unwrap_or(reply).into()
             }
             Ok(reply) => reply.into(),
             Err(failure) => MonitorResult {

@@ -54,6 +54,19 @@ async fn off_is_confirmed_by_a_status_query() {
     assert_eq!(actions, ["action=off", "action=status"]);
 }
 
+/// `fence_compute` calls `attrd_updater`, and Pacemaker's may still be installed.
+#[tokio::test]
+async fn an_agent_finds_the_cluster_tools_first() {
+    let directory = tempfile::tempdir().unwrap();
+    let tools = ClusterToolPaths { directory: "/rota/tools".into(), socket: "/run/x.sock".into() };
+    power_off(&install_agent(directory.path(), CONFORMING_AGENT).with_tools(tools)).await;
+    let seen = std::fs::read_to_string(directory.path().join("seen")).unwrap();
+    assert!(
+        seen.contains("PATH=/rota/tools:") && seen.contains("ROTA_SOCKET=/run/x.sock"),
+        "{seen}"
+    );
+}
+
 /// Regression: a suspended VM was reported as off and resumed after fencing, so its services ran alongside the
 /// recovered ones.
 #[tokio::test]

@@ -10,6 +10,7 @@ mod fencer;
 mod interoperability;
 mod ipmi_client;
 mod network_faults;
+mod off_state;
 mod persistent_sessions;
 mod preflight;
 mod redfish_client;

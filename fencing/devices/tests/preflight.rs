@@ -87,7 +87,7 @@ async fn monitor_tells_a_rejected_ipmi_login_from_other_failures() {
             plug: "".into(),
         };
         let result = Registry::default().monitor(&call, LONG_TIMEOUT).await;
-        let found = (result.reply == Reply::Works, result.is_login_rejected);
+        let found = (result.reply == Reply::On, result.is_login_rejected);
         assert_eq!(found, (works, is_rejected), "{change:?}: {result:?}");
     }
 }

@@ -54,12 +54,10 @@ async fn the_powering_off_state_does_not_confirm_fencing() {
 
 #[tokio::test]
 async fn one_off_status_between_on_statuses_does_not_confirm_fencing() {
-    let states = ["On", "On", "Off", "On", "Off", "Off"];
-    let says = |state| match state {
-        "On" => RequestFault::Says("{\"PowerState\": \"On\"}"),
-        _ => RequestFault::Says("{\"PowerState\": \"Off\"}"),
-    };
-    let idrac = serve(with_fault_sequence("GET", states.map(says))).await;
+    let (on, off) = (RequestFault::Says("{\"PowerState\": \"On\"}"), RequestFault::Answered);
+    // The second answer of each "off" is the chassis's.
+    let states = [on.clone(), on.clone(), off.clone(), off, on];
+    let idrac = serve(with_fault_sequence("GET", states)).await;
     let system = [("systems_uri", "/redfish/v1/Systems/System.Embedded.1")];
     let reply = run(&with_params(idrac.params, &system), Action::Off).await;
     // The first state is read before the reset.

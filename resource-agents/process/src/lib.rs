@@ -5,6 +5,7 @@
 
 pub mod child;
 mod compat;
+mod environment;
 mod kill_guard;
 pub mod limits;
 pub mod metadata;
@@ -12,4 +13,5 @@ mod spawn;
 mod tail_buffer;
 
 pub use crate::compat::root_aliases::*;
+pub use environment::agent_environment;
 pub use spawn::is_transient;

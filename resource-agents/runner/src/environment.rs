@@ -17,12 +17,11 @@ pub(crate) const AGENT_MARKER_VAR: (&str, &str) = ("PCMK_service", "pacemaker-ex
 
 /// Builds the complete environment of one agent call. The agent inherits no other variables.
 pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
+    // The socket is among the extra variables.
+    let mut all = rota_agent_process::agent_environment(config.tools.as_deref(), None);
     let mut set = |name: &str, value: &str| {
         all.insert(name.to_owned(), value.to_owned());
     };
-    set("LC_ALL", "C");
-    set("PATH", &search_path(config));
     set(AGENT_MARKER_VAR.0, AGENT_MARKER_VAR.1);
     for (name, value) in &config.extra_env {
         set(name, value);
@@ -58,15 +57,6 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
 
 /// The prefix with which an agent marks its exit reason on standard error.
 pub const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
-
-/// The agents' `PATH`. Rota's tools come first, so that agents do not call another cluster manager's.
-fn search_path(config: &Config) -> String {
-    let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/ucb";
-    match &config.tools {
-        Some(tools) => format!("{}:{standard}", tools.display()),
-        None => standard.to_owned(),
-    }
-}
 
 /// Sets the `HA_*` logging variables. Without a facility or a file, agents log to stderr, which is captured.
 fn set_logging_vars(config: &Config, set: &mut impl FnMut(&str, &str)) {

@@ -39,5 +39,6 @@ pub use environment::environment;
 pub use outcome::{Outcome, Status};
 pub use recovery::{InFlightOperation, RecoveredOperations, RecoveredOutcome};
 pub use request::{Action, Agent, AgentError, Class, OpId, Request};
+pub use rota_agent_process::agent_environment;
 pub use runner::{Config, Error, Keeper, Runner};
 pub use unit_guard::GuardStore;

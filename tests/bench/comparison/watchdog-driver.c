@@ -12,7 +12,8 @@ int ioctl(int descriptor, unsigned long request, ...) {
     va_end(more);
 
     if (request == WDIOC_GETSUPPORT) {
-        *(struct watchdog_info *)argument = (struct watchdog_info){.options = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT};
+        *(struct watchdog_info *)argument = (struct watchdog_info){
+            .options = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT, .identity = "i6300ESB timer"};
         return 0;
     }
     if (request == WDIOC_SETTIMEOUT) {

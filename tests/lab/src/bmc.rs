@@ -37,6 +37,11 @@ impl BmcSimulator {
         if is_installed("ipmi_sim") && !ours_asked {
             return Some(Self::OpenIpmi);
         }
+        Self::rota_bmc()
+    }
+
+    /// Rota's own simulator, which also serves Redfish over plain HTTP.
+    pub(crate) fn rota_bmc() -> Option<Self> {
         let ours = bin_dir().ok()?.join("rota-bmc");
         ours.exists().then_some(Self::RotaBmc(ours))
     }
@@ -63,6 +68,11 @@ impl BmcSimulator {
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         Ok(ChildGuard(command.spawn()?))
     }
+}
+
+/// While this file exists, a host's BMC reports it as off.
+pub(crate) fn says_off_path(lab: &Path, host: &Host) -> PathBuf {
+    lab.join(format!("{}-bmc/says-off", host.name()))
 }
 
 fn bmc_address(host: &Host) -> String {
@@ -103,7 +113,8 @@ fn configure_rota_bmc(
     let accounts = dir.join("accounts");
     std::fs::write(&accounts, format!("{BMC_USER}:{BMC_PASSWORD}:administrator\n"))?;
     command.arg(program).args(["--listen", &format!("{}:623", bmc_address(host)), "--accounts"]);
-    command.arg(accounts).arg("--").arg(lab_tool_path()?).arg("power").arg(socket).arg(host.name());
+    command.arg(accounts).args(["--redfish", &format!("{}:80", bmc_address(host))]);
+    command.arg("--").arg(lab_tool_path()?).arg("power").arg(socket).arg(host.name());
     Ok(())
 }
 
@@ -122,14 +133,14 @@ impl PowerServer {
         let (socket, directory) = (lab.join(POWER_SOCKET), File::open(lab)?);
         let listener = UnixListener::bind(short_address(&directory))?;
         let stop = Arc::new(AtomicBool::new(false));
-        let stop_flag = Arc::clone(&stop);
+        let (stop_flag, lab) = (Arc::clone(&stop), lab.to_owned());
         let thread = std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 if stop_flag.load(Ordering::Relaxed) {
                     break;
                 }
                 // The request takes effect even if the client has disconnected.
-                let _ = handle_request(&stream, &hosts);
+                let _ = handle_request(&stream, &lab, &hosts);
             }
             // The hosts that this thread switched on are bound to it.
             for host in hosts {
@@ -159,14 +170,14 @@ fn short_address(directory: &File) -> String {
     format!("/proc/self/fd/{}/{POWER_SOCKET}", directory.as_raw_fd())
 }
 
-fn handle_request(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
+fn handle_request(mut stream: &UnixStream, lab: &Path, hosts: &[Arc<Host>]) -> Result<()> {
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     let mut line = String::new();
     BufReader::new(stream).read_line(&mut line)?;
     let args: Vec<&str> = line.split_whitespace().collect();
     let text = match args.as_slice() {
         [name, args @ ..] => match hosts.iter().find(|host| host.name() == *name) {
-            Some(host) => run_chassis_command(host, args)?,
+            Some(host) => run_chassis_command(host, lab, args)?,
             None => "error".to_owned(),
         },
         [] => "error".to_owned(),
@@ -176,9 +187,11 @@ fn handle_request(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
 }
 
 /// Executes a chassis control command of `ipmi_sim`: get, set or check, with parameters.
-fn run_chassis_command(host: &Host, args: &[&str]) -> Result<String> {
+fn run_chassis_command(host: &Host, lab: &Path, args: &[&str]) -> Result<String> {
     Ok(match args {
-        ["get", "power", ..] => format!("power:{}", u8::from(host.is_on())),
+        ["get", "power", ..] => {
+            format!("power:{}", u8::from(host.is_on() && !says_off_path(lab, host).exists()))
+        }
         ["get", "boot", ..] => "boot:none".into(),
         // Not a BMC command: used to enter the host's namespaces.
         ["get", "pid"] => host.init_pid_raw()?.to_string(),

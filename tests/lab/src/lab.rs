@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 
-use crate::bmc::{BmcSimulator, PowerServer};
+use crate::bmc::{BmcSimulator, PowerServer, says_off_path};
 use crate::faults::{Fault, Faults, Link};
 use crate::host::{Host, Init};
 use crate::namespaces::{NetNs, connect_to_bridge, create_switch};
@@ -162,6 +162,25 @@ impl Lab {
                 simulator.start(&self.bmc_net, host, &self.dir.0, self.power_server.socket())?;
             self.set_bmc(host, Some(bmc));
         }
+        Ok(())
+    }
+
+    /// Replaces a host's BMC with `rota-bmc`, which serves IPMI, and Redfish over plain HTTP. With `says_off`, it
+    /// reports the host as off whatever its power is.
+    ///
+    /// # Errors
+    /// It is not built, or cannot be started.
+    pub fn restart_bmc_with_redfish(&self, host: &Host, says_off: bool) -> Result<()> {
+        let simulator = BmcSimulator::rota_bmc().context("rota-bmc is not built")?;
+        self.bmc_off(host);
+        let flag = says_off_path(&self.dir.0, host);
+        if says_off {
+            std::fs::write(flag, "")?;
+        } else if flag.exists() {
+            std::fs::remove_file(flag)?;
+        }
+        let bmc = simulator.start(&self.bmc_net, host, &self.dir.0, self.power_server.socket())?;
+        self.set_bmc(host, Some(bmc));
         Ok(())
     }
 

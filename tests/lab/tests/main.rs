@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod ansible;
+mod bmc_restart;
 mod booth;
 mod bundles;
 mod chaos;

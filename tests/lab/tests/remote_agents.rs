@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use rota_lab::Lab;
+use rota_test_programs::skip::reference_data;
 
 use crate::common::remote_site::RemoteSite;
 use crate::common::should_skip;
@@ -107,4 +108,56 @@ fn every_fencing_of_a_compute_host_reaches_nova_and_stays_pending_for_masakari()
     site.run("stonith fence node2 --off");
     site.wait_for("the fencing of an offline host is recorded", || pending().is_some());
     assert_eq!(status()["remotes"][0]["fenced"].as_str(), pending().as_deref());
+}
+
+/// Stands for `fence_compute`, without Nova. As a fence agent it requests the evacuation of the host that Nova calls
+/// `node2$DOMAIN`. `NovaEvacuate` calls it with options, to list the hosts and to evacuate one.
+const EVACUATION_SCRIPT: &str = r#"cat >/var/fence_compute <<'END'
+#!/bin/sh
+case "$*" in
+'-o metadata') echo '<resource-agent name="fence_compute"><parameters/><actions><action name="status"/></actions></resource-agent>' ;;
+*'-o list') echo node2, node2.localdomain, ;;
+*'-o reboot'*) echo "$*" | sed 's/.* //' >>/var/evacuated ;;
+'') ! grep -q '^action=off$' || attrd_updater -p -n evacuate -Q -N "node2$(cat /var/domain)" -U yes ;;
+esac
+END
+chmod 755 /var/fence_compute && touch /var/evacuated /var/domain && mount --bind /var/fence_compute /usr/sbin/fence_compute"#;
+
+/// The agent is from openstack-resource-agents, which no distribution of the lab packages.
+#[test]
+fn nova_evacuate_evacuates_a_fenced_compute_host() {
+    let Some(agent) = reference_data("reference/openstack/NovaEvacuate").filter(|_| !should_skip())
+    else {
+        return;
+    };
+    let lab = Lab::start(2).unwrap();
+    let site = RemoteSite::new(&lab);
+    site.member.sh(EVACUATION_SCRIPT).unwrap();
+    std::fs::copy(agent, lab.dir().join("NovaEvacuate")).unwrap();
+    let install = format!(
+        "install -D {}/NovaEvacuate /run/agents/openstack/NovaEvacuate && \
+         mount -t overlay overlay -o lowerdir=/run/agents:/usr/lib/ocf/resource.d /usr/lib/ocf/resource.d",
+        lab.dir().display()
+    );
+    site.member.sh(&install).unwrap();
+    site.run("stonith create nova fence_compute pcmk_host_list=node2");
+    site.run("stonith level add 1 node2 fence-node2,nova");
+    site.run(
+        "resource create evacuator ocf:openstack:NovaEvacuate auth_url=http://127.0.0.1 username=u password=p \
+         tenant_name=t op monitor interval=2s --disabled",
+    );
+    site.run(
+        "constraint location add members-only evacuator node2 -INFINITY resource-discovery=never",
+    );
+    for domain in ["", ".localdomain"] {
+        site.cluster.wait_state("node2", "online").unwrap();
+        site.member.sh(&format!("printf '{domain}' >/var/domain; : >/var/evacuated")).unwrap();
+        site.run("stonith fence node2");
+        // The agent starts only now, so the request must have outlived the fencing.
+        site.run("resource enable evacuator --wait=60");
+        site.wait_for("the host is evacuated", || {
+            site.member.sh("cat /var/evacuated").unwrap().trim() == format!("node2{domain}")
+        });
+        site.run("resource disable evacuator --wait=60");
+    }
 }

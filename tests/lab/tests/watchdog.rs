@@ -16,7 +16,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 const STONITH_WATCHDOG_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Takes the numbers and structures from the kernel's own header; a timeout goes into the pipe as 128 + seconds.
-const IOCTL_SHIM_SOURCE: &str = r"
+const IOCTL_SHIM_SOURCE: &str = r#"
 #include <linux/watchdog.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
@@ -24,7 +24,7 @@ const IOCTL_SHIM_SOURCE: &str = r"
 int ioctl(int fd, unsigned long request, ...) {
     va_list more; va_start(more, request); void *argument = va_arg(more, void *); va_end(more);
     if (request == WDIOC_GETSUPPORT) {
-        *(struct watchdog_info *)argument = (struct watchdog_info){ .options = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT };
+        *(struct watchdog_info *)argument = (struct watchdog_info){ .options = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT, .identity = "i6300ESB timer" };
         return 0;
     }
     if (request == WDIOC_SETTIMEOUT) {
@@ -34,7 +34,7 @@ int ioctl(int fd, unsigned long request, ...) {
     }
     return syscall(SYS_ioctl, fd, request, argument);
 }
-";
+"#;
 
 fn run_rota(cluster: &Cluster<'_>, via: &Host, line: &str) -> String {
     let args: Vec<String> = line.split_whitespace().map(str::to_owned).collect();

@@ -38,6 +38,15 @@ pub struct CommandTiming {
     pub answers_after: Option<Time>,
 }
 
+impl CommandTiming {
+    /// The timing of a command that reaches the BMC this much later.
+    pub(crate) fn delayed_by(self, delay: Time) -> Self {
+        let [acts_after, answers_after] =
+            [self.acts_after, self.answers_after].map(|it| Some(it? + delay));
+        Self { acts_after, answers_after }
+    }
+}
+
 impl BmcBehaviour {
     /// Draws the timing of a command.
     pub fn random_timing(self, rng: &mut Rng) -> CommandTiming {

@@ -62,6 +62,9 @@ pub struct FaultProfile {
     pub moves: u64,
     /// Operations of a primary, and administrators who interfere with them.
     pub meddles: u64,
+    /// Restarts of BMCs, after which they report a running host as off. Hosts then also have BMCs that report "off"
+    /// early, and watchdogs that fire late.
+    pub firmware: u64,
     /// Whether logs are large, so that daemons need long to open them.
     pub logs: u64,
     /// Whether administrators withdraw fencing requests.
@@ -97,6 +100,7 @@ impl FaultProfile {
         dc: 0,
         moves: 0,
         meddles: 0,
+        firmware: 0,
         logs: 0,
         regrets: false,
         hasty: false,
@@ -178,6 +182,8 @@ pub enum FaultEvent {
     Weather,
     /// The BMC works again.
     Card(usize),
+    /// A BMC has held the power button for long enough.
+    ButtonHeld(usize),
     /// The host reaches the BMCs again.
     CardNet(usize),
     /// A daemon that left is started again.
@@ -229,7 +235,7 @@ impl World {
         let weights = [
             p.power, p.crash, p.pause, p.cut, p.weather, p.cards, p.agents, p.admin, p.store,
             p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc, p.moves,
-            p.meddles,
+            p.meddles, p.firmware,
         ];
         let mut roll = self.rng.below(weights.iter().sum());
         let mut kind = 0;
@@ -261,6 +267,7 @@ impl World {
             17 => self.arm_dc_fault(),
             18 => self.trigger_migration(),
             19 => self.inject_primary_fault(),
+            20 => self.inject_bmc_restart(host),
             _ => self.run_client_action(ClientAction::Change),
         }
     }

@@ -32,6 +32,8 @@ pub struct Host {
     pub clock: Clock,
     /// Its BMC.
     pub card: BmcBehaviour,
+    /// How its BMC and its watchdog work.
+    pub firmware: crate::firmware::Firmware,
     /// Whether its `/run` was ever emptied while it ran.
     pub has_lost_memory: bool,
     /// The feature level of its Rota release.

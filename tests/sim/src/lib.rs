@@ -19,6 +19,7 @@ pub mod clock;
 mod compat;
 mod daemon;
 pub mod disk;
+pub mod firmware;
 pub mod host;
 pub mod injected_bugs;
 #[doc(hidden)]

@@ -116,6 +116,9 @@ pub(crate) fn founded_world(options: &RunOptions, quorum: QuorumSetup) -> World 
     world.bug = options.bug;
     world.verbose = options.verbose;
     world.log(format!("seed {}: {:?} {:?}", options.seed, world.setup, world.profile));
+    if world.profile.firmware > 0 {
+        world.draw_firmware();
+    }
     world.bootstrap();
     world.run_until(BOOTSTRAP_TIMEOUT);
     if !world.client.configured {

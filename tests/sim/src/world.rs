@@ -1,7 +1,7 @@
 //! The simulated world: hosts, networks and the event queue.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use rota_fencing::{AttemptId, Reply};
 use rota_ids::{BootId, LinkId, MachineDigest, NodeId, NodeName};
@@ -65,6 +65,10 @@ pub enum SimEvent {
     AgentSaid(usize, u64, RunId, AgentOutcome),
     /// A BMC executes a command.
     CardActs(Box<BmcCommand>),
+    /// A fence agent reads the power state again.
+    CardPolled(Box<crate::firmware::PowerPoll>),
+    /// The daemon learns what a fence device's monitor has found.
+    CardMonitored(usize, u64, Box<rota_node::internal::MonitoredPower>),
     /// A BMC's reply arrives.
     CardSaid(usize, u64, AttemptId, Reply),
     /// An ARP check finds a node cut off.
@@ -199,8 +203,6 @@ pub struct World {
     pub(crate) provisional_writes: BTreeMap<usize, Vec<u8>>,
     /// The inputs that wait for each host's main loop.
     pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::internal::Input>>,
-    /// The hosts whose BMCs answer every status query with "off".
-    pub(crate) reported_as_off: BTreeSet<usize>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -244,7 +246,6 @@ impl World {
             pair: Default::default(),
             provisional_writes: BTreeMap::new(),
             inputs: BTreeMap::new(),
-            reported_as_off: BTreeSet::new(),
             queue: BinaryHeap::new(),
             seq: 0,
             last_serial: 0,
@@ -394,6 +395,8 @@ impl World {
                 self.on_arp_check_result(host_index, daemon_serial, race, isolated)
             }
             SimEvent::CardActs(order) => self.execute_bmc_command(*order),
+            SimEvent::CardPolled(poll) => self.poll_power(*poll),
+            SimEvent::CardMonitored(host, serial, power) => self.on_monitored(host, serial, *power),
             SimEvent::CardSaid(host_index, daemon_serial, attempt, reply) => {
                 self.on_bmc_reply(host_index, daemon_serial, attempt, reply);
             }
@@ -436,8 +439,10 @@ impl World {
             }
             SimEvent::AgentSaid(host_index, ..)
             | SimEvent::CardSaid(host_index, ..)
+            | SimEvent::CardMonitored(host_index, ..)
             | SimEvent::RollCalled(host_index, ..) => (*host_index, true),
             SimEvent::CardActs(_)
+            | SimEvent::CardPolled(_)
             | SimEvent::Bite(..)
             | SimEvent::Resume(_)
             | SimEvent::Unhang(_)
@@ -548,7 +553,6 @@ impl World {
         }
         self.log(format!("* {} loses its power", self.hosts[host_index].name));
         self.record_outage(host_index);
-        self.record_requester_failure(host_index);
         self.record_pair_power_off(host_index);
         self.terminate_daemon(host_index);
         let unsynced = self.hosts[host_index].disk.log.unsynced_steps();
@@ -609,6 +613,7 @@ fn new_host(rng: &mut Rng, host_index: usize) -> Host {
         boot: None,
         clock: Clock::new(0, 0),
         card: BmcBehaviour::Good,
+        firmware: crate::firmware::Firmware::default(),
         has_lost_memory: false,
         level: rota_node::level::LATEST,
         disk: Disk {

@@ -300,6 +300,9 @@ fn primary_about_to_be_fenced() -> (World, usize) {
 #[test]
 fn replicas_are_notified_of_the_stop_of_a_primary_fenced_while_online() {
     let (mut world, primary) = primary_about_to_be_fenced();
+    // The power-off settles within the detection time, and too late to shorten it.
+    world.hosts[primary].card = BmcBehaviour::Good;
+    world.hosts[primary].firmware.has_chassis = false;
     let since = world.now;
     world.run_admin_action(AdminAction::Ban(1, primary, 600));
     world.run_for(30 * SECOND);

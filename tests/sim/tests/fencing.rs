@@ -270,13 +270,13 @@ fn a_fencing_request_without_quorum_expires() {
 }
 
 #[test]
-fn a_failed_fencing_request_succeeds_after_the_bmc_is_repaired_unless_withdrawn() {
+fn a_failing_request_can_be_withdrawn_before_the_bmc_is_repaired() {
     for is_cancelled in [false, true] {
         let mut world = cluster(3, vec![ResourceSpec::new("vip", ResourceKind::Single)]);
         let since = world.now;
-        world.hosts[2].card = BmcBehaviour::Refusing;
+        world.hosts[2].card = BmcBehaviour::Dead;
         world.request_reboot(1, 2);
-        world.run_for(10 * SECOND);
+        world.run_for(4 * SECOND);
         if is_cancelled {
             world.cancel_fence_request(0, 2);
         }
@@ -311,7 +311,6 @@ fn a_fencing_request_on_a_lagging_host_targets_the_current_boot() {
         rota_node::ClientRequest::Fence { target: "n5".into(), wish: action, by: "admin".into() };
     world.send_request(behind, ClientAction::SwitchOff(target), ask);
     cut_messages(&mut world, false);
-    world.run_for(10 * SECOND);
     world.hosts[target].card = BmcBehaviour::Good;
     world.run_for(120 * SECOND);
     assert_no_violation(&world);

@@ -13,6 +13,7 @@ mod end_of_maintenance;
 mod failover_edge_cases;
 mod failure_expiry;
 mod fencing;
+mod firmware;
 mod injected_bugs;
 mod interrupted_recovery;
 mod key_rotation;

@@ -56,7 +56,11 @@ fn power_losses(world: &World) -> usize {
 fn wait_for_failover(world: &mut World, old: usize, timeout: Time) -> Time {
     let began = world.now;
     let moved = |world: &World| world.active_hosts("vip").iter().any(|host| *host != old);
-    assert!(world.run_until_true(timeout, moved), "the address was not moved");
+    assert!(
+        world.run_until_true(timeout, moved),
+        "the address was not moved\n{}",
+        crate::common::log_tail(world)
+    );
     assert_no_violation(world);
     world.now - began
 }
@@ -183,6 +187,7 @@ fn a_failover_completes_although_the_leader_dies_midway() {
 /// other was just asked to fence it. Also returns that executor and the leader.
 fn with_delegated_fencing() -> (World, usize, usize) {
     let mut world = cluster();
+    world.planning_max = 10 * MS;
     let leader = world.leaders()[0].0;
     world.schedule(0, SimEvent::Client(ClientAction::Standby(leader, true)));
     world.run_for(20 * SECOND);

@@ -118,7 +118,7 @@ fn a_request_to_fence_a_new_boot_outlives_the_end_of_the_previous_one() {
         let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
         let mut world = settled_world(ClusterSetup::from_resources(specs, Vec::new()));
         let target = (world.leaders()[0].0 + 1) % 3;
-        world.hosts[target].card = BmcBehaviour::Refusing;
+        world.hosts[target].card = BmcBehaviour::Dead;
         world.power_off(target);
         world.run_for(5 * SECOND);
         world.power_on(target, SECOND);

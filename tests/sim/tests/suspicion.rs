@@ -17,7 +17,7 @@ use crate::common::{
 use crate::remotes::{cluster_with, two_hosts};
 
 /// A cluster whose address is on the DC or on another member, and that host.
-fn cluster(hosts: usize, is_on_dc: bool) -> (World, usize) {
+pub fn cluster(hosts: usize, is_on_dc: bool) -> (World, usize) {
     let mut world = settled_world(vip_setup(hosts));
     world.planning_max = 10 * MS;
     let holder = (world.leaders()[0].0 + usize::from(!is_on_dc)) % hosts;
@@ -33,7 +33,7 @@ fn cluster(hosts: usize, is_on_dc: bool) -> (World, usize) {
 
 /// The time until a node is fenced.
 #[track_caller]
-fn time_to_fencing(world: &mut World) -> Time {
+pub fn time_to_fencing(world: &mut World) -> Time {
     let (since, fenced) = (world.now, world.checks.fenced);
     assert_within(world, 30 * SECOND, "no node was fenced", |it| it.checks.fenced > fenced);
     world.now - since
@@ -154,7 +154,7 @@ fn a_last_message_that_heartbeats_follow_is_no_evidence() {
 fn off_from_a_bmc_that_never_reported_on_is_no_evidence() {
     for hosts in [2, 3] {
         let mut world = World::new(7, vip_setup(hosts));
-        (0..hosts).for_each(|host| world.report_as_off(host));
+        (0..hosts).for_each(|host| world.report_as_off(host, Time::MAX, true));
         world.bootstrap();
         world.run_for(60 * SECOND);
         for host in 0..hosts {

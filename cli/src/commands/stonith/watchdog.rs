@@ -40,11 +40,9 @@ pub const COMMANDS: &[Command] = &[
 fn list_watchdogs(_: &CommandArgs<'_>) -> Result<(), Error> {
     let devices = watchdogs::list_devices(Path::new("/sys"));
     if devices.is_empty() {
-        out!("No watchdog device. Load a driver, such as ipmi_watchdog, iTCO_wdt or softdog.");
+        out!("No watchdog device. Load a driver, such as iTCO_wdt, hpwdt or i6300esb.");
     }
-    let configured =
-        config_directory(None).settings().ok().and_then(|settings| settings.watchdog_device());
-    let configured = configured.and_then(|path| path.canonicalize().ok());
+    let configured = watchdogs::selected_device();
     for mut device in devices {
         if configured.as_ref().is_some_and(|path| device.paths.contains(path)) {
             device.notes.insert(0, "selected for rotad".to_owned());

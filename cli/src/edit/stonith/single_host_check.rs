@@ -25,23 +25,6 @@ pub(in super::super) fn check_single_target(
             hosts.join(", ")
         ))?;
     }
-    let Some(address) = device_address(&device).filter(|_| !hosts.is_empty()) else {
-        return Ok(());
-    };
-    let others = session.config.all_primitives().filter(|other| other.id != device.id);
-    let same = others.filter(|other| self::device_address(other).as_ref() == Some(&address));
-    let duplicates = same.filter(|other| {
-        let other_hosts = single_host_targets(session, other);
-        !other_hosts.is_empty() && other_hosts != hosts
-    });
-    let duplicates: Vec<Text> = duplicates.map(|other| other.id.clone()).collect();
-    for duplicate in duplicates {
-        session.add_message(format!(
-            "warning: '{duplicate}' has the same address ({}) but another target: one of them would power off the wrong \
-             host",
-            address.0
-        ));
-    }
     Ok(())
 }
 
@@ -65,12 +48,6 @@ fn single_host_targets(session: &EditSession<'_>, primitive: &Primitive) -> Vec<
     let (device, _) = Device::for_nodes(primitive.id.as_str().into(), agent.clone(), pairs, &names);
     nodes.retain(|node| device.targets.plug(&node.as_str().into()).is_some());
     nodes
-}
-
-/// A fence device's IP address and optional port.
-fn device_address(primitive: &Primitive) -> Option<(Text, Option<Text>)> {
-    let ip = parameter_value(primitive, "ip").or_else(|| parameter_value(primitive, "ipaddr"))?;
-    Some((ip.clone(), parameter_value(primitive, "ipport").cloned()))
 }
 
 fn parameter_value<'a>(primitive: &'a Primitive, name: &str) -> Option<&'a Text> {

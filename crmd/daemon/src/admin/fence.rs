@@ -1,21 +1,50 @@
-//! Waits for the result of a manual fencing request.
+//! Waits for the result of a manual fencing request, and cancels the request if its command ends without success.
 
 use std::time::Duration;
 
 use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, TimestampedEntry};
 use rota_ids::{NodeName, Text};
-use rota_node::internal::full_status;
-use rota_node::report::{FencingReport, NodeCondition};
+use rota_node::internal::{Input, full_status};
+use rota_node::report::FencingReport;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_status::internal::Status as ClusterStatus;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
-use crate::inputs::InputSender;
+use crate::inputs::{InputSender, LoopInput};
 use crate::rpc::{run_blocking, shutting_down_error};
 use rota_host::clock::now;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How long a failed command waits for the commit of its request's cancellation.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Cancels a fencing request when it is dropped, as it is when the client disconnects.
+pub struct CancelOnDrop {
+    inputs: InputSender,
+    request: Option<(NodeName, Text)>,
+}
+
+impl CancelOnDrop {
+    /// Guards the request that `user` is about to make against `target`.
+    pub fn new(inputs: &InputSender, target: NodeName, user: Text) -> Self {
+        Self { inputs: inputs.clone(), request: Some((target, user)) }
+    }
+
+    /// Keeps the request, which has succeeded.
+    fn disarm(mut self) {
+        self.request = None;
+    }
+}
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        if let Some((target, by)) = self.request.take() {
+            self.inputs.send(LoopInput::Node(Input::FencingAbandoned { target, by }));
+        }
+    }
+}
 
 /// Resolves a node name given by a client to its canonical spelling.
 pub async fn resolve_node_name(inputs: &InputSender, name: String) -> Result<NodeName, Status> {
@@ -72,6 +101,49 @@ impl FenceWaiter {
         inputs: &InputSender,
         local_node: &str,
         timeout: Duration,
+        guard: CancelOnDrop,
+    ) -> Result<FenceReply, Status> {
+        let mut reply = self.await_result(inputs, local_node, timeout).await?;
+        if reply.done || !self.goal.needs_off() {
+            guard.disarm();
+        } else {
+            drop(guard);
+            reply.message = format!("{}{}", reply.message, self.await_cancellation(inputs).await?);
+        }
+        Ok(reply)
+    }
+
+    /// Waits briefly until the request is gone, and returns the end of a message that says what remains of it.
+    async fn await_cancellation(&self, inputs: &InputSender) -> Result<&'static str, Status> {
+        let deadline = tokio::time::Instant::now() + CANCEL_TIMEOUT;
+        loop {
+            let (target, is_late) = (self.target.clone(), tokio::time::Instant::now() >= deadline);
+            let query = inputs.query(move |node| {
+                let state = node.state();
+                if state.node_named(&target).is_some_and(|it| state.is_lost(it.id)) {
+                    Some("; the node stays unclean, and fencing will be retried")
+                } else if state.fence_request(&target).is_none() {
+                    Some(". No request remains; repeat the command to try again")
+                } else if state.watchdog_of(&target).is_some_and(|it| it.is_doomed) {
+                    Some(". Its watchdog is going to reset the node, which cannot be cancelled")
+                } else {
+                    is_late.then_some(
+                        ". The request is cancelled as soon as the cluster can commit that",
+                    )
+                }
+            });
+            if let Some(remainder) = query.await.ok_or_else(shutting_down_error)? {
+                return Ok(remainder);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn await_result(
+        &self,
+        inputs: &InputSender,
+        local_node: &str,
+        timeout: Duration,
     ) -> Result<FenceReply, Status> {
         let deadline = tokio::time::Instant::now() + timeout;
         let local_node = NodeName::from(local_node);
@@ -84,8 +156,9 @@ impl FenceWaiter {
             let is_pending = snapshot.state.fence_request(&self.target).is_some();
             let entries = self.new_entries(&snapshot.state.fencing);
             let done = self.has_succeeded(&entries);
-            // Return once all fence devices have failed one time, instead of waiting through retries.
-            let failure = entries.last().and_then(|entry| match &entry.outcome {
+            // Return once all fence devices have failed one time. The request's cancellation may follow that entry.
+            let last = entries.iter().rfind(|entry| entry.outcome != Outcome::Withdrawn);
+            let failure = last.and_then(|entry| match &entry.outcome {
                 Outcome::Exhausted { why } => Some(why),
                 _ => None,
             });
@@ -93,7 +166,7 @@ impl FenceWaiter {
             let local_node = local_node.clone();
             let report =
                 run_blocking(move || Ok(full_status(&snapshot, &local_node, now().wall))).await?;
-            if !is_pending {
+            if !is_pending && (done || failure.is_none()) {
                 return Ok(FenceReply {
                     done,
                     message: self.describe_outcome(&report.fencing_history, &entries),
@@ -153,19 +226,8 @@ impl FenceWaiter {
 
     fn describe_progress(&self, report: &ClusterStatus, failure: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
-        let mut nodes = report.all_nodes();
-        let unclean =
-            nodes.any(|node| node.name == self.target && node.state == NodeCondition::Unclean);
         let phase = stuck.map_or_else(|| "no result yet".to_owned(), |job| job.phase.to_string());
-        let progress = failure.map_or(phase, |why| format!("all fence devices failed: {why}"));
-        match unclean {
-            true => format!("{progress}; the node stays unclean, and fencing will be retried"),
-            false => format!(
-                "{progress}. Fencing is retried until a device succeeds; to cancel it: rota \
-                 stonith fence {} --cancel",
-                self.target
-            ),
-        }
+        failure.map_or(phase, |why| format!("all fence devices failed: {why}"))
     }
 }
 

@@ -359,21 +359,20 @@ impl Admin for AdminService {
                 )));
             }
         };
-        let goal = match &client_request {
-            ClientRequest::Fence { wish: goal, .. } => Some(*goal),
+        let waiter = match &client_request {
+            ClientRequest::Fence { wish, by, .. } => Some((
+                FenceWaiter::new(self.inputs(), &node, *wish).await?,
+                fence::CancelOnDrop::new(self.inputs(), node, by.clone()),
+            )),
             _ => None,
-        };
-        let waiter = match goal {
-            Some(goal) => Some(FenceWaiter::new(self.inputs(), &node, goal).await?),
-            None => None,
         };
         let (done, message) = cluster::success_and_reason(
             self.submit_with_timeout(user.request(client_request)).await?,
         );
         let reply = match waiter.filter(|_| done) {
-            Some(waiter) => {
+            Some((waiter, guard)) => {
                 let timeout = Duration::from_millis(timeout_ms);
-                waiter.wait(self.inputs(), &self.settings.node, timeout).await?
+                waiter.wait(self.inputs(), &self.settings.node, timeout, guard).await?
             }
             None => FenceReply { done, message },
         };

@@ -1,20 +1,25 @@
 //! The start and monitor operations of fence devices. Both test the device, and list its targets if
-//! none are configured.
+//! none are configured. A device with one target also reports that node's power state.
 
 use std::time::Duration;
 
-use rota_fencing::{Device, Reply, Targets};
+use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::internal::MonitorResult;
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_ids::{NodeName, Text};
-use rota_node::internal::LOGIN_REJECTED;
+use rota_node::internal::{LOGIN_REJECTED, MonitoredPower};
 use rota_node::{AgentOutcome, ExecStatus};
 use rota_transition::ResourceOp;
 
 use rota_host::clock::now;
 
-/// Runs a start or monitor operation of a fence device. `nodes` are the cluster's node names.
-pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {
+/// Runs a start or monitor operation of a fence device. `nodes` are the cluster's node names. Also returns the
+/// device's reply, for [`read_power`].
+pub async fn run(
+    registry: &Registry,
+    op: &ResourceOp,
+    nodes: &[NodeName],
+) -> (AgentOutcome, Reply) {
     let started = now();
     let mut device = device_from_op(op, nodes);
     device.mark_multi_host(nodes);
@@ -55,7 +60,7 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
             }
         }
     }
-    AgentOutcome {
+    let outcome = AgentOutcome {
         rc: if is_login_rejected { LOGIN_REJECTED } else { i32::from(!succeeded) },
         status: ExecStatus::Done,
         reason,
@@ -64,7 +69,33 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
         queue_ms: 0,
         agent: None,
         listed,
+    };
+    (outcome, reply)
+}
+
+/// What the operation that ended with `reply` shows about the power. Most agents' tests do not reveal it, so they get a
+/// status query, which is not part of the operation and cannot fail it.
+pub async fn read_power(
+    registry: &Registry,
+    op: &ResourceOp,
+    nodes: &[NodeName],
+    mut reply: Reply,
+) -> MonitoredPower {
+    let device = device_from_op(op, nodes);
+    let mut targets =
+        nodes.iter().filter_map(|node| Some((node.clone(), device.targets.plug(node)?)));
+    let only = targets.next().filter(|_| targets.next().is_none() && device.reports_power_state());
+    if let (Some((target, plug)), Reply::Works) = (only.clone(), &reply) {
+        reply = match super::secrets::resolve(&op.resource, device.params).await {
+            Ok(params) => {
+                let call = DeviceCall { agent: device.agent, params, target: Some(target), plug };
+                registry.run(&call, Action::Status, device.timeouts.status).await
+            }
+            Err(reply) => reply,
+        };
     }
+    let (target, is_start) = (only.map(|(target, _)| target), op.operation == "start");
+    MonitoredPower { device: device.id, target, reply, is_start }
 }
 
 /// Builds the fence device for `op`, separating the fencer's own options from the agent's parameters.
@@ -104,7 +135,31 @@ mod tests {
             ..ResourceOp::default()
         };
         let nodes = ["n1".into(), "n2".into()];
-        run(&Registry::with_directory(directory.path()), &op, &nodes).await
+        run(&Registry::with_directory(directory.path()), &op, &nodes).await.0
+    }
+
+    /// The monitor of an upstream agent succeeds whatever the power state is.
+    #[tokio::test]
+    async fn the_power_of_a_single_target_is_read() {
+        let directory = tempfile::tempdir().unwrap();
+        let agent = "#!/bin/sh\n[ \"$2\" = metadata ] && exec echo '<resource-agent name=\"fence_bmc\"/>'\n\
+                     grep -q '^action=status$' && exit 2\nexit 0\n";
+        write_program(&directory.path().join("fence_bmc"), agent);
+        let (registry, nodes) =
+            (Registry::with_directory(directory.path()), ["n1".into(), "n2".into()]);
+        for (hosts, target, reply) in
+            [("n2", Some("n2"), Reply::Off), ("n1 n2", None, Reply::Works)]
+        {
+            let op = ResourceOp {
+                agent: "fence_bmc".into(),
+                timeout_ms: 20_000,
+                params: [("pcmk_host_list".into(), hosts.into())].into_iter().collect(),
+                ..ResourceOp::default()
+            };
+            let (_, tested) = run(&registry, &op, &nodes).await;
+            let power = read_power(&registry, &op, &nodes, tested).await;
+            assert_eq!((power.target, power.reply), (target.map(NodeName::from), reply));
+        }
     }
 
     #[tokio::test]

@@ -13,6 +13,7 @@ use std::time::Duration;
 use rota_ids::{Moment, Text};
 use rota_node::HostAcknowledgement;
 use rota_node::internal::Input;
+use rota_protocol::watchdog::ArmedDevice;
 use rota_settings::Settings;
 
 use crate::device_process::{DeviceProcess, ProcessError};
@@ -41,7 +42,7 @@ struct Reporter {
     requested_s: Option<u32>,
     /// The number of stops so far. The result of a feed from before the latest one is outdated.
     stops: u64,
-    last_reported: Option<Result<u32, Text>>,
+    last_reported: Option<Result<ArmedDevice, Text>>,
 }
 
 impl Watchdog {
@@ -121,16 +122,20 @@ impl Reporter {
         }
     }
 
-    fn report(&mut self, state: Result<u32, Text>) {
+    fn report(&mut self, state: Result<ArmedDevice, Text>) {
         if self.last_reported.as_ref() == Some(&state) {
             return;
         }
         match (&state, self.requested_s) {
-            (Ok(actual), Some(requested)) if *actual < requested => tracing::warn!(
-                "the watchdog is armed with a timeout of {actual} s because the device does not \
+            (Ok(ArmedDevice { timeout_s: actual, .. }), Some(requested)) if *actual < requested => {
+                tracing::warn!(
+                    "the watchdog is armed with a timeout of {actual} s because the device does not \
                  support {requested} s; resources have less time to stop after a loss of quorum"
-            ),
-            (Ok(timeout_s), _) => tracing::info!(timeout_s, "the watchdog is armed"),
+                )
+            }
+            (Ok(ArmedDevice { timeout_s, driver }), _) => {
+                tracing::info!(timeout_s, ?driver, "the watchdog is armed")
+            }
             (Err(reason), _) => tracing::error!("the watchdog cannot be used: {reason}"),
         }
         self.last_reported = Some(state.clone());
@@ -155,7 +160,9 @@ mod tests {
         let mut reporter =
             Reporter { inputs: InputSender::new(sender), requested_s, stops: 1, last_reported };
         for (stops, reports) in [(0, 0), (1, 1), (1, 0)] {
-            reporter.on_reply(Ok(Reply::Fed { result: Ok(12), stops }));
+            let device =
+                ArmedDevice { timeout_s: 12, driver: rota_protocol::watchdog::DriverKind::Prompt };
+            reporter.on_reply(Ok(Reply::Fed { result: Ok(device), stops }));
             assert_eq!(inputs.try_iter().count(), reports);
         }
     }

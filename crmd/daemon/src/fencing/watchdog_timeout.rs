@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use rota_ids::Text;
 use rota_protocol::internal::Timers;
 use rota_status::internal::Status;
 
@@ -14,9 +13,9 @@ use crate::warning::HostWarning;
 pub struct WatchdogTimeout(Arc<AtomicU32>);
 
 impl WatchdogTimeout {
-    /// Records a reply of the device.
-    pub fn record(&self, reply: &Result<u32, Text>) {
-        self.0.store(*reply.as_ref().unwrap_or(&0), Ordering::Relaxed);
+    /// Records the device's timeout; `None` if it is unusable.
+    pub fn record(&self, timeout_s: Option<u32>) {
+        self.0.store(timeout_s.unwrap_or(0), Ordering::Relaxed);
     }
 
     /// A warning if the armed device could reset this host during an interruption.
@@ -51,14 +50,14 @@ mod tests {
             status.failure_detection = Some(serde_json::from_str(detection).unwrap());
             status.nodes[0].watchdog_s = logged_s;
             let timeout = WatchdogTimeout::default();
-            timeout.record(&reply);
+            timeout.record(reply);
             timeout.warning(&status).map(|it| it.to_string())
         };
-        let text = warning(Some(12), Ok(10)).unwrap();
+        let text = warning(Some(12), Some(10)).unwrap();
         assert!(text.contains("a timeout of only 10 s") && text.contains("needs 12 s"), "{text}");
-        assert_eq!(warning(Some(12), Ok(12)), None);
-        assert_eq!(warning(Some(12), Err("busy".into())), None);
-        assert_eq!(warning(Some(4), Ok(4)), None, "the longer timeout is not logged yet");
-        assert_eq!(warning(None, Ok(10)), None, "disarmed");
+        assert_eq!(warning(Some(12), Some(12)), None);
+        assert_eq!(warning(Some(12), None), None);
+        assert_eq!(warning(Some(4), Some(4)), None, "the longer timeout is not logged yet");
+        assert_eq!(warning(None, Some(10)), None, "disarmed");
     }
 }

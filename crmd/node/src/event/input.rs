@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{BootId, NodeId, Text};
+use rota_ids::{BootId, NodeId, NodeName, Text};
 use rota_membership::Report;
 
 #[cfg(doc)]
 use super::Output;
 use super::{
-    AgentOutcome, ExtendedRequest, HostAcknowledgement, ObservedPowerStatus, RequestId, RunId,
+    AgentOutcome, ExtendedRequest, HostAcknowledgement, MonitoredPower, ObservedPowerStatus,
+    RequestId, RunId,
 };
 use crate::planner::SchedulerResult;
 use crate::protocol::disk::DiskReport;
@@ -60,6 +61,8 @@ pub enum Input {
     },
     /// The power status that fence devices report for reachable nodes.
     PowerStatus(Vec<ObservedPowerStatus>),
+    /// A fence device's start or monitor has ended on this host.
+    DeviceMonitored(MonitoredPower),
     /// The ARP check found one of two nodes cut off from the network of the fence devices.
     ArpChecked {
         /// The id of the two-node fence race, from the [`Output::CheckArp`] that started the ARP check.
@@ -105,6 +108,13 @@ pub enum Input {
     HostDetectionTime(Duration),
     /// The clients of these requests have stopped waiting.
     RequestsAbandoned(Vec<RequestId>),
+    /// A local command that requested fencing has ended without success.
+    FencingAbandoned {
+        /// The node that was to be fenced.
+        target: NodeName,
+        /// The user who ran the command.
+        by: Text,
+    },
     /// Whether a peer rejects this node as removed from the cluster.
     Removed(bool),
     /// What an earlier daemon last saved through [`Output::SaveProvisionalWrites`].

@@ -29,7 +29,7 @@ pub(super) fn candidate(target: &NodeName, dc: &JobContext<'_, impl LogStore>) -
 /// Retries the failed jobs that are due and that the gate admits, the longest overdue first.
 pub(super) fn retry_failed(
     jobs: &mut Jobs,
-    manual: &mut ManualQueue,
+    manual: &ManualQueue,
     dc: &mut JobContext<'_, impl LogStore>,
 ) {
     let failed = jobs.fencer().jobs().filter_map(|job| match job.phase {
@@ -40,8 +40,7 @@ pub(super) fn retry_failed(
     failed.sort();
     for (retry_at, target) in failed {
         // Consult the gate even before the retry is due, so that it notices an overlap with other fencing.
-        let is_admitted = !dc.cx.state.is_online_target(&target)
-            || manual.may_retry(&target, jobs, dc)
+        let is_admitted = !dc.cx.state.is_online_target(&target) && !manual.is_cancelled(&target)
             || dc.controller.is_fencing_scheduled(&target)
                 && gate(jobs, dc).admit(&mut candidate(&target, dc)).is_ok();
         if is_admitted && retry_at <= dc.cx.now.moment {

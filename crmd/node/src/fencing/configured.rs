@@ -6,7 +6,7 @@ use rota_cib::constraint::Constraint;
 use rota_cib::fencing::LevelTarget;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Score};
-use rota_fencing::config::{devices_for_nodes, is_target, refers_to};
+use rota_fencing::config::{RoleScope, devices_for_nodes, is_target, refers_to};
 use rota_fencing::{Device, DeviceId, Executor, ExtendedBackoff, FenceGoal, Topology};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::FenceAction;
@@ -14,12 +14,14 @@ use rota_transition::FenceAction;
 use super::node_names;
 pub use crate::compat::fences::*;
 pub use crate::compat::fencing_configured_aliases::*;
+use crate::protocol::level::RELEASE_0_5;
 use crate::state::ClusterState;
 
 /// The cluster's devices with their dynamic host lists. Devices that fence several nodes are marked.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
     let nodes = node_names::sorted_node_names(state);
-    let mut devices = devices_for_nodes(&state.cib.config, &nodes, now, zone);
+    let scope = if state.reached >= RELEASE_0_5 { RoleScope::Inherited } else { RoleScope::Device };
+    let mut devices = devices_for_nodes(&state.cib.config, &nodes, scope, now, zone);
     for device in &mut devices {
         if let Some(hosts) = state.listed.get(&device.id.0) {
             device.set_listed_hosts(&node_names::with_node_spellings(hosts, &nodes));
@@ -178,6 +180,36 @@ mod tests {
         assert_eq!(params(0), [("ip", "10.0.0.9"), ("user", "a")]);
         assert_eq!(params(1), [("ip", "10.0.0.9")]);
         assert_eq!(found[1].targets.plug(&"n1".into()), Some("n1".into()));
+    }
+
+    #[test]
+    fn a_disabled_parent_disables_a_device_once_the_upgrade_is_finalized() {
+        let role = |id: &str, role: &str| {
+            format!(
+                "<meta_attributes id='{id}-m'><nvpair id='{id}-r' name='target-role' value='{role}'/></meta_attributes>"
+            )
+        };
+        let device = |id: &str, meta: &str| {
+            format!("<primitive id='{id}' class='stonith' type='fence_x'>{meta}</primitive>")
+        };
+        let mut state = state_with_resources(&format!(
+            "<group id='g'>{}{}{}</group><clone id='c'>{}<group id='h'>{}</group></clone>",
+            role("g", "Stopped"),
+            device("member", ""),
+            device("enabled", &role("enabled", "Started")),
+            role("c", "Stopped"),
+            device("cloned", ""),
+        ));
+        for (level, expected) in
+            [(RELEASE_0_5 - 1, "member enabled cloned"), (RELEASE_0_5, "enabled")]
+        {
+            state.reached = level;
+            let found = devices(&state, WallTime(0), &Zone::default());
+            assert_eq!(
+                found.iter().map(|it| it.id.0.as_str()).collect::<Vec<_>>().join(" "),
+                expected
+            );
+        }
     }
 
     #[test]

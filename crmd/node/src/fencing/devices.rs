@@ -12,6 +12,7 @@ use rota_replica::{LogIndex, LogStore};
 use super::configured;
 use super::device_requests::{LocalDeviceRuns, OutgoingRequests};
 use super::power_on::{PendingPowerOns, SavedPowerOns, TargetState};
+use super::readings::Readings;
 use super::results::lacks_majority;
 use super::targets::is_up;
 use crate::cib;
@@ -34,6 +35,7 @@ const POWER_OFF_VALIDITY: Duration = Duration::from_secs(15);
 pub(super) struct DeviceRunner {
     requests_to_peers: OutgoingRequests,
     local_runs: LocalDeviceRuns,
+    pub readings: Readings,
     power_ons: PendingPowerOns,
     /// The confirmed power-offs of members, and when they were confirmed.
     power_offs: Vec<(Moment, PowerOff)>,
@@ -51,7 +53,7 @@ fn is_power_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bo
     !configured::topology(state).is_sole_device(target, &DeviceId(device.clone()))
 }
 
-fn is_sending_heartbeats(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+pub(super) fn is_sending_heartbeats(node: NodeId, cx: &Context<impl LogStore>) -> bool {
     cx.peers.is_reachable(node) && cx.peers.suspicion_of(node).is_none()
 }
 
@@ -61,6 +63,7 @@ impl DeviceRunner {
         Self {
             requests_to_peers: OutgoingRequests::default(),
             local_runs: LocalDeviceRuns::default(),
+            readings: Readings::default(),
             power_ons,
             power_offs: Vec::new(),
             timed_power_offs: BTreeMap::new(),
@@ -109,6 +112,7 @@ impl DeviceRunner {
         (target, plug): (NodeName, Text),
         cx: &mut Context<impl LogStore>,
     ) {
+        self.readings.query_began(attempt, target.clone(), device.id.clone(), cx.now.moment);
         let (executor, action, timeout, device) =
             (cx.config.me, Action::Status, device.timeouts.status, device.id);
         let run =
@@ -157,6 +161,7 @@ impl DeviceRunner {
         attempt: AttemptId,
         cx: &mut Context<impl LogStore>,
     ) {
+        self.readings.query_cancelled(attempt);
         if executor != cx.config.me {
             self.requests_to_peers.remove(attempt);
             cx.send(executor, Message::CancelDevice { attempt });
@@ -228,6 +233,10 @@ impl DeviceRunner {
             .filter(|(target, ..)| cx.state.fence_request(target).is_some() && lacks_majority(cx))
             .cloned()
             .collect()
+    }
+
+    pub fn is_powering_off(&self, target: &NodeName) -> bool {
+        self.local_runs.running_power_offs().any(|it| it.target == *target)
     }
 
     pub fn peer_replied(&mut self, attempt: AttemptId) {

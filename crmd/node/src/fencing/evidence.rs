@@ -1,7 +1,6 @@
 //! Asks the fence devices of a suspect node whether it has lost power.
 //!
-//! "Off" counts only from a device that last reported the running node as on, which the Raft log records. The DC reads
-//! each member's devices once for that; the periodic device checks keep the record current, and cover remote nodes.
+//! [`super::readings`] decides whose "off" counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,16 +9,12 @@ use rota_fencing::{AttemptId, Device, Reply};
 use rota_ids::{Moment, NodeId, NodeName};
 use rota_replica::LogStore;
 
-use super::devices::{DeviceRunner, configured_devices};
+use super::devices::DeviceRunner;
 use super::power_status::{PowerStatus, Replies, combine_replies, pause_after};
+use super::readings::is_off_credible;
 use super::rejected_logins::recorded_rejection;
 use super::two_node::TwoNode;
-use super::wrong_target::device_fingerprint;
 use crate::context::Context;
-use crate::event::ObservedPowerStatus;
-use crate::protocol::extension::Extension;
-use crate::protocol::internal::{PowerReading, SUSPICION};
-use crate::retries::Retry;
 use crate::state::ClusterState;
 
 /// How many nodes are queried at once, so that a network failure does not start a fence agent for every remote node.
@@ -40,27 +35,16 @@ pub(super) struct PowerEvidence {
     rechecks: BTreeMap<NodeId, Option<Moment>>,
     /// The current suspects that their devices have reported as off.
     powered_off: BTreeSet<NodeId>,
-    /// The device configurations that were read for each member in its current membership, whatever the result.
-    read_with: BTreeMap<NodeId, Vec<u64>>,
-    /// Whether a member may have a device that was not read yet.
-    may_lack_readings: bool,
     next_attempt: u64,
 }
 
 struct Query {
-    purpose: Purpose,
+    /// Whether the suspect was reachable again. The query runs on, because a cancelled one can leave a session open on
+    /// the BMC.
+    is_obsolete: bool,
     target: NodeName,
     devices: Vec<Device>,
     replies: Replies,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
-    /// Whether the devices report a running member as on.
-    Reading,
-    Suspicion,
-    /// The suspect was reachable again. The query runs on, because a cancelled one can leave a session open on the BMC.
-    Obsolete,
 }
 
 impl PowerEvidence {
@@ -70,20 +54,12 @@ impl PowerEvidence {
             paused_until: BTreeMap::new(),
             rechecks: BTreeMap::new(),
             powered_off: BTreeSet::new(),
-            read_with: BTreeMap::new(),
-            may_lack_readings: true,
             next_attempt: (1 << 59) | (u64::from(cx.config.life.start.0) << 32),
         }
     }
 
     pub const fn powered_off(&self) -> &BTreeSet<NodeId> {
         &self.powered_off
-    }
-
-    /// The devices or the members may have changed.
-    pub fn configuration_changed(&mut self, state: &ClusterState) {
-        self.may_lack_readings = true;
-        self.read_with.retain(|node, _| state.is_online(*node));
     }
 
     /// Queries the devices of these suspects as often as the rate limit allows.
@@ -104,9 +80,7 @@ impl PowerEvidence {
             }
         }
         for (_, query) in self.queries.iter_mut().filter(|(node, _)| !suspects.contains(node)) {
-            if query.purpose == Purpose::Suspicion {
-                query.purpose = Purpose::Obsolete;
-            }
+            query.is_obsolete = true;
         }
         // Fencing needs the BMC's sessions.
         let is_lost = |node: &NodeId| cx.state.is_lost(*node) || cx.peers.is_lost(*node);
@@ -127,45 +101,10 @@ impl PowerEvidence {
                 let devices = power_devices(&target, two_node, cx);
                 self.start(
                     node,
-                    Query { purpose: Purpose::Suspicion, target, devices, replies: Replies::new() },
+                    Query { is_obsolete: false, target, devices, replies: Replies::new() },
                     cx,
                     runner,
                 );
-            }
-        }
-    }
-
-    /// Reads the devices of the members for which the log records no "on". Only an idle DC calls this.
-    pub fn read_members(&mut self, cx: &mut Context<impl LogStore>, runner: &mut DeviceRunner) {
-        let is_useful = cx.state.reached >= SUSPICION && !cx.timers().grace().is_zero();
-        if !self.may_lack_readings || !is_useful || !cx.claim_retry(Retry::ReadPower) {
-            return;
-        }
-        self.may_lack_readings = false;
-        let all = configured_devices(cx);
-        for node in cx.state.view.members.keys().copied().collect::<Vec<_>>() {
-            let Some(target) = cx.state.name_of(node).cloned() else { continue };
-            let devices: Vec<Device> = all
-                .iter()
-                .filter(|it| switches_power_of(it, &target) && !was_on(it, &target, &cx.state))
-                .filter(|it| accepts_login(it, &cx.state))
-                .cloned()
-                .collect();
-            let fingerprints: Vec<u64> =
-                devices.iter().map(|it| device_fingerprint(&target, it)).collect();
-            if devices.is_empty() || self.read_with.get(&node) == Some(&fingerprints) {
-                continue;
-            }
-            if self.may_query(node) && is_reachable(node, cx) {
-                self.read_with.insert(node, fingerprints);
-                self.start(
-                    node,
-                    Query { purpose: Purpose::Reading, target, devices, replies: Replies::new() },
-                    cx,
-                    runner,
-                );
-            } else {
-                self.may_lack_readings = true;
             }
         }
     }
@@ -175,7 +114,7 @@ impl PowerEvidence {
         &mut self,
         attempt: AttemptId,
         reply: &Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &Context<impl LogStore>,
     ) {
         let Some((&node, query)) =
             self.queries.iter_mut().find(|(_, it)| it.replies.contains_key(&attempt))
@@ -184,19 +123,11 @@ impl PowerEvidence {
         };
         let Some((id, slot)) = query.replies.get_mut(&attempt) else { return };
         let Some(device) = query.devices.iter().find(|it| it.id == *id) else { return };
-        let is_credible = *reply != Reply::Off || was_on(device, &query.target, &cx.state);
+        let is_credible = *reply != Reply::Off || is_off_credible(device, &query.target, cx);
         *slot = Some(if is_credible { reply.clone() } else { Reply::On });
-        match query.purpose {
-            Purpose::Reading if *reply == Reply::On => {
-                cx.propose(Extension::PowerReadings(vec![reading(device, &query.target, true)]))
-            }
-            Purpose::Reading => {}
-            Purpose::Suspicion | Purpose::Obsolete => {
-                let until = self.paused_until.entry(node).or_default();
-                *until = (*until).max(cx.now.moment + pause_after(reply));
-            }
-        }
-        if query.purpose == Purpose::Suspicion {
+        let until = self.paused_until.entry(node).or_default();
+        *until = (*until).max(cx.now.moment + pause_after(reply));
+        if !query.is_obsolete {
             if combine_replies(&query.target, &query.replies, cx) == Some(PowerStatus::Off) {
                 self.powered_off.insert(node);
                 // The node's next boot may fail at once.
@@ -223,44 +154,22 @@ impl PowerEvidence {
         cx: &mut Context<impl LogStore>,
         runner: &mut DeviceRunner,
     ) {
+        let is_first = !self.rechecks.contains_key(&node);
+        let suspect_since = cx.peers.suspicion_of(node).filter(|_| is_first).map(|it| it.0);
         for device in &query.devices {
             let Some(plug) = device.targets.plug(&query.target) else { continue };
             let attempt = AttemptId(self.next_attempt);
             self.next_attempt += 1;
             query.replies.insert(attempt, (device.id.clone(), None));
             runner.query_power(attempt, device.clone(), (query.target.clone(), plug), cx);
+            if let Some(since) = suspect_since {
+                runner.readings.backdate(attempt, since);
+            }
         }
         if !query.replies.is_empty() {
             self.queries.insert(node, query);
         }
     }
-}
-
-/// Proposes the results of the periodic device checks that differ from the log's record.
-pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context<impl LogStore>) {
-    if cx.state.reached < SUSPICION || checks.is_empty() {
-        return;
-    }
-    let devices = configured_devices(cx);
-    let devices: BTreeMap<_, _> = devices.iter().map(|it| (&it.id, it)).collect();
-    let changed = checks.iter().filter_map(|check| {
-        let new = reading(devices.get(&check.device)?, &check.target, !check.misleads);
-        (cx.state.reported_on_with(&check.target, &check.device) != new.on_with).then_some(new)
-    });
-    let changed: Vec<PowerReading> = changed.collect();
-    if !changed.is_empty() {
-        cx.propose(Extension::PowerReadings(changed));
-    }
-}
-
-fn reading(device: &Device, target: &NodeName, is_on: bool) -> PowerReading {
-    let on_with = is_on.then(|| device_fingerprint(target, device));
-    PowerReading { target: target.clone(), device: device.id.clone(), on_with }
-}
-
-/// Whether the device, as it is configured now, last reported the running node as on.
-fn was_on(device: &Device, target: &NodeName, state: &ClusterState) -> bool {
-    state.reported_on_with(target, &device.id) == Some(device_fingerprint(target, device))
 }
 
 fn accepts_login(device: &Device, state: &ClusterState) -> bool {
@@ -279,11 +188,7 @@ fn power_devices(
 ) -> Vec<Device> {
     let mut devices = two_node.trusted_devices(target, cx);
     devices.retain(|it| switches_power_of(it, target));
-    let is_useful = devices.iter().any(|it| was_on(it, target, &cx.state))
+    let is_useful = devices.iter().any(|it| is_off_credible(it, target, cx))
         && devices.iter().all(|it| accepts_login(it, &cx.state));
     if is_useful { devices } else { Vec::new() }
-}
-
-fn is_reachable(node: NodeId, cx: &Context<impl LogStore>) -> bool {
-    node == cx.config.me || cx.peers.sends_heartbeats(node)
 }

@@ -1,7 +1,11 @@
 //! The queue of manual fencing requests. Every node keeps it, so that a new DC continues in the same order.
+//!
+//! A request lasts only as long as its command, unless its target is unclean and needs fencing anyway. The requesting
+//! node cancels it when the command ends, and the DC when all devices have failed or the requesting daemon is gone.
 
 use rota_fencing::gate::{Denial, Precedence};
-use rota_fencing::{Device, FenceCause, FenceGoal, Request, RequestDelay, Targets};
+use rota_fencing::lifecycle::NodeState;
+use rota_fencing::{Device, FenceCause, FenceGoal, Outcome, Request, RequestDelay, Targets};
 use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 use rota_status::PendingFencing;
@@ -41,6 +45,34 @@ pub(crate) fn request_entry(
     let logged = || logged_incarnation(&target, state).filter(|_| cx.is_quorate());
     let incarnation = own.or_else(|| cx.peers.heartbeat_incarnation(node?)).or_else(logged);
     Ok(Entry::FenceAsked { life: incarnation, target, wish: goal, by: requester })
+}
+
+/// Cancels the request of a local command that has failed, timed out or was killed.
+pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context<impl LogStore>) {
+    let is_request = |entry: &Entry| matches!(entry, Entry::FenceAsked { target: it, by, wish, .. } if it == target && by == user && wish.needs_off());
+    // The leader may have received a request that is withdrawn here, so the cancellation follows it in any case.
+    let uncommitted = cx.proposals.withdraw(|proposal, _| is_request(&proposal.base.entry));
+    let is_committed =
+        cx.state.fence_request(target).is_some_and(|it| it.by == *user && it.wish.needs_off());
+    if (is_committed || !uncommitted.is_empty())
+        && !is_unclean(target, &cx.state)
+        && let Some(entry) = cancellation(target, user.clone(), &cx.state)
+    {
+        cx.propose(entry);
+    }
+}
+
+/// The entry that cancels the request against `target`, if that is still possible.
+fn cancellation(target: &NodeName, by: Text, state: &ClusterState) -> Option<Entry> {
+    let entry = Entry::FenceTakenBack { target: target.clone(), by };
+    let is_supported =
+        !state.is_unversioned() && state.members_below_level(entry.level()).is_empty();
+    let is_too_late = state.watchdog_of(target).is_some_and(|it| it.is_doomed);
+    (is_supported && !is_too_late).then_some(entry)
+}
+
+fn is_unclean(target: &NodeName, state: &ClusterState) -> bool {
+    state.node_named(target).is_some_and(|node| state.is_lost(node.id))
 }
 
 /// The pending manual fencing requests, in Raft log order. Each target has at most one.
@@ -137,6 +169,7 @@ impl ManualQueue {
 
     /// Starts the requests that the gate admits.
     pub fn advance(&mut self, jobs: &mut Jobs, dc: &mut JobContext<'_, impl LogStore>) {
+        self.cancel_failed(jobs, dc.cx);
         self.report_targets(dc);
         for at in 0..self.0.len() {
             if !self.0[at].is_waiting() || !self.pass_gate(at, jobs, dc) {
@@ -152,15 +185,32 @@ impl ManualQueue {
         }
     }
 
-    /// Whether a started request against `target` exists, and the gate admits its retry.
-    pub fn may_retry(
-        &mut self,
-        target: &NodeName,
-        jobs: &Jobs,
-        dc: &mut JobContext<'_, impl LogStore>,
-    ) -> bool {
-        let at = self.0.iter().position(|it| it.target == *target && it.stage == Stage::Started);
-        at.is_some_and(|at| self.pass_gate(at, jobs, dc))
+    /// Whether the cancellation of the request against `target` has been proposed.
+    pub fn is_cancelled(&self, target: &NodeName) -> bool {
+        self.0.iter().any(|it| it.target == *target && it.stage == Stage::Cancelled)
+    }
+
+    /// Cancels the requests whose command has failed, so that a repaired device fences no node by surprise.
+    fn cancel_failed(&mut self, jobs: &Jobs, cx: &mut Context<impl LogStore>) {
+        let is_failed = |it: &&QueuedRequest| {
+            it.request.wish.needs_off()
+                && it.has_failed(jobs, cx)
+                && !is_unclean(&it.target, &cx.state)
+        };
+        let failed: Vec<QueuedRequest> = self.0.iter().filter(is_failed).cloned().collect();
+        for queued in &mut self.0 {
+            // A device that has timed out may still act, so the opposite request could leave both nodes off.
+            let is_opposite = |it: &QueuedRequest| {
+                it.stage != Stage::New && queued.is_waiting() && queued.crosses(it, &cx.state)
+            };
+            if failed.iter().any(|it| it.target == queued.target || is_opposite(it))
+                && let Some(entry) =
+                    cancellation(&queued.target, cx.config.name.0.clone(), &cx.state)
+            {
+                queued.stage = Stage::Cancelled;
+                cx.propose(entry);
+            }
+        }
     }
 
     pub fn waiting_requests(&self) -> Vec<PendingFencing> {
@@ -249,12 +299,39 @@ impl QueuedRequest {
     /// The entry that cancels this request, if its requester was fenced and it can still be cancelled.
     fn cancellation(&self, state: &ClusterState) -> Option<Entry> {
         let origin = self.origin.filter(|it| state.is_fenced(it.node, it.life.boot))?;
-        let by = state.name_of(origin.node)?.0.clone();
-        let entry = Entry::FenceTakenBack { target: self.target.clone(), by };
-        let is_supported =
-            !state.is_unversioned() && state.members_below_level(entry.level()).is_empty();
-        let is_too_late = state.watchdog_of(&self.target).is_some_and(|it| it.is_doomed);
-        (is_supported && !is_too_late).then_some(entry)
+        cancellation(&self.target, state.name_of(origin.node)?.0.clone(), state)
+    }
+
+    /// Whether all devices have failed and no watchdog is left, or the command ended before the fencing began.
+    fn has_failed(&self, jobs: &Jobs, cx: &Context<impl LogStore>) -> bool {
+        let state = &cx.state;
+        let is_exhausted = match self.stage {
+            Stage::New | Stage::Cancelled => false,
+            Stage::Started => jobs.is_exhausted(&self.target),
+            Stage::Resumed => state
+                .last_fencing_entry(&self.target)
+                .is_some_and(|last| matches!(last.outcome, Outcome::Exhausted { .. })),
+        };
+        is_exhausted && state.watchdog_of(&self.target).is_none()
+            || self.is_waiting() && self.is_orphaned(cx)
+    }
+
+    /// Whether the daemon through which the request was made has left the membership, and is silent.
+    fn is_orphaned(&self, cx: &Context<impl LogStore>) -> bool {
+        let Some(ProposalId { node, life, .. }) = self.origin else { return false };
+        if cx.peers.heartbeat_incarnation(node) == Some(life) {
+            return false;
+        }
+        let state = &cx.state;
+        // A daemon that has not joined yet can make a request too.
+        match state.node_state(node) {
+            NodeState::Unknown => false,
+            NodeState::Member(now) if now.boot == life.boot => now.start > life.start,
+            NodeState::Member(_) => state.has_boot_ended(node, life.boot),
+            NodeState::Lost(last) | NodeState::Left(last) | NodeState::Fenced(last) => {
+                last.boot == life.boot && last.start >= life.start
+            }
+        }
     }
 
     fn to_job_request(&self) -> Request {

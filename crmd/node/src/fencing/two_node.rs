@@ -11,8 +11,8 @@ use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::two_node::GRACE;
 use rota_fencing::{
-    AttemptId, Device, Effect, Event, FenceCause, FenceGoal, HistoryEntry, Outcome, Proof, Reply,
-    Verdict, WrongTargetDevice,
+    AttemptId, Device, DeviceId, Effect, Event, FenceCause, FenceGoal, HistoryEntry, Outcome,
+    Proof, Reply, Verdict, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_membership::internal::{Means, PowerStep};
@@ -20,6 +20,7 @@ use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
 use super::devices::{DeviceRunner, configured_devices};
+use super::readings::is_contradicted;
 use super::results::propose_result;
 use super::targets::alive_in_logged_boot;
 use super::{configured, wrong_target};
@@ -320,7 +321,15 @@ impl TwoNode {
         let alive = alive_in_logged_boot(cx);
         let may_begin = match step {
             PowerStep::Query => false,
-            PowerStep::OffInTurn => race.is_due(cx.now.moment, split, alive.contains(peer)),
+            PowerStep::OffInTurn => {
+                let is_credible = |it: &DeviceId| !is_contradicted(it, peer, cx);
+                race.is_due(
+                    cx.now.moment,
+                    split,
+                    alive.contains(peer),
+                    race.is_peer_off(is_credible),
+                )
+            }
             PowerStep::OffNow => true,
         };
         let events = [

@@ -9,7 +9,7 @@ use crate::fencing::Fencing;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
 use crate::protocol::extension::{ExtendedEntry, Extension};
-use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE};
+use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE, RELEASE_0_5};
 use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_quorum_device, check_removal, refuse_if,
@@ -85,6 +85,12 @@ impl<S: LogStore> Node<S> {
                     change.modernize_roles();
                 }
                 Entry::Change(change)
+            }
+            // A fence agent's message about its target, such as a request to evacuate it, must survive the fencing.
+            ClientRequest::Private { node, name, value }
+                if cx.state.reached >= RELEASE_0_5 && self.fencing.is_powering_off(&node) =>
+            {
+                return self.submit_entry(id, Extension::LastingAttribute(node, name, value));
             }
             ClientRequest::Private { node, name, value } => Entry::Private { node, name, value },
             ClientRequest::Dampened(write) => Entry::Dampened(write),

@@ -181,7 +181,6 @@ fn collect_warnings(
     );
     warnings.extend(fencing_warnings::fenced_but_alive_warnings(snapshot));
     warnings.extend(fencing_warnings::cloned_host_warnings(snapshot));
-    warnings.extend(fencing_warnings::failing_request_warnings(state));
     warnings.extend(keys::stalled_rotation_warning(snapshot));
     warnings.extend(keys::missing_rotation_warning(state, now));
     warnings.extend(disks::warnings(snapshot));

@@ -9,7 +9,7 @@ use rota_status::internal::{
     WatchdogTiming,
 };
 
-use crate::protocol::watchdog;
+use crate::protocol::watchdog::{self, ArmedWatchdogRecord, DriverKind};
 use crate::status_snapshot::StatusSnapshot;
 
 /// The node's failure detection. The daemon corrects the source if its settings have a detection time.
@@ -58,9 +58,13 @@ fn watchdog_timing(snapshot: &StatusSnapshot, now: WallTime) -> Option<WatchdogT
     let configured = watchdog::parse_fencing_wait(&value)?;
     let timeout_s =
         watchdog::timeout_for_wait(configured).max(snapshot.timers.watchdog_timeout_min_s());
+    // The recorded timeouts lag behind a change of the property.
+    let armed = snapshot.state.watchdogs.armed.values();
+    let slowest = armed.map(|it| ArmedWatchdogRecord { timeout_s, ..*it }.reset_delay()).max();
+    let wait = slowest.unwrap_or_else(|| watchdog::reset_delay(timeout_s, DriverKind::Prompt));
     Some(WatchdogTiming {
         timeout_s,
-        wait_ms: millis(watchdog::reset_delay(timeout_s).max(configured)),
+        wait_ms: millis(wait.max(configured)),
         configured_wait_ms: millis(configured),
     })
 }

@@ -8,7 +8,6 @@ use rota_ids::{NodeName, WallTime};
 use super::warning::Warning;
 use crate::fencing::{configured, wrong_target};
 use crate::protocol::entry::Member;
-use crate::state::ClusterState;
 use crate::status_snapshot::StatusSnapshot;
 
 /// A warning for nodes that cannot be fenced although others can.
@@ -84,22 +83,6 @@ pub(super) fn fenced_but_alive_warnings(
             }
             _ => Some(Warning::AliveAfterFencing { node: name.clone() }),
         }
-    })
-}
-
-/// Warnings for failing manual fencing requests, which would take effect when a device is repaired.
-pub(super) fn failing_request_warnings(state: &ClusterState) -> impl Iterator<Item = Warning> {
-    let has_failed = |target| {
-        state
-            .last_fencing_entry(target)
-            .is_some_and(|last| matches!(last.outcome, Outcome::Exhausted { .. }))
-    };
-    let is_member = |target| state.node_named(target).is_some_and(|node| state.is_online(node.id));
-    let failed =
-        state.fence_requests().filter(move |(target, _)| has_failed(target) && is_member(target));
-    failed.map(|(target, request)| Warning::ManualFencingRetried {
-        target: target.clone(),
-        user: request.by.clone(),
     })
 }
 

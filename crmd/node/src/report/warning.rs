@@ -194,11 +194,6 @@ pub(super) enum Warning {
     )]
     AliveAfterFencing { node: NodeName },
     #[error(
-        "{user} has requested fencing of {target}, which is retried until a device succeeds. To cancel it: rota \
-         stonith fence {target} --cancel"
-    )]
-    ManualFencingRetried { target: NodeName, user: Text },
-    #[error(
         "{node} is running on different hardware than the host that was lost, perhaps from a copy of its disk. \
          It is not fenced automatically, because the device may control the new host. To let it join, power the \
          original off permanently and run: rota stonith confirm {node}"

@@ -1,7 +1,9 @@
 //! The node attributes that are not, or not yet, in the CIB.
 //!
 //! Private node attributes (`attrd_updater --private`) let agents communicate. They are not in the CIB, the
-//! scheduler does not read them, and they are cleared with the transient attributes.
+//! scheduler does not read them, and they are cleared with the transient attributes. From feature level 35 on, two kinds
+//! last until they are deleted, because they are messages about a host that is gone: those of a name that is no node's,
+//! and those that a fence agent writes for its target.
 //!
 //! Dampened attributes (`attrd_updater --delay`): values that nodes write within the delay enter the CIB together, so
 //! that a network failure on all nodes moves no resources.
@@ -10,7 +12,7 @@
 //! ([`crate::protocol::entry::Entry::Released`]).
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::Cib;
@@ -25,9 +27,12 @@ use super::roster::Directory;
 use super::{ApplyError, ClusterState};
 use crate::cib;
 use crate::protocol::entry::{DampenedWrite, Entry};
-use crate::protocol::level::ATTRIBUTE;
+use crate::protocol::level::{ATTRIBUTE, RELEASE_0_5};
 
-/// Private attributes by node and name.
+/// Stands for a host that is no node, while the value of its private attribute is computed.
+const NO_NODE: NodeId = NodeId(0);
+
+/// Private attributes by host and name.
 pub type PrivateAttributes = BTreeMap<NodeName, BTreeMap<Text, Text>>;
 
 /// A requested write of a transient attribute.
@@ -51,6 +56,8 @@ pub struct DampenedAttribute {
 /// The private and the dampened attributes.
 pub(crate) struct Attributes<'a> {
     private: &'a mut PrivateAttributes,
+    lasting: &'a mut BTreeSet<(NodeName, Text)>,
+    level: u32,
     dampened: &'a mut BTreeMap<Text, DampenedAttribute>,
     cib: &'a Cib,
     directory: Directory<'a>,
@@ -60,6 +67,8 @@ impl<'a> Attributes<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
             private: &mut state.private,
+            lasting: &mut state.lasting_attributes,
+            level: state.reached,
             dampened: &mut state.dampened,
             cib: &state.cib,
             directory: Directory::new(&state.roster, &state.remotes),
@@ -69,6 +78,7 @@ impl<'a> Attributes<'a> {
     fn reader(&self) -> AttributeReader<'_> {
         AttributeReader {
             private: self.private,
+            level: self.level,
             dampened: self.dampened,
             cib: self.cib,
             directory: self.directory,
@@ -94,6 +104,13 @@ impl<'a> Attributes<'a> {
             }
             _ => None,
         })
+    }
+
+    /// Lets a private attribute outlive its node's transient attributes.
+    pub fn make_lasting(&mut self, node: &NodeName, name: &Text) {
+        if self.private.get(node).is_some_and(|values| values.contains_key(name)) {
+            self.lasting.insert((node.clone(), name.clone()));
+        }
     }
 
     /// Sets a delay, as attrd_updater(8) specifies. Returns whether an existing attribute's delay has changed.
@@ -124,7 +141,13 @@ impl<'a> Attributes<'a> {
         if let Some(name) =
             self.reader().node_with_uuid(node).and_then(|id| self.directory.name_of(id))
         {
-            self.private.remove(name);
+            let is_lasting =
+                |attribute: &Text| self.lasting.contains(&(name.clone(), attribute.clone()));
+            let mut values = self.private.remove(name).unwrap_or_default();
+            values.retain(|attribute, _| is_lasting(attribute));
+            if !values.is_empty() {
+                self.private.insert(name.clone(), values);
+            }
         }
         for attribute in self.dampened.values_mut() {
             attribute.waiting.retain(|id, _| cib::node_uuid(*id) != *node);
@@ -145,17 +168,17 @@ impl<'a> Attributes<'a> {
 
     pub fn remove_node(&mut self, node: NodeId, name: &NodeName) {
         self.private.remove(name);
+        self.lasting.retain(|(node, _)| node != name);
         self.dampened.values_mut().for_each(|attribute| drop(attribute.waiting.remove(&node)));
     }
 
     /// Fails if the value is not valid in XML, because some CIB queries show private attributes.
     fn write_private(
         &mut self,
-        node: NodeId,
+        name: NodeName,
         request: &AttributeChange,
         at: WallTime,
     ) -> Result<(), ApplyError> {
-        let Some(name) = self.directory.name_of(node).cloned() else { return Ok(()) };
         let known = self.private.get(&name).and_then(|known| known.get(&request.name)).cloned();
         let value = value_after_write(request, known, at)?;
         match value {
@@ -167,6 +190,7 @@ impl<'a> Attributes<'a> {
                     known.remove(&request.name);
                 }
                 self.private.retain(|_, known| !known.is_empty());
+                self.lasting.remove(&(name, request.name.clone()));
             }
         }
         Ok(())
@@ -204,6 +228,7 @@ impl<'a> Attributes<'a> {
 #[derive(Clone, Copy)]
 pub(crate) struct AttributeReader<'a> {
     private: &'a PrivateAttributes,
+    level: u32,
     dampened: &'a BTreeMap<Text, DampenedAttribute>,
     cib: &'a Cib,
     directory: Directory<'a>,
@@ -213,6 +238,7 @@ impl<'a> AttributeReader<'a> {
     pub fn new(state: &'a ClusterState) -> Self {
         Self {
             private: &state.private,
+            level: state.reached,
             dampened: &state.dampened,
             cib: &state.cib,
             directory: Directory::new(&state.roster, &state.remotes),
@@ -222,7 +248,7 @@ impl<'a> AttributeReader<'a> {
     /// Whether a write equals the attribute's private value or pending dampened value; `None` if it has neither.
     pub fn is_noop(&self, entry: &Entry) -> Option<bool> {
         match self.as_private_write(entry) {
-            Some((node, request)) => Some(self.equals_private(node, &request)),
+            Some((node, request)) => Some(self.equals_private(&node, &request)),
             None => self.equals_pending(entry),
         }
     }
@@ -248,20 +274,30 @@ impl<'a> AttributeReader<'a> {
 
     /// The node and the change, if an entry writes a private attribute. The first write of a name decides whether it is
     /// private (attrd_updater(8): "If this creates a new attribute, never write the attribute to CIB").
-    fn as_private_write(&self, entry: &Entry) -> Option<(NodeId, AttributeChange)> {
-        let write = self.parse_write(entry)?;
+    fn as_private_write(&self, entry: &Entry) -> Option<(NodeName, AttributeChange)> {
+        let (host, write) = match entry {
+            Entry::Private { node, name, value }
+                if self.level >= RELEASE_0_5 && self.directory.node_named(node).is_none() =>
+            {
+                let (name, value) = (name.clone(), value.clone());
+                (node, AttributeWrite { node: NO_NODE, name, value, wants_private: true })
+            }
+            _ => {
+                let write = self.parse_write(entry)?;
+                (self.directory.name_of(write.node)?, write)
+            }
+        };
         let is_private = if self.is_private(&write.name) {
             true
         } else {
             write.wants_private && !self.is_public(&write.name)
         };
-        is_private.then(|| (write.node, transient_change(write.node, write.name, write.value)))
+        is_private.then(|| (host.clone(), transient_change(write.node, write.name, write.value)))
     }
 
     /// Whether a private attribute has this value already.
-    fn equals_private(&self, node: NodeId, request: &AttributeChange) -> bool {
-        let known = self.directory.name_of(node).and_then(|node| self.private.get(node));
-        let value = known.and_then(|known| known.get(&request.name)).cloned();
+    fn equals_private(&self, node: &NodeName, request: &AttributeChange) -> bool {
+        let value = self.private.get(node).and_then(|known| known.get(&request.name)).cloned();
         change::is_noop(&scratch_cib(request, value), &Change::SetAttribute(request.clone()))
     }
 

@@ -105,6 +105,15 @@ impl ClusterState {
         self.observations.reported_on.get(target)?.get(device).copied()
     }
 
+    /// The nodes that a device last reported as on.
+    pub(crate) fn reported_on_by<'a>(
+        &'a self,
+        device: &'a DeviceId,
+    ) -> impl Iterator<Item = &'a NodeName> {
+        let all = self.observations.reported_on.iter();
+        all.filter_map(|(target, devices)| devices.contains_key(device).then_some(target))
+    }
+
     /// Whether any device last reported the node as on.
     #[doc(hidden)]
     pub fn has_power_reading(&self, target: &NodeName) -> bool {

@@ -156,6 +156,13 @@ pub(crate) fn apply_extension(
             state.record_power_readings(readings);
             Ok(())
         }
+        Extension::WatchdogArmed(node, boot, device) => {
+            fencing::arm_watchdog(state, *node, *boot, *device);
+            Ok(())
+        }
+        Extension::LastingAttribute(node, name, value) => {
+            changes::write_lasting_attribute(state, (node, name, value), at, state_changes)
+        }
         Extension::PowerOffTime(node, time) => {
             state.record_power_off_time(*node, *time);
             Ok(())

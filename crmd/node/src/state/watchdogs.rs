@@ -48,6 +48,7 @@ impl Watchdogs {
                 timeout_s: *timeout_s,
                 starves_since: None,
                 is_doomed: false,
+                driver: None,
             }),
             WatchdogReport::Doomed => {
                 let starves_since = Some(view);

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::controller::Controller;
 use crate::fencing::Fencing;
 use crate::protocol::entry::Entry;
-use crate::protocol::watchdog::{self, ArmedWatchdogRecord, WatchdogReport};
+use crate::protocol::watchdog::{ArmedWatchdogRecord, WatchdogReport};
 
 /// The watchdog timers of other nodes. Every node tracks them, so that a new DC need not restart them.
 #[derive(Default)]
@@ -123,7 +123,7 @@ impl WatchdogExpiry {
     }
 
     fn required_wait(&self, armed: ArmedWatchdogRecord) -> Duration {
-        watchdog::reset_delay(armed.timeout_s).max(self.fencing_timeout)
+        armed.reset_delay().max(self.fencing_timeout)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_node::entry::Entry;
+use rota_node::level::RELEASE_0_5;
 use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
 
 use super::fixture::{TestCluster, new_incarnation};
@@ -101,4 +102,19 @@ fn a_private_attribute_with_an_unknown_node_or_invalid_value_is_refused() {
         assert!(matches!(answer, ProposalOutcome::Refused(_)), "{node}: {answer:?}");
     }
     assert_eq!(log.state.private, before);
+}
+
+/// `fence_compute` appends Nova's domain to the node's name.
+#[test]
+fn a_private_attribute_can_belong_to_a_host_that_is_no_node() {
+    for (level, expected) in [(RELEASE_0_5 - 1, None), (RELEASE_0_5, Some("yes"))] {
+        let mut log = TestCluster::new();
+        log.propose(Entry::Finalize { level });
+        log.propose(private_write("n2.example", "evacuate", NewValue::Set("yes".into())));
+        log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
+        log.confirm_fencing("n2", new_incarnation(2, 1));
+        assert_eq!(log.private_value("n2.example", "evacuate"), expected);
+        log.propose(private_write("n2.example", "evacuate", NewValue::Unset));
+        assert_eq!(log.private_value("n2.example", "evacuate"), None);
+    }
 }

@@ -24,6 +24,7 @@ pub struct PowerReading {
     pub target: NodeName,
     /// The device.
     pub device: DeviceId,
-    /// The fingerprint of the device's configuration if it reported "on"; none if it reported "off".
+    /// The fingerprint of the device's configuration if it reported "on"; none if that no longer counts, and 0 if
+    /// heartbeats have contradicted its "off".
     pub on_with: Option<u64>,
 }

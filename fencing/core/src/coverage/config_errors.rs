@@ -2,14 +2,12 @@
 
 use rota_ids::{NodeName, Text};
 
+use crate::agents::is_bmc_agent;
 use crate::device::{Device, DeviceId, Targets};
 use crate::multi_host::is_single_host;
 
 use super::CoverageInputs;
 use super::device_index::DeviceIndex;
-
-/// Upstream agents known to control one host per address, without consulting their metadata.
-const BMC_AGENTS: [&str; 2] = ["fence_ipmilan", "fence_idrac"];
 
 /// The parameters that determine which host a device controls.
 const ADDRESS_PARAMS: [&str; 8] =
@@ -71,7 +69,7 @@ pub(super) fn bmc_address(device: &Device) -> Option<Address<'_>> {
     let param = |name: &str| {
         device.params.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
     };
-    let supports = |name: &str| name == "port_as_ip" && BMC_AGENTS.contains(&device.agent.as_str());
+    let supports = |name: &str| name == "port_as_ip" && is_bmc_agent(&device.agent);
     let has_address = param("ip").or_else(|| param("ipaddr")).is_some();
     (has_address && is_single_host(&device.agent, supports, param))
         .then(|| ADDRESS_PARAMS.map(param).into())

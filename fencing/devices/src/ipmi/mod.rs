@@ -62,10 +62,10 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     }
 }
 
-/// Runs [`Action::Monitor`], and keeps the kind of a failure of the BMC.
+/// Tests the BMC with a status query, and keeps the kind of a failure.
 pub(crate) async fn monitor(params: &Params, expires_at: Instant) -> Result<Reply, DeviceFailure> {
     match resolve_login(params, expires_at).await {
-        Ok(login) => run_action(&login, Action::Monitor, expires_at).await,
+        Ok(login) => run_action(&login, Action::Status, expires_at).await,
         Err(reply) => Ok(reply),
     }
 }

@@ -2,6 +2,7 @@
 //! only once, and redirects to other hosts are not followed.
 
 use hyper::Uri;
+use rota_fencing::off_state::OffDetector;
 use serde_json::Value;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -27,6 +28,9 @@ pub(crate) struct Client {
     pub auth_fallback_reason: Option<String>,
     /// When the BMC stopped giving valid responses; `None` while it responds.
     pub(super) unresponsive_since: Option<Instant>,
+    /// When the action began.
+    pub(super) began: Instant,
+    pub(super) off_detector: OffDetector,
 }
 
 /// An open session.
@@ -64,6 +68,8 @@ impl Client {
             session: None,
             auth_fallback_reason: None,
             unresponsive_since: None,
+            began: Instant::now(),
+            off_detector: OffDetector::default(),
         })
     }
 

@@ -6,7 +6,7 @@
 //!
 //! - `agent_metadata`, `options`: metadata and parameters
 //! - `look`, `privilege`: testing a BMC and its account without changing the power state
-//! - `power`: off, on, status
+//! - `power`, `off_state`: off, on, status, and what counts as off
 //! - `system`: selecting the system and its reset type
 //! - `client`, `login`, `response`: retries, authentication and response classification
 //! - `http`, `trust`, `tls_signature`: transport and certificate verification
@@ -16,6 +16,7 @@ mod agent_metadata;
 mod client;
 mod http;
 mod login;
+mod off_state;
 mod options;
 mod power;
 mod preflight;

@@ -1,6 +1,7 @@
 //! The power actions: confirmed off, on and status.
 
 use rota_fencing::Reply;
+use rota_fencing::off_state::OffDetector;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 use zeroize::Zeroizing;
@@ -61,12 +62,20 @@ impl Client {
     pub(crate) async fn status(&mut self) -> Result<Reply, DeviceFailure> {
         let mut system = self.target_system().await?;
         let mut tries = 0;
-        while system.power == PowerState::Unknown {
-            let why = format!("{} does not know whether the power is on", self.address());
+        loop {
+            let why = match self.verified_power(&system).await {
+                PowerState::Off => return Ok(Reply::Off),
+                PowerState::Unknown => {
+                    format!("{} does not know whether the power is on", self.address())
+                }
+                power @ PowerState::Settling => {
+                    format!("the power at {} is {power}", self.address())
+                }
+                _ => return Ok(Reply::On),
+            };
             self.back_off(&mut tries, &why).await?;
             system = self.get_system(&system.path).await?;
         }
-        Ok(if system.power == PowerState::Off { Reply::Off } else { Reply::On })
     }
 
     /// Checks that the login works and the BMC offers a power-off. A multi-host device is monitored without a target,
@@ -129,6 +138,8 @@ impl Client {
                     let resend_at = Instant::now() + time_for_effect;
                     // Back off, in case each reset restarts the power transition.
                     time_for_effect *= 2;
+                    // An earlier "off" may have been stale, so the settling time begins with the reset.
+                    self.off_detector = OffDetector::default();
                     Some(resend_at)
                 }
                 ResetOutcome::Busy => Some(Instant::now() + BUSY_RETRY_DELAY),
@@ -137,15 +148,18 @@ impl Client {
             let mut seen = 0;
             loop {
                 polls += 1;
-                let status = self.get_system(&system.path).await;
-                let power = status.map_err(|failure| failure.after(last_report.as_deref()))?.power;
+                let status = self.poll_power(&system.path, wanted).await;
+                let power = status.map_err(|failure| failure.after(last_report.as_deref()))?;
                 seen = if power == wanted { seen + 1 } else { 0 };
                 if seen >= confirmations {
                     return Ok((description, polls));
                 }
                 let why = format!("{description}, the power is {power}");
                 last_report = Some(why.clone());
+                let is_taking_effect =
+                    power == PowerState::Settling && outcome == ResetOutcome::PossiblyAccepted;
                 match resend_at {
+                    _ if is_taking_effect => {}
                     None if seen == 0 && !power.is_transitional() => {
                         return Err(DeviceFailure::Refused(why));
                     }
@@ -160,6 +174,20 @@ impl Client {
                 sleep(pause).await;
             }
         }
+    }
+
+    /// Reads the power state after a reset. Only a power-off needs more than the system's word.
+    async fn poll_power(
+        &mut self,
+        path: &str,
+        wanted: PowerState,
+    ) -> Result<PowerState, DeviceFailure> {
+        let system = self.get_system(path).await?;
+        Ok(if wanted == PowerState::Off {
+            self.verified_power(&system).await
+        } else {
+            system.power
+        })
     }
 
     /// Sends ComputerSystem.Reset once. A missing response is not a refusal, because some BMCs switch the power before

@@ -48,6 +48,19 @@ pub enum RequestFault {
 /// Chooses the fault for each request from its method and path.
 pub type FaultInjector = Box<dyn FnMut(&str, &str) -> RequestFault + Send>;
 
+/// The chassis of a simulated system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Chassis {
+    /// It contains only the system, and reports its power.
+    Own,
+    /// It also contains another system, and always has power.
+    Shared,
+    /// It is an enclosure that always has power.
+    Enclosure,
+    /// The system links no chassis.
+    Missing,
+}
+
 /// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
     /// Names of the systems. They share one power switch.
@@ -60,6 +73,10 @@ pub struct Behaviour {
     pub stuck: bool,
     /// The number of status queries after a reset that report `PoweringOff` or `PoweringOn`.
     pub looks_on_the_way: u32,
+    /// The systems report `Off` regardless of the power, as OpenBMC's can.
+    pub reports_off: bool,
+    /// The systems' chassis.
+    pub chassis: Chassis,
     /// Sessions that can be open at once.
     pub sessions_max: usize,
     /// Chooses the fault to inject into each request.
@@ -74,6 +91,8 @@ impl Default for Behaviour {
             resets_apart: false,
             stuck: false,
             looks_on_the_way: 0,
+            reports_off: false,
+            chassis: Chassis::Own,
             sessions_max: 8,
             whims: Box::new(|_, _| RequestFault::Answered),
         }

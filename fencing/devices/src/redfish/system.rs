@@ -7,7 +7,7 @@ use crate::failure::DeviceFailure;
 use crate::limits::PAGES_MAX;
 use crate::sanitize::sanitize_line;
 
-/// The Redfish `Resource.PowerState`. Only `Off` counts as off.
+/// The Redfish `Resource.PowerState`, or the reason to doubt a system's `Off`. Only `Off` counts as off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PowerState {
     On,
@@ -17,11 +17,16 @@ pub(crate) enum PowerState {
     Paused,
     /// No state was reported. Some BMCs omit it while they start.
     Unknown,
+    /// The system reports `Off`, but its chassis has power.
+    ChassisOn,
+    /// The system reports `Off`, but not yet for long enough, and no chassis confirms it.
+    Settling,
 }
 
 impl PowerState {
-    fn from_system(system: &Value) -> Self {
-        match system["PowerState"].as_str() {
+    /// The state that a system or a chassis reports.
+    pub(super) fn of(resource: &Value) -> Self {
+        match resource["PowerState"].as_str() {
             Some("On") => Self::On,
             Some("Off") => Self::Off,
             Some("PoweringOn") => Self::PoweringOn,
@@ -33,7 +38,7 @@ impl PowerState {
 
     /// Whether this is a transitional state.
     pub(crate) const fn is_transitional(self) -> bool {
-        matches!(self, Self::PoweringOn | Self::PoweringOff)
+        matches!(self, Self::PoweringOn | Self::PoweringOff | Self::Settling)
     }
 }
 
@@ -46,6 +51,8 @@ impl std::fmt::Display for PowerState {
             Self::PoweringOff => "turning off (PoweringOff)",
             Self::Paused => "paused",
             Self::Unknown => "unknown to the BMC",
+            Self::ChassisOn => "still on in the chassis, although the system is reported as off",
+            Self::Settling => "reported as off, but not yet for long enough to rely on that",
         })
     }
 }
@@ -56,6 +63,8 @@ pub(crate) struct System {
     pub power: PowerState,
     /// The URI of the reset action.
     pub reset_uri: String,
+    /// The paths of the chassis that contain the system.
+    pub chassis: Vec<String>,
     allowed_resets: AllowedResets,
 }
 
@@ -80,7 +89,8 @@ impl System {
             },
         };
         Self {
-            power: PowerState::from_system(system),
+            power: PowerState::of(system),
+            chassis: linked_paths(&system["Links"]["Chassis"]),
             reset_uri: target.unwrap_or_else(|| format!("{path}/Actions/ComputerSystem.Reset")),
             allowed_resets,
             path,
@@ -161,9 +171,7 @@ impl Client {
         let (mut paths, mut page) = (Vec::new(), collection.to_owned());
         for _ in 0..PAGES_MAX {
             let list = self.get_resource(&page).await?;
-            let members = list["Members"].as_array().map_or(&[][..], Vec::as_slice);
-            let found = members.iter().filter_map(|member| member["@odata.id"].as_str());
-            paths.extend(found.map(|path| path.trim_end_matches('/').to_owned()));
+            paths.extend(linked_paths(&list["Members"]));
             // Some services link to a next page even from the last one.
             let is_complete = list["Members@odata.count"] == paths.len() && page != collection;
             match list["Members@odata.nextLink"].as_str().filter(|next| !next.is_empty()) {
@@ -203,6 +211,12 @@ impl Client {
             ))),
         }
     }
+}
+
+/// The paths in an array of links.
+pub(super) fn linked_paths(links: &Value) -> Vec<String> {
+    let paths = links.as_array().into_iter().flatten().filter_map(|it| it["@odata.id"].as_str());
+    paths.map(|path| path.trim_end_matches('/').to_owned()).collect()
 }
 
 /// The values of an ActionInfo's parameter ResetType.

@@ -63,6 +63,9 @@ struct Args {
     /// Their devices give so many seconds at most, whatever they are asked for.
     #[arg(long, requires = "watchdog")]
     watchdog_has: Option<u32>,
+    /// BMCs report "off" early, and wrongly after a restart. With --watchdog, some watchdogs fire late.
+    #[arg(long, conflicts_with_all = ["remotes", "operator", "blips", "supplies"])]
+    firmware: bool,
     /// A node counts as lost after so many milliseconds.
     #[arg(long)]
     lost_after: Option<u64>,
@@ -157,6 +160,7 @@ fn run_options(args: &Args, seed: u64) -> RunOptions {
     setup.watchdog_s = args.watchdog;
     setup.watchdog_has_s = args.watchdog_has.unwrap_or(setup.watchdog_has_s);
     profile.regrets = args.regrets;
+    profile.firmware = if args.firmware { 3 } else { 0 };
     profile.hasty = args.hasty;
     profile.drivers = args.drivers;
     if args.tangled {

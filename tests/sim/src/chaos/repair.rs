@@ -33,6 +33,7 @@ impl World {
                 }
             }
             FaultEvent::Card(host) => self.hosts[host].card = BmcBehaviour::Good,
+            FaultEvent::ButtonHeld(host) => self.on_button_held(host),
             FaultEvent::Packages => {
                 for host in &mut self.hosts {
                     host.run.services.broken.clear();

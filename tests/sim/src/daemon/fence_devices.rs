@@ -3,7 +3,7 @@
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::NodeId;
-use rota_node::internal::Input;
+use rota_node::internal::{Input, MonitoredPower};
 use rota_node::message::FenceDeviceRequest;
 use rota_node::{AgentOutcome, RunId};
 use rota_transition::ResourceOp;
@@ -14,12 +14,6 @@ use crate::injected_bugs::InjectedBug;
 use crate::world::{BmcCommand, SimEvent, World};
 
 impl World {
-    /// Makes a host's BMC answer every status query with "off".
-    #[doc(hidden)]
-    pub fn report_as_off(&mut self, host_index: usize) {
-        self.reported_as_off.insert(host_index);
-    }
-
     /// Starts or monitors a fence device by testing whether its BMC answers.
     pub(super) fn monitor_fence_device(
         &mut self,
@@ -34,15 +28,40 @@ impl World {
         } else {
             BmcBehaviour::Dead
         };
-        let bmc = target
-            .and_then(|(_, value)| self.index_by_name(&value.as_str().into()))
-            .map_or(otherwise, |target| self.hosts[target].card);
+        let target = target.and_then(|(_, value)| self.index_by_name(&value.as_str().into()));
+        let bmc = target.map_or(otherwise, |target| self.hosts[target].card);
         let works = !matches!(bmc, BmcBehaviour::Dead | BmcBehaviour::Refusing)
             && !self.net.no_bmc[host_index];
         let timeout = u64::from(op.timeout_ms) * MS;
         let duration = if works { 50 * MS } else { timeout.min(5 * SECOND) };
         let outcome = AgentOutcome { rc: i32::from(!works), ..self.success_outcome(host_index) };
         self.schedule(duration, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+        let reply = match target {
+            _ if !works => Reply::Unreachable { why: "no answer".into() },
+            Some(target) => self.monitored_power(target),
+            None => Reply::Works,
+        };
+        let power = MonitoredPower {
+            device: op.resource.as_str().into(),
+            target: target.map(|it| self.name(it)),
+            reply,
+            is_start: op.operation == "start",
+        };
+        self.schedule(
+            duration,
+            SimEvent::CardMonitored(host_index, daemon_serial, Box::new(power)),
+        );
+    }
+
+    pub(crate) fn on_monitored(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        power: MonitoredPower,
+    ) {
+        if self.is_current_daemon(host_index, daemon_serial) {
+            self.push_input(host_index, Input::DeviceMonitored(power));
+        }
     }
 
     pub(super) fn run_fence_device(
@@ -75,9 +94,16 @@ impl World {
         }
         let behaviour =
             if self.net.no_bmc[host_index] { BmcBehaviour::Dead } else { self.hosts[target].card };
-        let timing = behaviour.random_timing(&mut self.rng);
+        // Fence agents retry until a restarting BMC answers.
+        let restart = self.hosts[target].firmware.restarting_until.saturating_sub(self.now);
+        let timing = behaviour.random_timing(&mut self.rng).delayed_by(restart);
         let in_time = |at: &Time| *at < timeout;
-        if timing.answers_after.as_ref().is_none_or(|at| !in_time(at)) {
+        let times_out = timing.answers_after.as_ref().is_none_or(|at| !in_time(at));
+        if order.action == Action::Off && (times_out || behaviour == BmcBehaviour::Refusing) {
+            // The command that asked for the power-off may fail, and then promises nothing.
+            self.record_fence_cancellation(target);
+        }
+        if times_out {
             let reply = Reply::TimedOut { why: "no answer in time".into() };
             self.schedule(timeout, SimEvent::CardSaid(host_index, daemon_serial, attempt, reply));
         }
@@ -138,7 +164,7 @@ impl World {
             executor,
             serial: daemon_serial,
             mut target,
-            order,
+            ref order,
             told_at: requested_at,
             answers_after,
             mood: behaviour,
@@ -162,8 +188,7 @@ impl World {
         {
             return;
         }
-        let is_on = self.hosts[target].boot.is_some();
-        let still_powered = !hits_another && self.switch_power_supply(target, &order);
+        let still_powered = !hits_another && self.switch_power_supply(target, order);
         let reply = match order.action {
             Action::Off if still_powered => Reply::ProvenOff { how: "the outlet is off".into() },
             Action::Off => {
@@ -171,9 +196,8 @@ impl World {
                 if !hits_another {
                     self.check_fencing_justified((executor, daemon_serial), target, requested_at);
                 }
-                self.power_off(target);
-                self.hosts[target].off_by_card = true;
-                Reply::ProvenOff { how: "seen off".into() }
+                self.begin_power_off(target);
+                return self.answer_from_power_state(BmcCommand { target, ..command });
             }
             Action::On => {
                 // The same applies to a power-on.
@@ -187,11 +211,7 @@ impl World {
                 Reply::On
             }
             Action::Status => {
-                if is_on && !self.reported_as_off.contains(&target) {
-                    Reply::On
-                } else {
-                    Reply::Off
-                }
+                return self.answer_from_power_state(BmcCommand { target, ..command });
             }
             Action::Monitor => Reply::Works,
         };

@@ -3,6 +3,7 @@
 use rota_ids::{BootId, Moment};
 use rota_node::HostAcknowledgement;
 use rota_node::internal::Input;
+use rota_node::watchdog::{ArmedDevice, DriverKind};
 
 use crate::clock::{SECOND, Time};
 use crate::injected_bugs::InjectedBug;
@@ -11,6 +12,7 @@ use crate::world::{SimEvent, World};
 /// A watchdog that is armed.
 #[derive(Clone, Copy, Debug)]
 pub struct ArmedWatchdog {
+    /// The real time from a feed to the reset.
     timeout: Time,
     expires_at: Time,
     /// The serial of the daemon that has it open.
@@ -31,7 +33,9 @@ impl World {
             return;
         }
         let timeout_s = timeout_s.min(self.setup.watchdog_has_s);
-        let timeout = Time::from(timeout_s) * SECOND;
+        let (identity, periods) = self.hosts[host_index].firmware.watchdog;
+        let device = ArmedDevice { timeout_s, driver: DriverKind::from_identity(identity) };
+        let timeout = Time::from(timeout_s) * SECOND * periods;
         let watchdog = ArmedWatchdog {
             timeout,
             expires_at: self.now + late + timeout,
@@ -43,7 +47,7 @@ impl World {
         {
             self.push_input(
                 host_index,
-                Input::HostAcknowledged(HostAcknowledgement::Watchdog(Ok(timeout_s))),
+                Input::HostAcknowledged(HostAcknowledgement::Watchdog(Ok(device))),
             );
         }
         self.schedule(late + timeout, SimEvent::Bite(host_index, boot));

@@ -111,6 +111,7 @@ impl World {
     /// Records that a host has crashed or lost power.
     pub(crate) fn record_outage(&mut self, host_index: usize) {
         self.record_fence_cause(host_index);
+        self.record_requester_failure(host_index);
         self.expect.fencing.last_outage_at.insert(host_index, self.now);
     }
 
@@ -272,7 +273,7 @@ impl World {
             let is_bmc_faulty =
                 self.hosts[*host_index].card != crate::bmc::BmcBehaviour::Good || is_unreached;
             let is_alone = working == [*host_index];
-            // A manual request is retried, with growing pauses, until it succeeds or is cancelled.
+            // A manual request can wait for its turn, and is retried while its target is unclean.
             let mut daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());
             let is_requested = daemons
                 .any(|it| it.node.state().fence_request(&self.hosts[*host_index].name).is_some());

@@ -1,7 +1,7 @@
 //! Part of *economy*: a host that was powered off on request is not powered on by any node that could know of the
 //! request.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::bmc::BmcBehaviour;
 use crate::clock::{SECOND, Time};
@@ -37,6 +37,8 @@ pub(super) struct PowerOffChecker {
     requesters: BTreeMap<usize, usize>,
     /// When a host, a BMC, a disk or the network was last faulty.
     last_obstacle_at: Option<Time>,
+    /// The hosts that could be declared lost at the last check.
+    faulty_hosts: BTreeSet<usize>,
     /// Each host's latest period without the log.
     offline_periods: BTreeMap<usize, OfflinePeriod>,
 }
@@ -52,8 +54,8 @@ impl World {
         }
     }
 
-    /// Ends the guarantee of a failed host's requests that may still be waiting, because its fencing cancels them.
-    pub(crate) fn record_requester_failure(&mut self, requester: usize) {
+    /// Ends the guarantee of a failed host's requests that may still be waiting, because they end with their command.
+    pub(super) fn record_requester_failure(&mut self, requester: usize) {
         let mut acked_at = std::mem::take(&mut self.expect.power_off.acked_at);
         acked_at.retain(|target, at| {
             self.expect.power_off.requesters.get(target) != Some(&requester)
@@ -76,16 +78,18 @@ impl World {
 
     /// Takes note of whatever delays fencing without being a cause for it.
     pub(super) fn record_fencing_obstacles(&mut self) {
+        let faulty_before = std::mem::take(&mut self.expect.power_off.faulty_hosts);
         if self.expect.power_off.acked_at.is_empty() {
             return;
         }
+        let faulty = self.fenceable_hosts();
+        faulty.difference(&faulty_before).for_each(|host| self.record_requester_failure(*host));
         let is_faulty = |host: &Host| host.card != BmcBehaviour::Good || !host.is_working(self.now);
-        if self.hosts.iter().any(is_faulty)
-            || self.disks_may_block_commits()
-            || !self.fenceable_hosts().is_empty()
+        if self.hosts.iter().any(is_faulty) || self.disks_may_block_commits() || !faulty.is_empty()
         {
             self.expect.power_off.last_obstacle_at = Some(self.now);
         }
+        self.expect.power_off.faulty_hosts = faulty;
     }
 
     /// Records a power-off request.

@@ -226,12 +226,25 @@ fn a_fenced_node_is_powered_on_while_the_leader_cannot_commit() {
 fn a_fencing_result_from_a_stall_is_committed_after_it() {
     check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
         s.move_resource("db", N3)?;
+        s.edit_primitive("fence-n3", |device| {
+            let mut retries = device.parameters[0].pairs[0].clone();
+            retries.id = Some("fence-n3-retries".into());
+            (retries.name, retries.value) = (Some("pcmk_off_retries".into()), Some("9".into()));
+            device.parameters[0].pairs.push(retries);
+        });
+        // The DC would otherwise log that the silent BMC's "on" no longer counts.
+        s.report_as_off(N3, u64::MAX, true);
+        s.run_for(62 * SECOND);
         s.break_disks(&[N2], World::stall_disk);
         s.run_for(5 * SECOND);
-        s.hosts[N3].card = BmcBehaviour::Slow;
+        s.hosts[N3].card = BmcBehaviour::Dead;
         s.command(ClientAction::SwitchOff(N3));
-        s.until(|s| !s.is_on(N3))?;
-        s.run_for(25 * SECOND);
+        // The command takes effect after the attempts of both peers, which would log its duration.
+        s.run_for(17 * SECOND);
+        s.power_off(N3);
+        s.run_for(10 * SECOND);
+        s.hosts[N3].card = BmcBehaviour::Good;
+        s.run_for(15 * SECOND);
         let replica = s.node(N1).replica();
         require(replica.commit_index() == replica.last_index() && !s.is_being_fenced(N3))?;
         s.hosts[N3].card = BmcBehaviour::Dead;

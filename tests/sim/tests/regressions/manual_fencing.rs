@@ -1,6 +1,9 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
+use rota_cib::change::NewValue;
+use rota_node::ClientRequest;
 use rota_node::extension::FenceCause;
+use rota_node::internal::Input;
 
 use super::*;
 use crate::common::log_tail;
@@ -103,24 +106,49 @@ fn a_failing_request_neither_blocks_nor_overlaps_a_later_request() {
         s.assert_soon(|s| !s.is_on(N2));
         s.hosts[N3].card = BmcBehaviour::Good;
         assert_one_at_a_time(s);
-        assert_ne!(s.hosts[N3].boot, boot);
+        assert_eq!(s.hosts[N3].boot, boot);
         Ok(())
     });
 }
 
 #[test]
-fn a_crossed_request_does_not_overtake_a_failing_one() {
-    for (first, second) in [(N1, N2), (N2, N1)] {
-        check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
-            let boot = s.hosts[first].boot;
-            s.hosts[second].card = BmcBehaviour::Refusing;
-            s.request_reboot(first, second);
-            s.run_for(10 * SECOND);
-            s.request_reboot(second, first);
-            s.run_for(10 * SECOND);
-            s.hosts[second].card = BmcBehaviour::Good;
+fn a_failed_request_fences_no_node_once_its_device_works() {
+    for (requester, target) in [(N1, N2), (N2, N1)] {
+        for fault in [BmcBehaviour::Refusing, BmcBehaviour::Dead] {
+            check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+                let boot = s.hosts[target].boot;
+                s.hosts[target].card = fault;
+                s.request_reboot(requester, target);
+                s.run_for(30 * SECOND);
+                s.hosts[target].card = BmcBehaviour::Good;
+                assert_one_at_a_time(s);
+                assert_eq!(s.hosts[target].boot, boot, "{}", log_tail(s));
+                Ok(())
+            });
+        }
+    }
+}
+
+/// The request waits for another one while its command is killed, or loses its daemon.
+#[test]
+fn a_waiting_request_ends_with_its_command() {
+    for is_daemon_lost in [false, true] {
+        let setup = ClusterSetup { hosts: 5, ..setup_with(db_primitive()) };
+        check_scenario_at(rota_node::level::LATEST, &setup, |s| {
+            let (boot, target) = (s.hosts[N3].boot, s.name(N3));
+            s.hosts[3].card = BmcBehaviour::Dead;
+            s.request_reboot(N1, 3);
+            s.run_for(SECOND);
+            s.request_reboot(N2, N3);
+            s.run_for(SECOND);
+            require(s.dc_state_matches(|state| state.fence_request(&target).is_some()))?;
+            match is_daemon_lost {
+                true => s.crash(N2, 100 * MS),
+                false => s.push_input(N2, Input::FencingAbandoned { target, by: "admin".into() }),
+            }
+            s.run_for(30 * SECOND);
             assert_one_at_a_time(s);
-            assert_eq!(s.hosts[first].boot, boot, "{}", log_tail(s));
+            assert_eq!(s.hosts[N3].boot, boot, "{}", log_tail(s));
             Ok(())
         });
     }
@@ -169,6 +197,30 @@ fn the_history_keeps_the_cause_of_each_fencing() {
         assert_one_at_a_time(s);
         s.isolate(N2);
         assert_cause(s, |it| *it == FenceCause::NodeLost);
+        Ok(())
+    });
+}
+
+/// `fence_compute` requests the evacuation of its target in this way.
+#[test]
+fn a_private_attribute_that_is_written_during_a_fencing_outlives_it() {
+    check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+        let (boot, target) = (s.hosts[N3].boot, s.name(N3));
+        let write = |s: &mut Scenario, name: &str| {
+            let (node, name, value) = (target.clone(), name.into(), NewValue::Set("yes".into()));
+            s.send_request(N1, ClientAction::Admin, ClientRequest::Private { node, name, value });
+        };
+        write(s, "earlier");
+        s.run_for(SECOND);
+        s.hosts[N3].firmware.holds_button = true;
+        s.request_reboot(N1, N3);
+        s.run_for(2 * SECOND);
+        write(s, "evacuate");
+        s.assert_soon(|s| s.hosts[N3].boot != boot && s.is_member(N3));
+        assert_one_at_a_time(s);
+        assert!(s.dc_state_matches(|state| {
+            state.private.get(&target).is_some_and(|all| all.keys().eq(["evacuate"]))
+        }));
         Ok(())
     });
 }

@@ -25,8 +25,7 @@ pub fn settings(detection: &FailureDetection, has_quorum: bool) -> String {
             watchdog.timeout_s
         );
         if watchdog.wait_ms > watchdog.configured_wait_ms {
-            text +=
-                ", longer than stonith-watchdog-timeout, so that an interruption resets no host";
+            text += ", longer than stonith-watchdog-timeout, so that an interruption resets no host and the slowest watchdog driver has time";
         }
         text += ".";
     }

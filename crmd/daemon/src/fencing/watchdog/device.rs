@@ -5,6 +5,8 @@ use std::io::{self, Write as _};
 use std::os::fd::AsRawFd as _;
 use std::path::{Path, PathBuf};
 
+use rota_protocol::watchdog::{ArmedDevice, DriverKind};
+
 /// Why the watchdog could not be armed.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}: {1}")]
@@ -18,7 +20,7 @@ enum DeviceError {
          cluster stop'"
     )]
     NoWayOut,
-    #[error("no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)")]
+    #[error("no such device; load its driver (iTCO_wdt, hpwdt, i6300esb …)")]
     NotFound,
     #[error("the device is in use by another program, such as sbd or systemd (RuntimeWatchdogSec)")]
     Busy,
@@ -63,6 +65,7 @@ pub(super) struct Device {
 
 struct OpenWatchdog {
     file: File,
+    driver: DriverKind,
     /// The requested and the actual timeout, in seconds.
     requested_and_actual_s: Option<(u32, u32)>,
 }
@@ -73,13 +76,13 @@ impl Device {
         Self { path, open: None }
     }
 
-    /// Feeds the watchdog, and returns its actual timeout in seconds. Each call into the driver restarts the countdown
+    /// Feeds the watchdog, and returns its actual timeout and its driver. Each call into the driver restarts the countdown
     /// and may take long, so `may_feed` is checked before each step. Returns `None` if it refuses one.
     pub fn arm_while(
         &mut self,
         requested_s: u32,
         may_feed: impl Fn() -> bool,
-    ) -> Result<Option<u32>, ArmError> {
+    ) -> Result<Option<ArmedDevice>, ArmError> {
         let explain = |error: DeviceError| ArmError(self.path.clone(), error);
         if self.open.is_none() && may_feed() {
             self.open = Some(open_device(&self.path).map_err(explain)?);
@@ -90,7 +93,7 @@ impl Device {
         if let Some((_, actual)) =
             open.requested_and_actual_s.filter(|(requested, _)| *requested == requested_s)
         {
-            return Ok(Some(actual));
+            return Ok(Some(ArmedDevice { timeout_s: actual, driver: open.driver }));
         }
         if !may_feed() {
             return Ok(None);
@@ -99,7 +102,7 @@ impl Device {
             .map_err(DeviceError::SetTimeout)
             .map_err(explain)?;
         open.requested_and_actual_s = Some((requested_s, actual));
-        Ok(Some(actual))
+        Ok(Some(ArmedDevice { timeout_s: actual, driver: open.driver }))
     }
 
     /// Disarms the watchdog with the magic close character, and returns whether that succeeded.
@@ -138,7 +141,9 @@ fn open_device(path: &Path) -> Result<OpenWatchdog, DeviceError> {
              expires. Increase stonith-watchdog-timeout by 2 x {seconds} s"
         );
     }
-    Ok(OpenWatchdog { file, requested_and_actual_s: None })
+    let identity = info.identity.split(|byte| *byte == 0).next().unwrap_or_default();
+    let driver = DriverKind::from_identity(&String::from_utf8_lossy(identity));
+    Ok(OpenWatchdog { file, driver, requested_and_actual_s: None })
 }
 
 /// Checks that the driver resets the host, also after the daemon has died.
@@ -246,7 +251,11 @@ int ioctl(int fd, unsigned long request, int *value) {
     #[test]
     fn the_pretimeout_is_disabled() {
         if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
-            return assert_eq!(Device::new(path.into()).arm_while(12, || true).unwrap(), Some(12));
+            let armed = Device::new(path.into()).arm_while(12, || true).unwrap();
+            return assert_eq!(
+                armed,
+                Some(ArmedDevice { timeout_s: 12, driver: DriverKind::Late })
+            );
         }
         let dir = tempfile::tempdir().unwrap();
         let [source, driver, device] =

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use rota_host::clock::now;
 use rota_ids::Text;
+use rota_protocol::watchdog::ArmedDevice;
 use serde::{Deserialize, Serialize};
 
 use super::device::Device;
@@ -38,9 +39,9 @@ pub(super) enum Action {
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum Reply {
-    /// The device's timeout in seconds, or why it is unusable.
+    /// How the device is armed, or why it is unusable.
     Fed {
-        result: Result<u32, Text>,
+        result: Result<ArmedDevice, Text>,
         stops: u64,
     },
     Stopped,

@@ -9,8 +9,8 @@ use std::time::Duration;
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::two_node::GRACE;
 use rota_fencing::{
-    AttemptId, Device, Event, FenceGoal, Fencer, RandomFraction, Reply, Request, RequestDelay,
-    WrongTargetDevice,
+    AttemptId, Device, DeviceId, Event, FenceGoal, Fencer, RandomFraction, Reply, Request,
+    RequestDelay, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 
@@ -51,6 +51,8 @@ pub struct FenceRace {
     arp_result: Option<IsolatedHost>,
     /// The peer's power status according to each device.
     queries: BTreeMap<AttemptId, Option<Reply>>,
+    /// The devices of those queries.
+    queried_devices: Vec<DeviceId>,
     queried_at: Option<Moment>,
     fencer: Fencer,
 }
@@ -75,6 +77,7 @@ impl FenceRace {
             first_attempt,
             arp_result: None,
             queries: BTreeMap::new(),
+            queried_devices: Vec::new(),
             queried_at: None,
             fencer: Fencer::new(me, AttemptId(first_attempt.0 + QUERIES_MAX)),
         }
@@ -98,6 +101,7 @@ impl FenceRace {
             self.first_response_at.get_or_insert(now);
         }
         self.queries = queries.iter().map(|(attempt, _)| (*attempt, None)).collect();
+        self.queried_devices = queries.iter().map(|(_, device)| device.id.clone()).collect();
         self.queried_at = Some(now);
         queries
     }
@@ -137,6 +141,10 @@ impl FenceRace {
                 if !matches!(reply, Reply::Unreachable { .. } | Reply::TimedOut { .. }) {
                     self.first_response_at.get_or_insert(now);
                 }
+                // A slow "off" must be weighed before the next query replaces it.
+                if reply == Reply::Off {
+                    self.queried_at = Some(now);
+                }
                 *status = Some(reply);
             }
             None => self.fencer.step(now, Event::Replied { attempt, reply }, effects),
@@ -151,10 +159,16 @@ impl FenceRace {
         self.queries.values().flatten().next().filter(|_| have_all_failed)
     }
 
+    /// Whether all devices report the peer as off, and `is_credible` holds for each. A BMC that says so of a running peer
+    /// would otherwise let both nodes fence at once.
+    pub fn is_peer_off(&self, is_credible: impl Fn(&DeviceId) -> bool) -> bool {
+        !self.queries.is_empty()
+            && self.queries.values().all(|it| *it == Some(Reply::Off))
+            && self.queried_devices.iter().all(is_credible)
+    }
+
     /// Whether the peer may be fenced now. `is_alive` says that its heartbeats still arrive.
-    pub fn is_due(&self, now: Moment, split: SplitTimes, is_alive: bool) -> bool {
-        let is_off =
-            !self.queries.is_empty() && self.queries.values().all(|it| *it == Some(Reply::Off));
+    pub fn is_due(&self, now: Moment, split: SplitTimes, is_alive: bool, is_off: bool) -> bool {
         let is_cut_off = self.arp_result == Some(IsolatedHost::Rival)
             && now.since(self.started_at) < ARP_CHECK_VALIDITY;
         if !is_alive && (is_off || is_cut_off || split.is_peer_dead) {

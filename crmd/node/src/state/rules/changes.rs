@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
-use rota_ids::{Text, WallTime};
+use rota_ids::{NodeName, Text, WallTime};
 
 use super::scheduled_attributes::affects_scheduling;
 use super::{fencing, tickets};
@@ -34,6 +34,19 @@ pub(super) fn apply_write(
     }
     let change = Attributes::new(state).apply(entry, at)?;
     change.map_or(Ok(()), |change| apply_client_change(state, &change, at, state_changes))
+}
+
+/// Applies a write of a private attribute that outlives its node's incarnation.
+pub(super) fn write_lasting_attribute(
+    state: &mut ClusterState,
+    (node, name, value): (&NodeName, &Text, &NewValue),
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) -> Result<(), ApplyError> {
+    let entry = Entry::Private { node: node.clone(), name: name.clone(), value: value.clone() };
+    apply_write(state, &entry, at, state_changes)?;
+    Attributes::new(state).make_lasting(node, name);
+    Ok(())
 }
 
 /// Applies a write with a delay, as attrd_updater(8) specifies.

@@ -12,7 +12,7 @@ use super::membership;
 use crate::cib;
 use crate::protocol::internal::JOIN_ENDS_POWER_ON;
 use crate::protocol::level::EXTENSIBLE_ENTRIES;
-use crate::protocol::watchdog::WatchdogReport;
+use crate::protocol::watchdog::{ArmedDevice, WatchdogReport};
 use crate::state::fencing_history::FencingHistory;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
@@ -87,6 +87,19 @@ pub(super) fn update_watchdog(
 ) {
     if state.may_feed_watchdog(node, boot) {
         state.watchdogs.apply(node, boot, change, state.view.id);
+    }
+}
+
+/// Like [`update_watchdog`], for an armed watchdog whose driver is known.
+pub(super) fn arm_watchdog(
+    state: &mut ClusterState,
+    node: NodeId,
+    boot: BootId,
+    device: ArmedDevice,
+) {
+    if state.may_feed_watchdog(node, boot) {
+        state.watchdogs.apply(node, boot, &WatchdogReport::Armed(device.timeout_s), state.view.id);
+        state.watchdogs.armed.entry(node).and_modify(|armed| armed.driver = Some(device.driver));
     }
 }
 

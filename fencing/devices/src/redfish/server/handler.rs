@@ -10,10 +10,11 @@ use serde_json::{Value, json};
 use subtle::ConstantTimeEq;
 
 use super::body::ResponseBody;
-use super::{Behaviour, Bmc, RequestFault, locked};
+use super::{Behaviour, Bmc, Chassis, RequestFault, locked};
 
 const ROOT: &str = "/redfish/v1";
 const SYSTEMS: &str = "/redfish/v1/Systems";
+const CHASSIS: &str = "/redfish/v1/Chassis/";
 const SESSIONS: &str = "/redfish/v1/SessionService/Sessions";
 const RESET: &str = "/Actions/ComputerSystem.Reset";
 const RESET_INFO: &str = "/ResetActionInfo";
@@ -74,6 +75,9 @@ impl Bmc {
         match (method.as_str(), system, rest) {
             ("GET", None, SYSTEMS) => self.with_behaviour(|b| systems_collection(b)),
             ("GET", Some(system), "") => self.get_system(system).await,
+            ("GET", None, _) if path.starts_with(CHASSIS) => {
+                self.get_chassis(&path[CHASSIS.len()..]).await
+            }
             ("GET", Some(_), RESET_INFO) => {
                 let reset =
                     |b: &mut Behaviour| json!({"Name": "ResetType", "AllowableValues": b.resets});
@@ -111,6 +115,7 @@ impl Bmc {
             let moving = b.looks_on_the_way > 0 && !locked(&self.log).resets.is_empty();
             b.looks_on_the_way -= u32::from(moving);
             let power = match (moving, on) {
+                _ if b.reports_off => "Off",
                 (true, true) => "PoweringOn",
                 (true, false) => "PoweringOff",
                 (false, true) => "On",
@@ -122,14 +127,33 @@ impl Bmc {
             } else {
                 reset["ResetType@Redfish.AllowableValues"] = json!(b.resets);
             }
+            let chassis = (b.chassis != Chassis::Missing)
+                .then(|| json!({"@odata.id": format!("{CHASSIS}{system}")}));
             json_response(
                 200,
                 &json!({
+                    "Links": {"Chassis": chassis.as_slice()},
                     "@odata.id": path, "Id": system, "Name": "System", "PowerState": power,
                     "Actions": {"#ComputerSystem.Reset": reset},
                 }),
             )
         })
+    }
+
+    /// Each chassis has the name of its system.
+    async fn get_chassis(&self, system: &str) -> Response<ResponseBody> {
+        let Some(on) = self.power.is_on().await else {
+            return error_response(500, "Base.1.12.InternalError", "The power program failed.");
+        };
+        let (kind, systems, has_power) = match self.with_behaviour(|b| b.chassis) {
+            Chassis::Own | Chassis::Missing => ("RackMount", vec![system], on),
+            Chassis::Shared => ("RackMount", vec![system, "Neighbour"], true),
+            Chassis::Enclosure => ("Enclosure", vec![system], true),
+        };
+        let link = |name: &&str| json!({"@odata.id": format!("{SYSTEMS}/{name}")});
+        let links = json!({"ComputerSystems": systems.iter().map(link).collect::<Vec<_>>()});
+        let power = if has_power { "On" } else { "Off" };
+        json_response(200, &json!({"ChassisType": kind, "PowerState": power, "Links": links}))
     }
 
     /// Like an iDRAC, returns a conflict if the power is already in the requested state.
