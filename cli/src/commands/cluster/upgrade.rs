@@ -1,8 +1,8 @@
 //! `rota upgrade`: shows the progress of a rolling upgrade, and finalizes it.
 
-use rota_fencing::config::nodes_relying_on_disabled_devices;
+mod changes;
+
 use rota_protocol::internal::Timers;
-use rota_protocol::level::RELEASE_0_5;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
 
@@ -40,7 +40,7 @@ pub fn status(args: &CommandArgs<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     let settings = client.cluster_settings()?;
     out!("{}", show(&settings));
-    if let Some(notice) = lost_fencing_notice(&mut client, &settings) {
+    for notice in pending_changes(&mut client, &settings) {
         eprintln!("warning: {notice}");
     }
     Ok(())
@@ -58,7 +58,7 @@ pub fn finalize() -> Result<(), Error> {
             "cannot finalize the upgrade: rotad on this node is older than 'rota'; reload it";
         return Err(Error::Refused(reason.into()));
     }
-    if let Some(notice) = lost_fencing_notice(&mut client, &before) {
+    for notice in pending_changes(&mut client, &before) {
         out!("Warning: {notice}.");
     }
     client.update_cluster_setting(What::Finalize(FinalizeUpgrade {}))?;
@@ -73,23 +73,12 @@ pub fn finalize() -> Result<(), Error> {
     Ok(())
 }
 
-/// Names the nodes that lose their fencing when the upgrade is finalized.
-fn lost_fencing_notice(client: &mut Client, settings: &AgreedReply) -> Option<String> {
-    if settings.level >= RELEASE_0_5 {
-        return None;
-    }
+/// What finalizing will change in this cluster.
+fn pending_changes(client: &mut Client, settings: &AgreedReply) -> Vec<String> {
     // A user who may not read the configuration still gets the state of the upgrade.
-    let (cib, _) = client.cib_and_local_node(OpHistory::Omit).ok()?;
+    let Ok((cib, _)) = client.cib_and_local_node(OpHistory::Omit) else { return Vec::new() };
     let (now, zone) = (crate::host::clock::now(), rota_settings::system_zone());
-    let nodes = nodes_relying_on_disabled_devices(&cib.config, now, &zone);
-    let names: Vec<&str> = nodes.iter().map(|node| node.as_str()).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "from feature level {RELEASE_0_5} on, a fence device is not used if its group, its clone or the resource \
-             defaults disable it. That leaves no fencing for {}, until you run 'rota stonith enable DEVICE'",
-            names.join(", ")
-        )
-    })
+    changes::pending_changes(settings.level, &cib.config, now, &zone)
 }
 
 /// Announces the new default detection time, if finalizing has activated it.
