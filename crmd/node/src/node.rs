@@ -331,6 +331,10 @@ impl<S: LogStore> Node<S> {
                 self.cx.propose_for(purpose, *entry);
             }
             ControllerRequest::RecordManagement(management) => {
+                // The stops that would cancel this DC's handover come only after the probes.
+                if self.cx.state.management.is_resumed_by(&management) {
+                    self.shutdown.withdraw_permission();
+                }
                 self.cx.propose_for(ProposalPurpose::Management, Extension::Management(management))
             }
             ControllerRequest::Fence { target, action, delay_s } => {

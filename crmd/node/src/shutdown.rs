@@ -134,6 +134,14 @@ impl Shutdown {
         }
     }
 
+    /// Waits for a new transition to allow the shutdown, because the last one has left resources running that are
+    /// managed again.
+    pub const fn withdraw_permission(&mut self) {
+        if let Phase::Deferred(_) | Phase::HandingOver { allowed_by: Some(_), .. } = self.phase {
+            self.phase = Phase::Running;
+        }
+    }
+
     /// Completes the shutdown. A leader first transfers its leadership, which saves the others an election timeout.
     pub fn advance_handover(&mut self, successor: Option<NodeId>, cx: &mut Context<impl LogStore>) {
         debug_assert!(matches!(self.phase, Phase::HandingOver { .. }));

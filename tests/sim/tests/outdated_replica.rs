@@ -42,7 +42,8 @@ fn fence_after_lone_writes(
     );
     meanwhile(&mut pair);
     pair.world.net.no_bmc[1 - primary] = false;
-    let is_fenced = pair.run_until_true(120 * SECOND, |it| it.world.hosts[primary].boot.is_none());
+    let boot = pair.world.hosts[primary].boot;
+    let is_fenced = pair.run_until_true(120 * SECOND, |it| it.world.hosts[primary].boot != boot);
     assert!(is_fenced, "{}", log_tail(&pair.world));
     pair.unbootable = Some(primary);
     pair.run_for(60 * SECOND);
