@@ -227,7 +227,11 @@ fn a_manually_promoted_instance_stays_promoted_through_maintenance_and_a_reload(
         world.run_for(5 * SECOND);
     }
     assert!(count_log_lines(&world, since, "db_reload") > 0, "{}", log_tail(&world));
-    assert_eq!(count_log_lines(&world, since, "db_promote_0"), 0, "{}", log_tail(&world));
+    // A transition that begins with probes lists the actions that would follow if they found nothing.
+    for action in ["start", "stop", "promote", "demote"] {
+        let requests = count_log_lines(&world, since, &format!("requesting db_{action}_0"));
+        assert_eq!(requests, 0, "{}", log_tail(&world));
+    }
     assert_eq!(world.promoted_hosts("db"), [primary]);
     assert_no_violation(&world);
 }
