@@ -2,12 +2,15 @@
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_node::level::{LATEST, RELEASE_0_5};
+use rota_sim::agent_models::AgentModel;
 use rota_sim::clock::{MS, SECOND, wall_clock};
 use rota_sim::resources::{ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::World;
 
-use crate::common::{assert_healthy, log_tail, settled_world_at, sole_host};
+use crate::common::{
+    add_constraints, assert_healthy, assert_no_violation, log_tail, settled_world_at, sole_host,
+};
 
 /// Begins or ends a maintenance that covers `db` on this host.
 type Switch = fn(&mut World, usize, bool);
@@ -98,5 +101,39 @@ fn the_end_of_a_maintenance_restarts_nothing() {
             world.story.iter().filter(|(at, line)| *at >= since && line.contains(key)).count()
         };
         assert!(count("db_monitor_0") > 0 && count("db_stop_0") == 0, "{}", log_tail(&world));
+    }
+}
+
+/// A resource counts as stopped until its probes return, which must not stop what depends on it.
+#[test]
+fn the_probes_restart_no_dependent_that_was_managed_throughout() {
+    let single = "<rsc_order id='o' first='db' then='app'/>
+        <rsc_colocation id='c' rsc='app' with-rsc='db' score='INFINITY'/>";
+    let promoted = "<rsc_order id='o' first='db-clone' first-action='promote' then='app' then-action='start'/>
+        <rsc_colocation id='c' rsc='app' with-rsc='db-clone' with-rsc-role='Promoted' score='INFINITY'/>";
+    let cases = [
+        (ResourceSpec::new("db", ResourceKind::Single), single),
+        (ResourceSpec::promotable("db", AgentModel::Stateful), promoted),
+    ];
+    for (db, constraints) in cases {
+        for (index, switch) in SWITCHES.into_iter().enumerate() {
+            let specs = vec![db.clone(), ResourceSpec::new("app", ResourceKind::Single)];
+            let mut world =
+                settled_world_at(LATEST, ClusterSetup::from_resources(specs, Vec::new()));
+            add_constraints(&mut world, constraints);
+            world.run_for(20 * SECOND);
+            let (since, home) = (world.now, sole_host(&world, "app"));
+            switch(&mut world, home, true);
+            world.run_for(5 * SECOND);
+            switch(&mut world, home, false);
+            world.run_for(40 * SECOND);
+            let has_requested = |action: &str| {
+                let text = format!("requesting {action}_0");
+                world.story.iter().any(|(at, line)| *at >= since && line.contains(&text))
+            };
+            let is_disturbed = ["app_stop", "db_stop", "db_demote"].into_iter().any(has_requested);
+            assert!(has_requested("db_monitor") && !is_disturbed, "{index}\n{}", log_tail(&world));
+            assert_no_violation(&world);
+        }
     }
 }
