@@ -207,6 +207,17 @@ fn slow_random_splits_lose_no_row_and_need_no_operator() {
     }
 }
 
+/// The power-on that followed a cancelled power-off kept interrupting the settling time of the next one.
+#[test]
+fn slow_a_pending_power_on_does_not_prevent_the_next_fencing() {
+    let arguments = "--database --firmware --minutes 5 --seed 910000058".split(' ');
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_rota-sim"))
+        .args(arguments)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}
+
 /// Whether a change survives that was committed after n1's image was taken. The hosts are shut down in this order.
 fn keeps_change_after_restore(level: u32, order: &[usize]) -> bool {
     let mut world = settled_world_at(level, vip_setup(2));

@@ -321,9 +321,7 @@ impl DeviceRunner {
                 is_unclean: state.node_named(target).is_some_and(|it| state.is_lost(it.id)),
                 is_power_off_logged: state.power_state(target) != PowerState::On,
                 has_redundant_supply: is_power_supply(state, target, device),
-                has_other_power_off: runs
-                    .running_power_offs()
-                    .any(|it| it.target == *target && it.device != *device),
+                is_being_switched_off: runs.running_power_offs().any(|it| it.target == *target),
             };
         let first = AttemptId(u64::from(cx.config.life.start.0) << 32);
         // A leader that cannot commit may never request the power-on, and the target's disk may be the one it needs.

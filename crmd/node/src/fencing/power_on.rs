@@ -77,8 +77,8 @@ pub struct TargetState {
     pub is_power_off_logged: bool,
     /// The device controls one of several power supplies, so it may be off although the host is reachable.
     pub has_redundant_supply: bool,
-    /// This node waits for another device to switch the host off.
-    pub has_other_power_off: bool,
+    /// This node waits for a device to confirm that the host is off, which a power-on would prevent.
+    pub is_being_switched_off: bool,
 }
 
 fn retry_delay(attempts: u32) -> Duration {
@@ -270,7 +270,7 @@ impl PendingPowerOns {
             if pending.in_flight.is_some()
                 || now < pending.due_at
                 || !is_local_duty
-                || state.has_other_power_off
+                || state.is_being_switched_off
             {
                 continue;
             }

@@ -13,7 +13,7 @@ const SILENT: TargetState = TargetState {
     is_unclean: false,
     is_power_off_logged: true,
     has_redundant_supply: false,
-    has_other_power_off: false,
+    is_being_switched_off: false,
 };
 const SUPPLY: TargetState = TargetState { has_redundant_supply: true, ..HEARD };
 
@@ -239,7 +239,7 @@ fn a_power_supply_stays_off_while_the_other_power_off_is_pending() {
     let (mut owed, mut todo) = (PendingPowerOns::default(), Vec::new());
     owed.record_power_off(off_by("strip-a"), at(0));
     for seconds in [0, 30] {
-        let seen = TargetState { has_other_power_off: true, ..SILENT };
+        let seen = TargetState { is_being_switched_off: true, ..SILENT };
         owed.start_due(at(seconds), false, |_| seen, AttemptId(0), &mut todo);
     }
     assert!(todo.is_empty());
