@@ -6,6 +6,7 @@ use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::{ResourceOp, Task};
 
+use crate::assign::secrets::is_withheld;
 use crate::assign::{ScoreScope, assign_all};
 use crate::graph::emit;
 use crate::input::{SchedulerInput, unpack_state};
@@ -31,7 +32,7 @@ pub fn validation_calls(
             continue;
         }
         for &nid in rsc.running_on.iter().filter(|it| world.presence[**it].is_online_clean()) {
-            if param_change_on(&world, rid, nid).is_some() {
+            if param_change_on(&world, rid, nid).is_some() && !is_withheld(&world, rid, nid) {
                 let action = new_action(Some(rid), ActionKind::Validate, Some(nid));
                 acts.add(DraftAction { optional: false, ..action });
             }

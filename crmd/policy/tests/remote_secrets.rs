@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use rota_cib::Cib;
 use rota_ids::WallTime;
+use rota_policy::internal::validation_calls;
 use rota_policy::{Options, plan};
 use rota_transition::Task;
+use rota_transition::digest::parameters_digest;
 
 const RESTRICTED: &str = "<nvpair id='s' name='remote-trusted' value='false'/>";
 
@@ -19,8 +22,10 @@ fn clone_of(child: &str) -> String {
     format!("<clone id='c'>{child}</clone>")
 }
 
-/// The operations on the remote node r1, whose connection has `meta`.
-fn operations(meta: &str, resources: &str, constraints: &str, history: &str) -> BTreeSet<String> {
+const NOW: WallTime = WallTime(1_700_000_000);
+
+/// A cluster with the remote node r1, whose connection has `meta`.
+fn cluster(meta: &str, resources: &str, constraints: &str, history: &str) -> Cib {
     let online = "in_ccm='true' crmd='online' join='member' expected='member'";
     let enrolled = rota_cib::remote::ENROLLED_ATTRIBUTE;
     let text = format!(
@@ -33,8 +38,12 @@ fn operations(meta: &str, resources: &str, constraints: &str, history: &str) -> 
          <node_state id='r1' uname='r1' remote_node='true' {enrolled}='true' {online}>{history}</node_state>\
          </status></cib>"
     );
-    let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
-    let graph = plan(&cib, WallTime(1_700_000_000), &Options::default()).graph;
+    rota_cib::xml::read(text.as_bytes()).unwrap()
+}
+
+/// The operations on r1.
+fn operations(cib: &Cib) -> BTreeSet<String> {
+    let graph = plan(cib, NOW, &Options::default()).graph;
     let on_remote =
         graph.actions.iter().filter(|it| it.node.as_ref().is_some_and(|it| it.0 == "r1"));
     let names = on_remote.filter_map(|action| match &action.task {
@@ -45,7 +54,7 @@ fn operations(meta: &str, resources: &str, constraints: &str, history: &str) -> 
 }
 
 fn is_started(meta: &str, resources: &str, constraints: &str) -> bool {
-    let found = operations(meta, resources, constraints, "");
+    let found = operations(&cluster(meta, resources, constraints, ""));
     assert!(found.is_empty() || found.iter().eq(["monitor", "start"]), "{found:?}");
     !found.is_empty()
 }
@@ -84,11 +93,39 @@ fn a_location_constraint_that_selects_the_node_allows_the_secret() {
     }
 }
 
+/// `db` runs on r1 with this parameter, and these resources are configured now.
+fn running_with((name, value): (&str, &str), resources: &str, constraints: &str) -> Cib {
+    let digest = parameters_digest(&[(name.into(), value.into())]);
+    let history = format!(
+        "<lrm id='r1'><lrm_resources><lrm_resource id='db' class='ocf' provider='t' type='db'>\
+         <lrm_rsc_op id='db_last_0' operation='start' call-id='1' rc-code='0' op-status='0' interval='0' \
+         op-digest='{digest}'/></lrm_resource></lrm_resources></lrm>"
+    );
+    cluster(RESTRICTED, resources, constraints, &history)
+}
+
+fn validations(cib: &Cib) -> usize {
+    validation_calls(cib, NOW, &Options::default(), &BTreeSet::from(["db".into()])).len()
+}
+
 #[test]
-fn a_running_resource_is_not_stopped() {
-    let history = "<lrm id='r1'><lrm_resources><lrm_resource id='db' class='ocf' provider='t' type='db'>\
-        <lrm_rsc_op id='db_last_0' operation='start' call-id='1' rc-code='0' op-status='0' interval='0'/>\
-        </lrm_resource></lrm_resources></lrm>";
-    let found = operations(RESTRICTED, &clone_of(&primitive("db", "password", "x")), "", history);
+fn a_resource_keeps_running_with_the_secret_that_the_node_knows() {
+    let cib = running_with(("password", "x"), &clone_of(&primitive("db", "password", "x")), "");
+    let found = operations(&cib);
     assert!(!found.contains("stop") || found.contains("start"), "{found:?}");
+}
+
+#[test]
+fn a_new_secret_moves_a_running_resource_away() {
+    let database = clone_of(&primitive("db", "password", "new"));
+    for before in [("password", "old"), ("user", "app")] {
+        let cib = running_with(before, &database, "");
+        assert_eq!((Vec::from_iter(operations(&cib)), validations(&cib)), (vec!["stop".into()], 0));
+        let cib =
+            running_with(before, &database, "<rsc_location id='l' rsc='c' node='r1' score='0'/>");
+        assert!(operations(&cib).contains("start") && validations(&cib) == 1);
+    }
+    let members = primitive("db", "user", "app") + &primitive("other", "password", "x");
+    let cib = running_with(("user", "app"), &format!("<group id='g'>{members}</group>"), "");
+    assert_eq!(Vec::from_iter(operations(&cib)), ["stop"]);
 }

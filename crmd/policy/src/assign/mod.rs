@@ -12,7 +12,7 @@ mod lost_links;
 mod primitive;
 pub(crate) mod promote;
 mod score_log;
-mod secrets;
+pub(crate) mod secrets;
 
 pub(crate) mod promotion_slots;
 mod ranking;

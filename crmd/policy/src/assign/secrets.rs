@@ -4,11 +4,12 @@
 
 use rota_cib::internal::is_sensitive;
 use rota_cib::options::REMOTE_TRUSTED;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::initial_scores::apply_scores;
 use crate::assign::{Assignment, ScoreSource};
 use crate::model::{Discovery, LocationConstraint, NodeIdx, NodeType, ResourceIdx};
+use crate::schedule::definition_changes::param_change_on;
 use crate::score::INF;
 
 /// Bans each top-level resource from the restricted nodes that would learn one of its secrets needlessly.
@@ -18,16 +19,29 @@ pub(super) fn withhold_secrets(world: &mut Assignment<'_>) {
         return;
     }
     for top in world.top_level.clone() {
-        let mut nodes = nodes_with_secret(world, top, &restricted);
-        if nodes.is_empty() {
-            continue;
+        let nodes = denied_nodes(world, top, &restricted);
+        if !nodes.is_empty() {
+            let bans = Vec::from_iter(nodes.into_iter().map(|nid| (nid, -INF)));
+            apply_scores(world, top, &bans, Discovery::Never, true);
+            world.record_tree_scores(top, ScoreSource::Secret);
         }
+    }
+}
+
+/// Whether a node must not get the configured parameters of a resource.
+pub(crate) fn is_withheld(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let top = std::iter::successors(Some(rid), |&it| world.rscs[it].parent).last().unwrap_or(rid);
+    restricted_nodes(world).contains(&nid) && !denied_nodes(world, top, &[nid]).is_empty()
+}
+
+/// Those of the restricted `nodes` that would learn a secret of `top`, and that no location constraint selects.
+fn denied_nodes(world: &Assignment<'_>, top: ResourceIdx, nodes: &[NodeIdx]) -> Vec<NodeIdx> {
+    let mut nodes = nodes_learning_secret(world, top, nodes);
+    if !nodes.is_empty() {
         let allowed = allowed_nodes(world, top);
         nodes.retain(|nid| !allowed.contains(nid));
-        let bans = Vec::from_iter(nodes.into_iter().map(|nid| (nid, -INF)));
-        apply_scores(world, top, &bans, Discovery::Never, true);
-        world.record_tree_scores(top, ScoreSource::Secret);
     }
+    nodes
 }
 
 /// A replica of a bundle is never restricted, because it gets only its own resource.
@@ -44,34 +58,47 @@ fn restricted_nodes(world: &Assignment<'_>) -> Vec<NodeIdx> {
     hosts.chain(others).collect()
 }
 
-/// Those of `nodes` on which the parameters of `top` would include a secret.
-fn nodes_with_secret(world: &Assignment<'_>, top: ResourceIdx, nodes: &[NodeIdx]) -> Vec<NodeIdx> {
+/// Those of `nodes` on which the parameters of `top` would include a secret that is new to the node. A node knows the
+/// parameters that an instance runs with there, so the end of a move stops nothing.
+fn nodes_learning_secret(
+    world: &Assignment<'_>,
+    top: ResourceIdx,
+    nodes: &[NodeIdx],
+) -> Vec<NodeIdx> {
     let has_secret =
         |rid, nid| world.params(rid, nid).iter().any(|(name, value)| is_sensitive(name, value));
-    let (mut seen, mut by_node) = (FxHashSet::default(), Vec::new());
+    let mut instances: FxHashMap<_, Vec<ResourceIdx>> = FxHashMap::default();
     for rid in world.leaves(top) {
         let rsc = &world.rscs[rid];
         // Fence devices and bundled resources never reach such a node.
         let is_bundled = world.in_bundle(rid) && rsc.container.is_some();
         let index = rsc.primitive_index.filter(|_| !is_bundled && !world.is_fence_device(rid));
-        let Some(index) = index.filter(|&index| seen.insert(index)) else { continue };
-        if world.primitives[index].params_depend_on_node {
-            by_node.push(rid);
-        } else if has_secret(rid, None) {
-            return nodes.to_vec();
-        }
+        index.into_iter().for_each(|index| instances.entry(index).or_default().push(rid));
     }
-    let nodes = nodes.iter().copied();
-    nodes.filter(|&nid| by_node.iter().any(|&rid| has_secret(rid, Some(nid)))).collect()
+    let mut learning = FxHashSet::default();
+    for (index, rids) in instances {
+        let by_node = world.primitives[index].params_depend_on_node;
+        if !by_node && !has_secret(rids[0], None) {
+            continue;
+        }
+        let running = rids.iter().flat_map(|&rid| {
+            let nodes = world.rscs[rid].running_on.iter().copied();
+            nodes.filter(move |&nid| param_change_on(world, rid, nid).is_none())
+        });
+        let knowing = FxHashSet::from_iter(running);
+        let is_new = |nid: &&NodeIdx| {
+            !knowing.contains(nid) && (!by_node || has_secret(rids[0], Some(**nid)))
+        };
+        learning.extend(nodes.iter().filter(is_new).copied());
+    }
+    nodes.iter().copied().filter(|nid| learning.contains(nid)).collect()
 }
 
-/// The nodes that a location constraint on any part of `top` selects, and those where it runs, so that a new password or
-/// the end of a move stops nothing.
+/// The nodes that a location constraint on any part of `top` selects.
 fn allowed_nodes(world: &Assignment<'_>, top: ResourceIdx) -> FxHashSet<NodeIdx> {
     let parts = FxHashSet::from_iter(world.subtree(top));
     let locations = world.input.constraints.locations.iter().filter(|it| parts.contains(&it.rid));
-    let running = parts.iter().flat_map(|&rid| world.rscs[rid].running_on.iter().copied());
-    locations.flat_map(|it| selected_nodes(world, it)).chain(running).collect()
+    locations.flat_map(|it| selected_nodes(world, it)).collect()
 }
 
 /// The nodes with a score of at least zero. A constraint that keeps even the probes off all members, such as one for
