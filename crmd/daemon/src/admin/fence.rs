@@ -227,7 +227,10 @@ impl FenceWaiter {
     fn describe_progress(&self, report: &ClusterStatus, failure: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
         let phase = stuck.map_or_else(|| "no result yet".to_owned(), |job| job.phase.to_string());
-        failure.map_or(phase, |why| format!("all fence devices failed: {why}"))
+        match failure {
+            Some(why) => format!("all fence devices failed: {why}"),
+            None => format!("timed out: {phase}"),
+        }
     }
 }
 
