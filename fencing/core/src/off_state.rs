@@ -12,6 +12,9 @@ use rota_ids::Moment;
 /// held for 4 s.
 pub const SETTLING_TIME: Duration = Duration::from_secs(6);
 
+/// A BMC that gives no reading for longer may have restarted, and may then report even the chassis wrongly.
+const READING_GAP_MAX: Duration = Duration::from_secs(2);
+
 /// What a BMC reports at one time.
 #[derive(Clone, Copy, Debug)]
 pub struct Reading {
@@ -36,17 +39,30 @@ pub enum Finding {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OffDetector {
     off_since: Option<Moment>,
+    /// When the BMC accepted the power-off, and when it last answered without a gap since then.
+    command: Option<(Moment, Moment)>,
 }
 
 impl OffDetector {
+    /// A detector for the readings after a power-off that the BMC has accepted at this time.
+    pub const fn after_command(at: Moment) -> Self {
+        Self { off_since: None, command: Some((at, at)) }
+    }
+
     /// Adds the reading that was taken at this time.
     pub fn observe(&mut self, at: Moment, reading: Reading) -> Finding {
+        let is_chassis_in_doubt = self.command.as_mut().is_some_and(|(accepted, answered)| {
+            if at.since(*answered) <= READING_GAP_MAX {
+                *answered = at;
+            }
+            *answered != at && at.since(*accepted) < SETTLING_TIME
+        });
         if !reading.is_system_off || reading.is_chassis_off == Some(false) {
             self.off_since = None;
             return Finding::On;
         }
         let has_settled = at.since(*self.off_since.get_or_insert(at)) >= SETTLING_TIME;
-        if has_settled || reading.is_chassis_off.is_some() {
+        if has_settled || reading.is_chassis_off.is_some() && !is_chassis_in_doubt {
             Finding::Off
         } else {
             Finding::Settling
@@ -78,5 +94,15 @@ mod tests {
                 "{second}"
             );
         }
+    }
+
+    #[test]
+    fn a_chassis_that_answers_late_confirms_nothing_while_the_button_may_be_held() {
+        let at = |second| Moment::since_origin(Duration::from_secs(second));
+        let off = Reading { is_system_off: true, is_chassis_off: Some(true) };
+        assert_eq!(OffDetector::after_command(at(10)).observe(at(11), off), Finding::Off);
+        let mut detector = OffDetector::after_command(at(10));
+        let findings = [13, 14, 16].map(|second| detector.observe(at(second), off));
+        assert_eq!(findings, [Finding::Settling, Finding::Settling, Finding::Off]);
     }
 }

@@ -157,18 +157,28 @@ impl World {
 
     /// Answers a status query or a power-off, as soon as the fence agent would.
     pub(crate) fn answer_from_power_state(&mut self, command: BmcCommand) {
-        self.poll_power(PowerPoll { command, detector: OffDetector::default() });
+        let detector = match command.order.action {
+            Action::Off => OffDetector::after_command(self.agent_time()),
+            _ => OffDetector::default(),
+        };
+        self.poll_power(PowerPoll { command, detector });
+    }
+
+    fn agent_time(&self) -> Moment {
+        Moment::since_origin(Duration::from_millis(self.now / MS))
     }
 
     pub(crate) fn poll_power(&mut self, mut poll: PowerPoll) {
         let BmcCommand { executor, serial, target, ref order, told_at, answers_after, .. } =
             poll.command;
         let Some(later) = answers_after else { return };
-        let at = Moment::since_origin(Duration::from_millis(self.now / MS));
-        let reply = match (poll.detector.observe(at, self.read_bmc(target)), order.action) {
-            (Finding::Off, Action::Off) => Reply::ProvenOff { how: "seen off".into() },
-            (Finding::Off, _) => Reply::Off,
-            (Finding::On, Action::Status) => Reply::On,
+        let is_answering = self.now >= self.hosts[target].firmware.restarting_until;
+        let finding =
+            is_answering.then(|| poll.detector.observe(self.agent_time(), self.read_bmc(target)));
+        let reply = match (finding, order.action) {
+            (Some(Finding::Off), Action::Off) => Reply::ProvenOff { how: "seen off".into() },
+            (Some(Finding::Off), _) => Reply::Off,
+            (Some(Finding::On), Action::Status) => Reply::On,
             _ if self.now >= told_at + order.timeout_ms * MS => {
                 Reply::TimedOut { why: "not off in time".into() }
             }

@@ -127,6 +127,22 @@ fn recovery_waits_as_long_as_the_watchdog_driver_needs() {
     }
 }
 
+#[test]
+fn a_bmc_that_restarts_while_it_holds_the_button_confirms_no_fencing() {
+    for delay in [100 * MS, SECOND, 3 * SECOND] {
+        let (mut world, holder) = cluster(3, false);
+        world.hosts[holder].firmware.holds_button = true;
+        world.pause(holder, 120 * SECOND);
+        let is_pressed =
+            |it: &World| it.story.iter().any(|(_, line)| line.contains("is told 'off'"));
+        assert_within(&mut world, 20 * SECOND, "the host was not fenced", is_pressed);
+        world.run_for(delay);
+        world.restart_bmc(holder, true);
+        assert_recovered(&mut world, holder, 60 * SECOND);
+        assert_no_violation(&world);
+    }
+}
+
 /// Waiting for its turn would take the survivor up to 40 s.
 #[test]
 fn a_slow_off_still_ends_a_fence_race() {

@@ -2,6 +2,7 @@
 
 use rota_fencing::Reply;
 use rota_fencing::off_state::OffDetector;
+use rota_ids::Moment;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 use zeroize::Zeroizing;
@@ -139,7 +140,8 @@ impl Client {
                     // Back off, in case each reset restarts the power transition.
                     time_for_effect *= 2;
                     // An earlier "off" may have been stale, so the settling time begins with the reset.
-                    self.off_detector = OffDetector::default();
+                    self.off_detector =
+                        OffDetector::after_command(Moment::since_origin(self.began.elapsed()));
                     Some(resend_at)
                 }
                 ResetOutcome::Busy => Some(Instant::now() + BUSY_RETRY_DELAY),
