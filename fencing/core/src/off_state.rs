@@ -13,7 +13,7 @@ use rota_ids::Moment;
 pub const SETTLING_TIME: Duration = Duration::from_secs(6);
 
 /// A BMC that gives no reading for longer may have restarted, and may then report even the chassis wrongly.
-const READING_GAP_MAX: Duration = Duration::from_secs(2);
+pub const READING_GAP_MAX: Duration = Duration::from_secs(2);
 
 /// What a BMC reports at one time.
 #[derive(Clone, Copy, Debug)]

@@ -1,9 +1,10 @@
 //! What counts as off, with BMCs that report it early or wrongly.
 
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use rota_fencing::off_state::SETTLING_TIME;
-use rota_fencing_devices::redfish::server::{Behaviour, Chassis};
+use rota_fencing_devices::redfish::server::{Behaviour, Chassis, RequestFault};
 use rota_fencing_devices::{Action, Params, Reply};
 
 use crate::common::redfish::{run, run_with_timeout, serve_plain};
@@ -38,6 +39,30 @@ async fn without_a_chassis_of_its_own_a_system_is_off_after_the_settling_time() 
         assert_eq!(run_with_timeout(60_000, &params, Action::Status).await, Reply::Off);
     };
     tokio::join!(check(Chassis::Missing), check(Chassis::Shared), check(Chassis::Enclosure));
+}
+
+/// A BMC that restarts may forget the power-off, and then report its running host as off.
+#[tokio::test]
+async fn a_power_off_is_repeated_once_if_the_bmc_was_unreachable_after_it() {
+    let check = async |fault: RequestFault| {
+        let resets = Arc::new(Mutex::new(Vec::new()));
+        let times = Arc::clone(&resets);
+        let restarts = Box::new(move |method: &str, path: &str| {
+            let mut times = times.lock().unwrap();
+            if method == "POST" && path.ends_with("Reset") {
+                times.push(Instant::now());
+            } else if times.last().is_some_and(|at| at.elapsed() < Duration::from_secs(3)) {
+                return fault.clone();
+            }
+            RequestFault::Answered
+        });
+        let (_bmc, params) =
+            serve_plain(Behaviour { whims: restarts, ..Behaviour::default() }).await;
+        expect_verified_off(&run_with_timeout(60_000, &params, Action::Off).await);
+        assert_eq!(resets.lock().unwrap().len(), 2);
+    };
+    let starting = RequestFault::Refused(503, "ServiceTemporarilyUnavailable", "starting");
+    tokio::join!(check(RequestFault::BrokenOff), check(starting));
 }
 
 /// The agent reads only the system's state, which says "off" for a moment here.

@@ -28,6 +28,8 @@ pub(crate) struct Client {
     pub auth_fallback_reason: Option<String>,
     /// When the BMC stopped giving valid responses; `None` while it responds.
     pub(super) unresponsive_since: Option<Instant>,
+    /// How often a request has been repeated.
+    pub(super) retries: u32,
     /// When the action began.
     pub(super) began: Instant,
     pub(super) off_detector: OffDetector,
@@ -68,6 +70,7 @@ impl Client {
             session: None,
             auth_fallback_reason: None,
             unresponsive_since: None,
+            retries: 0,
             began: Instant::now(),
             off_detector: OffDetector::default(),
         })
@@ -172,7 +175,7 @@ impl Client {
 
     /// Sleeps with exponential backoff. Fails with `timeout_reason` if the sleep would reach the deadline.
     pub(crate) async fn back_off(
-        &self,
+        &mut self,
         tries: &mut u32,
         timeout_reason: &str,
     ) -> Result<(), DeviceFailure> {
@@ -181,6 +184,7 @@ impl Client {
             return Err(DeviceFailure::TimedOut(timeout_reason.into()));
         }
         *tries += 1;
+        self.retries += 1;
         sleep_until(end).await;
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! The power actions: confirmed off, on and status.
 
 use rota_fencing::Reply;
-use rota_fencing::off_state::OffDetector;
+use rota_fencing::off_state::{OffDetector, READING_GAP_MAX};
 use rota_ids::Moment;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
@@ -123,6 +123,9 @@ impl Client {
         let mut polls = 0;
         let mut time_for_effect = POWER_RESEND_DELAY;
         let mut last_report: Option<String> = None;
+        // A BMC that restarts may forget the power-off, and then report a stale state. It is repeated only once, because it
+        // can itself interrupt a network port that the BMC shares with its host.
+        let mut repeats_after_outage = wanted == PowerState::Off;
         loop {
             let (outcome, description) = match reset {
                 Some(reset) => self
@@ -150,8 +153,13 @@ impl Client {
             let mut seen = 0;
             loop {
                 polls += 1;
+                let (asked_at, retries) = (Instant::now(), self.retries);
                 let status = self.poll_power(&system.path, wanted).await;
                 let power = status.map_err(|failure| failure.after(last_report.as_deref()))?;
+                let had_outage = self.retries > retries && asked_at.elapsed() > READING_GAP_MAX;
+                if had_outage && std::mem::take(&mut repeats_after_outage) {
+                    break;
+                }
                 seen = if power == wanted { seen + 1 } else { 0 };
                 if seen >= confirmations {
                     return Ok((description, polls));
@@ -168,14 +176,23 @@ impl Client {
                     Some(resend_at) if seen == 0 && Instant::now() >= resend_at => break,
                     Some(_) | None => {}
                 }
-                let pause =
-                    if polls < FAST_POLLS { FAST_POLL_INTERVAL } else { SLOW_POLL_INTERVAL };
-                if Instant::now() + pause >= self.deadline {
-                    return Err(DeviceFailure::TimedOut(why));
-                }
-                sleep(pause).await;
+                self.await_next_poll(polls, why).await?;
             }
         }
+    }
+
+    /// Fails with `timeout_reason` if the pause would reach the deadline.
+    async fn await_next_poll(
+        &self,
+        polls: u32,
+        timeout_reason: String,
+    ) -> Result<(), DeviceFailure> {
+        let pause = if polls < FAST_POLLS { FAST_POLL_INTERVAL } else { SLOW_POLL_INTERVAL };
+        if Instant::now() + pause >= self.deadline {
+            return Err(DeviceFailure::TimedOut(timeout_reason));
+        }
+        sleep(pause).await;
+        Ok(())
     }
 
     /// Reads the power state after a reset. Only a power-off needs more than the system's word.
