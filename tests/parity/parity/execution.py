@@ -175,7 +175,10 @@ class Execution:
         occupied = {instance.node for instance in services.instances() if instance.service == service}
         node, first = (min(self.cluster.members() - occupied - {GATEWAY}, default=ADMIN), len(services.events()))
         if self.uses_systemd:
-            self.cluster.run("systemctl start recorder", node, check=False)
+            # Rota's guard lets the unit start only with the override that the manual describes.
+            override = "/run/started-only-by-the-rota-cluster/recorder.service/override"
+            start = f"install -D /dev/null {override}; systemctl start recorder; rm {override}"
+            self.cluster.run(start, node, check=False)
             self.manual_events.update(range(first, len(services.events())))
         else:
             (STATE / f"{service}@{node}").touch()
