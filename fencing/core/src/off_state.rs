@@ -39,24 +39,34 @@ pub enum Finding {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OffDetector {
     off_since: Option<Moment>,
-    /// When the BMC accepted the power-off, and when it last answered without a gap since then.
-    command: Option<(Moment, Moment)>,
+    power_off: Option<PowerOff>,
+}
+
+/// A power-off command that the BMC has accepted.
+#[derive(Clone, Copy, Debug)]
+struct PowerOff {
+    accepted_at: Moment,
+    last_response_at: Moment,
+    /// Whether the BMC has stopped responding for a while since then.
+    was_interrupted: bool,
 }
 
 impl OffDetector {
     /// A detector for the readings after a power-off that the BMC has accepted at this time.
     pub const fn after_command(at: Moment) -> Self {
-        Self { off_since: None, command: Some((at, at)) }
+        let power_off = PowerOff { accepted_at: at, last_response_at: at, was_interrupted: false };
+        Self { off_since: None, power_off: Some(power_off) }
     }
 
     /// Adds the reading that was taken at this time.
     pub fn observe(&mut self, at: Moment, reading: Reading) -> Finding {
-        let is_chassis_in_doubt = self.command.as_mut().is_some_and(|(accepted, answered)| {
-            if at.since(*answered) <= READING_GAP_MAX {
-                *answered = at;
-            }
-            *answered != at && at.since(*accepted) < SETTLING_TIME
-        });
+        if let Some(it) = &mut self.power_off {
+            it.was_interrupted |= at.since(it.last_response_at) > READING_GAP_MAX;
+            it.last_response_at = at;
+        }
+        let is_chassis_in_doubt = self
+            .power_off
+            .is_some_and(|it| it.was_interrupted && at.since(it.accepted_at) < SETTLING_TIME);
         if !reading.is_system_off || reading.is_chassis_off == Some(false) {
             self.off_since = None;
             return Finding::On;

@@ -28,7 +28,7 @@ pub(crate) struct Client {
     pub auth_fallback_reason: Option<String>,
     /// When the BMC stopped giving valid responses; `None` while it responds.
     pub(super) unresponsive_since: Option<Instant>,
-    /// How often a request has been repeated.
+    /// The number of retries of all requests so far.
     pub(super) retries: u32,
     /// When the action began.
     pub(super) began: Instant,

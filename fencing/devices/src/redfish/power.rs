@@ -123,8 +123,8 @@ impl Client {
         let mut polls = 0;
         let mut time_for_effect = POWER_RESEND_DELAY;
         let mut last_report: Option<String> = None;
-        // A BMC that restarts may forget the power-off, and then report a stale state. It is repeated only once, because it
-        // can itself interrupt a network port that the BMC shares with its host.
+        // A BMC that restarts may forget the power-off, and then report a stale state. The power-off is repeated only
+        // once, because it can interrupt a network port that the BMC shares with its host.
         let mut repeats_after_outage = wanted == PowerState::Off;
         loop {
             let (outcome, description) = match reset {
