@@ -12,9 +12,9 @@ use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
 use rota_executor::{Report, is_validation};
-use rota_ids::{Moment, NodeName, Term, strip_instance_suffix};
+use rota_ids::{Moment, Term, strip_instance_suffix};
+use rota_policy::internal::ValidationCalls;
 use rota_replica::LogStore;
-use rota_transition::ResourceOp;
 
 use crate::context::Context;
 use crate::event::{ExtendedRequest, RequestId};
@@ -45,10 +45,11 @@ impl ParameterChecks {
     pub fn hold(
         &mut self,
         id: RequestId,
-        calls: Vec<(NodeName, ResourceOp)>,
+        calls: ValidationCalls,
         request: ExtendedRequest,
         cx: &mut Context<impl LogStore>,
     ) -> Result<(), RequestError> {
+        let calls = calls.map_err(RequestError::WithheldSecret)?;
         if self.held.len() >= CLIENTS_MAX {
             return Err(RequestError::TooManyChanges);
         }

@@ -1,6 +1,7 @@
 //! Why this node refuses a client's request.
 
 use rota_ids::{NodeName, Text};
+use rota_policy::internal::WithheldSecret;
 use rota_protocol::refusal::{NO_QUORUM_MESSAGE, Refusal, RefusalKind};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 
@@ -46,6 +47,14 @@ pub(crate) enum RequestError {
          anyway, which will probably stop the resource, use --force"
     )]
     ParametersRejected { resource: Text, node: NodeName, reason: Text },
+    #[error(
+        "{resource} would stop: its new parameters include a secret, {node} has remote-trusted=false, and no other \
+         node can run it. Nothing was changed. Allow it there with 'rota constraint location {resource} prefers \
+         {node}=0', or use --force",
+        resource = .0.resource,
+        node = .0.node
+    )]
+    WithheldSecret(WithheldSecret),
     #[error("too many clients are waiting for the cluster to be idle")]
     TooManyWaiters,
 
@@ -141,7 +150,7 @@ impl RequestError {
             Self::Apply(error) => error.kind(),
             Self::TransientWithoutQuorum => RefusalKind::NoQuorum,
             Self::InvalidToken => RefusalKind::InvalidToken,
-            Self::ParametersRejected { .. } => RefusalKind::NeedsForce,
+            Self::ParametersRejected { .. } | Self::WithheldSecret(_) => RefusalKind::NeedsForce,
             _ => RefusalKind::Other,
         };
         Refusal::new(kind, self.to_string())

@@ -6,4 +6,4 @@ pub use crate::services::demand::{
     Demand, DemandTracker, Demands, NotWanted, demands, is_held_elsewhere,
 };
 pub use crate::services::{Service, Services, instances_and_services, services};
-pub use crate::validation::validation_calls;
+pub use crate::validation::{ValidationCalls, WithheldSecret, validation_calls};

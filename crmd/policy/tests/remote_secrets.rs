@@ -104,8 +104,11 @@ fn running_with((name, value): (&str, &str), resources: &str, constraints: &str)
     cluster(RESTRICTED, resources, constraints, &history)
 }
 
-fn validations(cib: &Cib) -> usize {
-    validation_calls(cib, NOW, &Options::default(), &BTreeSet::from(["db".into()])).len()
+/// The number of validations, or `None` if the change is refused.
+fn validations(cib: &Cib) -> Option<usize> {
+    validation_calls(cib, NOW, &Options::default(), &BTreeSet::from(["db".into()]))
+        .ok()
+        .map(|it| it.len())
 }
 
 #[test]
@@ -120,12 +123,30 @@ fn a_new_secret_moves_a_running_resource_away() {
     let database = clone_of(&primitive("db", "password", "new"));
     for before in [("password", "old"), ("user", "app")] {
         let cib = running_with(before, &database, "");
-        assert_eq!((Vec::from_iter(operations(&cib)), validations(&cib)), (vec!["stop".into()], 0));
+        assert_eq!(Vec::from_iter(operations(&cib)), ["stop"]);
+        let cib = running_with(before, &primitive("db", "password", "new"), "");
+        assert_eq!(
+            (Vec::from_iter(operations(&cib)), validations(&cib)),
+            (vec!["stop".into()], Some(0))
+        );
         let cib =
             running_with(before, &database, "<rsc_location id='l' rsc='c' node='r1' score='0'/>");
-        assert!(operations(&cib).contains("start") && validations(&cib) == 1);
+        assert!(operations(&cib).contains("start") && validations(&cib) == Some(1));
     }
     let members = primitive("db", "user", "app") + &primitive("other", "password", "x");
     let cib = running_with(("user", "app"), &format!("<group id='g'>{members}</group>"), "");
     assert_eq!(Vec::from_iter(operations(&cib)), ["stop"]);
+}
+
+#[test]
+fn a_new_secret_that_would_leave_the_resource_without_a_node_is_refused() {
+    let ban = "<rsc_location id='l' rsc='db' node='n1' score='-INFINITY'/>";
+    assert_eq!(
+        validations(&running_with(("user", "app"), &primitive("db", "password", "x"), ban)),
+        None
+    );
+    assert_eq!(
+        validations(&running_with(("user", "app"), &primitive("db", "user", "x"), ban)),
+        Some(1)
+    );
 }

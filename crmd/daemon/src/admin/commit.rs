@@ -91,7 +91,7 @@ pub async fn with_validation(
     let find = move || Ok((required_validations(&state, &change, now().wall, &zone), change));
     let (calls, change) = run_blocking(find).await?;
     let request = to_request(change);
-    Ok(if calls.is_empty() {
+    Ok(if calls.as_ref().is_ok_and(Vec::is_empty) {
         request
     } else {
         ExtendedRequest::Validated(calls, Box::new(request))

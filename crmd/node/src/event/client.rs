@@ -119,7 +119,7 @@ pub enum ExtendedRequest {
     FromTool(Box<Self>),
     /// A change that is refused if one of these calls of `validate-all` rejects its parameters.
     #[doc(hidden)]
-    Validated(Vec<(NodeName, rota_transition::ResourceOp)>, Box<Self>),
+    Validated(rota_policy::internal::ValidationCalls, Box<Self>),
     /// Records a command in the history. The reply does not wait for the commit.
     #[doc(hidden)]
     RecordCommand(Box<crate::protocol::internal::CommandRecord>),

@@ -7,9 +7,9 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{Text, WallTime};
+use rota_policy::internal::ValidationCalls;
 use rota_status::SchedulerContext;
-use rota_transition::ResourceOp;
 
 use crate::protocol::internal::VALIDATION_BEFORE_COMMIT;
 use crate::state::ClusterState;
@@ -60,22 +60,25 @@ impl<'a> Proposed<'a> {
 
 /// The agent calls that must not reject a change before it is committed. A forced change needs none, and neither does
 /// one that the commit will refuse. This can be slow, so do not call it on the event loop.
+///
+/// # Errors
+/// When the change would stop an instance because of a secret.
 pub fn required_validations(
     state: &ClusterState,
     change: &Change,
     now: WallTime,
     zone: &Zone,
-) -> Vec<(NodeName, ResourceOp)> {
+) -> ValidationCalls {
     if state.feature_level() < VALIDATION_BEFORE_COMMIT {
-        return Vec::new();
+        return Ok(Vec::new());
     }
     let changed = redefined_primitives(&state.cib.config, Proposed::in_change(change));
     if changed.is_empty() {
-        return Vec::new();
+        return Ok(Vec::new());
     }
     let mut cib = Cib::clone(&state.cib);
     if apply_with(&mut cib, change, now, Rules::Live).is_err() {
-        return Vec::new();
+        return Ok(Vec::new());
     }
     let options = SchedulerContext::default().into_options(zone.clone());
     rota_policy::internal::validation_calls(&cib, now, &options, &changed)

@@ -30,7 +30,7 @@ pub(super) fn withhold_secrets(world: &mut Assignment<'_>) {
 
 /// Whether a node must not get the configured parameters of a resource.
 pub(crate) fn is_withheld(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
-    let top = std::iter::successors(Some(rid), |&it| world.rscs[it].parent).last().unwrap_or(rid);
+    let top = world.top_level_of(rid);
     restricted_nodes(world).contains(&nid) && !denied_nodes(world, top, &[nid]).is_empty()
 }
 
@@ -58,8 +58,8 @@ fn restricted_nodes(world: &Assignment<'_>) -> Vec<NodeIdx> {
     hosts.chain(others).collect()
 }
 
-/// Those of `nodes` on which the parameters of `top` would include a secret that is new to the node. A node knows the
-/// parameters that an instance runs with there, so the end of a move stops nothing.
+/// Those of `nodes` on which the parameters of `top` would include a secret that is new to the node. An instance that
+/// runs there with the configured parameters may stay, so that removing the constraint of a move does not stop it.
 fn nodes_learning_secret(
     world: &Assignment<'_>,
     top: ResourceIdx,

@@ -15,14 +15,6 @@ use super::render::RenderContext;
 use crate::assign::Assignment;
 use crate::model::{MultipleActive, NoQuorumPolicy, NodeIdx, ResourceIdx, RoleLimitReason};
 
-/// A resource's top-level ancestor, or the resource itself.
-pub(super) fn top_level_ancestor(world: &Assignment<'_>, mut rid: ResourceIdx) -> ResourceIdx {
-    while let Some(parent) = world.rscs[rid].parent {
-        rid = parent;
-    }
-    rid
-}
-
 /// The configured id of a resource's parent.
 pub(super) fn parent_name(world: &Assignment<'_>, rid: ResourceIdx) -> Text {
     let named = world.rscs[rid].parent.unwrap_or(rid);

@@ -314,7 +314,7 @@ impl FactorCollector<'_, '_> {
             HealthStrategy::Progressive => "progressive",
             HealthStrategy::Custom => "custom",
         };
-        let top = resource_wide::top_level_ancestor(world, self.rid);
+        let top = world.top_level_of(self.rid);
         if node.health_score == 0 || world.rscs[top].meta.allow_unhealthy {
             return;
         }

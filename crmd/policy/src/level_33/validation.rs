@@ -38,7 +38,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
         return;
     }
     let components = related_resources(world, acts);
-    let component = |rid| components.get(&top_level(world, rid)).copied();
+    let component = |rid| components.get(&world.top_level_of(rid)).copied();
     let mut gates: FxHashMap<Option<ResourceIdx>, ActionIdx> = FxHashMap::default();
     for (rid, nid) in due {
         let action = new_action(Some(rid), ActionKind::Validate, Some(nid));
@@ -72,14 +72,10 @@ fn disrupts_service(world: &Assignment<'_>, rid: ResourceIdx, action: &DraftActi
     }
 }
 
-fn top_level(world: &Assignment<'_>, rid: ResourceIdx) -> ResourceIdx {
-    world.rscs[rid].parent.map_or(rid, |parent| top_level(world, parent))
-}
-
 /// Maps each top-level resource to a representative of all those that orderings connect it with.
 fn related_resources(world: &Assignment<'_>, acts: &Actions) -> BTreeMap<ResourceIdx, ResourceIdx> {
     let mut neighbours: FxHashMap<ResourceIdx, Vec<ResourceIdx>> = FxHashMap::default();
-    let owner = |aid: ActionIdx| acts.acts[aid].rid.map(|rid| top_level(world, rid));
+    let owner = |aid: ActionIdx| acts.acts[aid].rid.map(|rid| world.top_level_of(rid));
     for (one, other) in acts.edges.iter().filter_map(|it| owner(it.first).zip(owner(it.then))) {
         neighbours.entry(one).or_default().push(other);
         neighbours.entry(other).or_default().push(one);

@@ -143,6 +143,11 @@ impl HistoryCleanup {
 }
 
 impl<'a> WorkingSet<'a> {
+    /// The top-level resource that is or contains a resource.
+    pub(crate) fn top_level_of(&self, rid: ResourceIdx) -> ResourceIdx {
+        self.rscs[rid].parent.map_or(rid, |parent| self.top_level_of(parent))
+    }
+
     /// The clone or bundle that a resource is an instance of (or within), if any.
     pub fn instance_owner(&self, mut rid: ResourceIdx) -> Option<ResourceIdx> {
         while let Some(parent) = self.rscs[rid].parent {
