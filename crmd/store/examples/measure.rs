@@ -1,5 +1,5 @@
-//! What a sync, an append and an open cost, for both databases in one run:
-//! `cargo run --release -p rota-store --example measure --features sled-log [dir]`.
+//! What a sync, an append and an open cost:
+//! `cargo run --release -p rota-store --example measure [dir]`.
 //! Count the syncs with `strace -f -c -e trace=fsync,fdatasync`.
 
 #![expect(clippy::unwrap_used, reason = "a tool for people, who can read a panic")]
@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
 use rota_replica::{LogStore, StoreId};
-use rota_store::{Error, OpenOutcome, open, open_sled};
+use rota_store::{Error, OpenOutcome, open};
 
 const BATCHES: u64 = 200;
 
@@ -18,7 +18,6 @@ fn main() {
     let root = dir.join(format!("rota-store-measure-{}", std::process::id()));
     std::fs::create_dir_all(&root).unwrap();
     measure("redb", &root.join("redb"), |dir| open(dir, StoreId(1), Some(&[7; 32].into())));
-    measure("sled", &root.join("sled"), |dir| open_sled(dir, StoreId(1)));
     std::fs::remove_dir_all(&root).unwrap();
 }
 

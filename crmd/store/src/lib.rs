@@ -17,8 +17,6 @@ mod open;
 mod record_format;
 mod redb_kv;
 mod salvage;
-#[cfg(feature = "sled-log")]
-mod sled_kv;
 mod writer;
 
 pub use crate::compat::root_aliases::*;
@@ -27,13 +25,9 @@ pub use background::{BackgroundLog, DiskEvent, LoadedLog, Scrubber};
 pub use encryption::Key;
 pub use error::Error;
 pub use log::KvLog;
-#[cfg(feature = "sled-log")]
-pub use open::open_sled;
 pub use open::{OpenOutcome, next_backup_path, open, open_existing, set_aside, set_aside_as};
 pub use redb_kv::RedbKv;
 pub use salvage::salvage_file;
-#[cfg(feature = "sled-log")]
-pub use sled_kv::SledKv;
 
 /// Items that only this workspace uses. They are not part of the public API.
 #[doc(hidden)]

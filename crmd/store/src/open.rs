@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 
 use rota_replica::StoreId;
 
-#[cfg(feature = "sled-log")]
-use crate::SledKv;
 use crate::kv::Kv;
 use crate::log::KvLog;
 use crate::{Error, Key, RedbKv, limits};
@@ -65,15 +63,6 @@ pub fn open(
 pub fn open_existing(dir: &Path, key: Option<&Key>) -> Result<KvLog<RedbKv>, Error> {
     fs::read_dir(dir)?;
     open_verified(dir, key)
-}
-
-/// [`open`] for the store on sled, which loses acknowledged entries: for tests only.
-///
-/// # Errors
-/// As [`open`].
-#[cfg(feature = "sled-log")]
-pub fn open_sled(dir: &Path, new_id: StoreId) -> Result<OpenOutcome<KvLog<SledKv>>, Error> {
-    open_kv(dir, new_id, None)
 }
 
 fn open_kv<K: Kv>(

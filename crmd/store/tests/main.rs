@@ -11,4 +11,4 @@ mod store_contract;
 
 /// The daemon's allocator, on which the archive's use of memory depends.
 #[global_allocator]
-static ALLOCATOR: rota_store::internal::SparseAllocator = rota_store::internal::SparseAllocator;
+static ALLOCATOR: rota_store::SparseAllocator = rota_store::SparseAllocator;

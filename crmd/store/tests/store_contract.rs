@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::path::Path;
 
 use rota_replica::{LogStore, StoreId, store_contract};
-use rota_store::{OpenOutcome, open, open_sled};
+use rota_store::{OpenOutcome, open};
 
 fn assert_meets_contract<S: LogStore>(open: impl Fn(&Path, StoreId) -> OpenOutcome<S>) {
     let root = tempfile::tempdir().unwrap();
@@ -35,11 +35,6 @@ fn assert_meets_contract<S: LogStore>(open: impl Fn(&Path, StoreId) -> OpenOutco
 #[test]
 fn redb_meets_the_log_store_contract() {
     assert_meets_contract(|dir, id| open(dir, id, Some(&[7; 32].into())).unwrap());
-}
-
-#[test]
-fn sled_meets_the_log_store_contract() {
-    assert_meets_contract(|dir, id| open_sled(dir, id).unwrap());
 }
 
 #[test]

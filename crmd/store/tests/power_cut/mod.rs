@@ -17,7 +17,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rota_replica::{LogStore, StoreId};
-use rota_store::{Error, OpenOutcome, open, open_sled};
+use rota_store::{Error, OpenOutcome, open};
 use rota_test_programs::skip;
 
 use crate::disk_faults::open_in_background;
@@ -35,17 +35,13 @@ fn child() {
     let dir = Path::new(&root).join("raft");
     let acks = Path::new(&root).with_extension("acks");
     let work = std::env::var(WORKLOAD_ENV).unwrap();
-    let [kind, steps, scale] = work.split(' ').collect::<Vec<_>>()[..] else { panic!("{work}") };
+    let [steps, scale] = work.split(' ').collect::<Vec<_>>()[..] else { panic!("{work}") };
     let work = Workload { steps: steps.parse().unwrap(), scale: scale.parse().unwrap() };
-    match kind {
-        "redb" => workload::run(work, || open_in_background(&dir, StoreId(1)).unwrap(), &acks),
-        "sled" => workload::run(work, || open_sled(&dir, StoreId(1)).unwrap(), &acks),
-        other => panic!("unknown store {other}"),
-    }
+    workload::run(work, || open_in_background(&dir, StoreId(1)).unwrap(), &acks);
 }
 
 /// What the store did; `None` when strace cannot be used here.
-fn trace_workload(kind: &str, work: Workload) -> Option<Vec<Op>> {
+fn trace_workload(work: Workload) -> Option<Vec<Op>> {
     if !Command::new("strace").arg("true").output().is_ok_and(|run| run.status.success()) {
         skip::missing("strace is not installed or may not trace");
         return None;
@@ -60,7 +56,7 @@ fn trace_workload(kind: &str, work: Workload) -> Option<Vec<Op>> {
         .arg(std::env::current_exe().unwrap())
         .args(["--exact", "power_cut::child", "--test-threads=1"])
         .env(CHILD_ENV, &root)
-        .env(WORKLOAD_ENV, format!("{kind} {} {}", work.steps, work.scale))
+        .env(WORKLOAD_ENV, format!("{} {}", work.steps, work.scale))
         .stdout(std::process::Stdio::null())
         .status();
     assert!(status.unwrap().success(), "the traced workload failed");
@@ -82,7 +78,7 @@ fn simulate_power_cuts<S: LogStore>(
 fn redb_survives_every_power_cut() {
     let scale = std::env::var("ROTA_POWER_CUT_SCALE").map_or(1, |text| text.parse().unwrap());
     let work = Workload { steps: 40, scale };
-    let Some(ops) = trace_workload("redb", work) else { return };
+    let Some(ops) = trace_workload(work) else { return };
     let report =
         simulate_power_cuts(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
     assert!(report.cases > 1_000, "too few cases: {report}");
@@ -90,21 +86,11 @@ fn redb_survives_every_power_cut() {
     assert!(report.detected_damage.is_empty(), "a power-cut costs the node its vote: {report}");
 }
 
-/// The counterexample in docs/contributing/decisions/0002-storage.md. If this test fails, sled has changed, and the
-/// decision can be revisited.
-#[test]
-fn sled_loses_acknowledged_entries_even_with_fdatasync() {
-    let work = Workload { steps: 5, scale: 20 };
-    let Some(ops) = trace_workload("sled", work) else { return };
-    let report = simulate_power_cuts(work, &ops, |dir| open_sled(dir, StoreId(9)));
-    assert!(!report.silent_losses.is_empty(), "sled passed: {report}");
-}
-
 /// Checks the test itself: it must fail when the syncs are removed from the trace.
 #[test]
 fn the_power_cut_test_detects_a_store_that_does_not_sync() {
     let work = Workload { steps: 6, scale: 1 };
-    let Some(mut ops) = trace_workload("redb", work) else { return };
+    let Some(mut ops) = trace_workload(work) else { return };
     ops.retain(|op| !matches!(op.kind, OpKind::Sync(_)));
     let report =
         simulate_power_cuts(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
