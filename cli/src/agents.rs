@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use rota_cib::Text;
-use rota_cib::internal::Secrets;
+use rota_cib::secret::Secrets;
 use rota_fencing_devices::metadata::{is_trusted, unfences};
 use rota_fencing_devices::{ParameterType, Params, Registry};
-use rota_runner::internal::SecretStore;
+use rota_runner::SecretStore;
 use rota_runner::metadata::Metadata;
 
 use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};

@@ -28,7 +28,3 @@ mod sandbox;
 mod tui;
 
 pub mod app;
-#[doc(hidden)]
-pub mod internal;
-
-mod compat;

@@ -11,8 +11,7 @@ use rota_ids::{WallTime, strip_instance_suffix};
 use rota_policy::Options;
 use rota_policy::status_tree::{self, NodeKind, StatusTree};
 pub use rota_policy::status_tree::{Instance, Node, ResourceStatus};
-use rota_status::NodeCondition;
-use rota_status::internal::Status;
+use rota_status::{NodeCondition, Status};
 
 use crate::emulated_versions::{FEATURE_SET, PACEMAKER_BUILD, PACEMAKER_VERSION};
 use crate::host::clock::now;

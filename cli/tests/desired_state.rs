@@ -88,7 +88,7 @@ impl Site {
     /// The configuration without the record of owners.
     fn config(&self) -> rota_cib::Config {
         let mut config = rota_cib::xml::read(self.cib().as_bytes()).unwrap().config;
-        config.properties.retain(|set| !rota_cib::internal::is_owners_set(set));
+        config.properties.retain(|set| !rota_cib::nvset::is_owners_set(set));
         config
     }
 

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-pub use rota_test_programs::internal::Daemon;
-use rota_test_programs::internal::{LoopbackHost, wait_until};
+pub use rota_test_programs::loopback::Daemon;
+use rota_test_programs::loopback::{LoopbackHost, wait_until};
 use rota_test_programs::{reserve_port, rotad_beside, write_program};
 
 pub const ROTA: &str = env!("CARGO_BIN_EXE_rota");

@@ -46,8 +46,7 @@ fn modules_import_only_lower_layers() {
             let depth =
                 file.strip_prefix(&src).unwrap().iter().filter(|part| *part != "mod.rs").count();
             for import in imports(&fs::read_to_string(&file).unwrap(), depth) {
-                // Any module may re-export its released names from `compat`.
-                let is_allowed = import == "compat" || !layers[at + 1..].contains(&import);
+                let is_allowed = !layers[at + 1..].contains(&import);
                 assert!(is_allowed, "{} imports {import}", file.display());
             }
         }

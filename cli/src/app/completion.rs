@@ -12,8 +12,6 @@ use crate::client::{Client, OpHistory};
 use crate::edit::{self, AgentMetadata};
 use crate::error::Error;
 
-pub use crate::compat::app_completion_aliases::*;
-
 /// The bash completion script. bash splits words at '=' and ':', and expects completions for only the part after the
 /// last separator.
 const BASH_SCRIPT: &str = r#"_rota() {

@@ -4,8 +4,6 @@ use super::syntaxes;
 use crate::args::{self, Command, CommandTarget, GroupDescriptions, Syntax};
 use crate::error::{Error, UserError, codes};
 
-pub use crate::compat::app_help_aliases::*;
-
 const GROUPS: &GroupDescriptions = &[
     ("cluster", "Create and manage the cluster, its nodes and its links"),
     ("cluster rolling", "Patch or reboot the nodes one at a time"),

@@ -13,7 +13,6 @@ mod syntax;
 mod tree;
 mod usage;
 
-pub use crate::compat::args_aliases::*;
 pub use arguments::{Arguments, CommandArgs};
 pub use command::{Command, CommandTarget};
 pub use man::render_man_page;

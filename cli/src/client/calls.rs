@@ -32,6 +32,7 @@ pub(super) struct ActingUser(pub Option<String>);
 
 impl Interceptor for ActingUser {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        // Without this key, a daemon of release 0.4.0 appends fixed sentences to its refusals.
         request.metadata_mut().insert(RefusalKind::METADATA_KEY, MetadataValue::from_static("1"));
         if std::env::var("OCF_RESKEY_CRM_meta_interval").is_ok_and(|it| it != "0") {
             request

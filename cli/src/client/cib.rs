@@ -2,13 +2,12 @@
 
 use rota_cib::change::{Change, Configure};
 use rota_cib::{Cib, xml};
-use rota_status::SchedulerContext;
 use rota_status::history::TransitionId;
-use rota_status::internal::Status;
+use rota_status::{SchedulerContext, Status};
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 use tonic::metadata::MetadataValue;
 
-use super::{Client, OpHistory, keep_metadata, parse_status};
+use super::{Client, OpHistory, parse_status};
 use crate::error::Error;
 
 impl Client {
@@ -57,9 +56,8 @@ impl Client {
     pub fn cib_and_status(&mut self) -> Result<(Cib, Status), Error> {
         let cib = self
             .call_read_async(async |mut admin| admin.cib(cib_request(OpHistory::Include)).await);
-        let status = self.call_read_async(async |mut admin| {
-            admin.status(StatusRequest::default()).await.map(keep_metadata)
-        });
+        let status =
+            self.call_read_async(async |mut admin| admin.status(StatusRequest::default()).await);
         // Parse each reply on arrival, while the daemon prepares the other one.
         let cib = async { parse_cib_reply(&cib.await?) };
         let status = async { parse_status(&status.await?) };
@@ -84,9 +82,8 @@ impl Client {
 
     /// The status of the members and of fencing. Resources, remote nodes and warnings may be missing.
     pub(crate) fn brief_status(&mut self) -> Result<Status, Error> {
-        let reply = self.call_read(async |mut admin| {
-            admin.status(brief(StatusRequest::default())).await.map(keep_metadata)
-        })?;
+        let reply =
+            self.call_read(async |mut admin| admin.status(brief(StatusRequest::default())).await)?;
         parse_status(&reply)
     }
 

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
-use rota_protocol::internal::{API_TOKEN_VARIABLE, HTTP_CLIENT_VARIABLE};
+use rota_protocol::command::{API_TOKEN_VARIABLE, HTTP_CLIENT_VARIABLE};
 use rota_wire::admin::RecordCommandRequest;
 use rota_wire::admin::commands_client::CommandsClient;
 

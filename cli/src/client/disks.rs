@@ -3,22 +3,20 @@
 use rota_ids::NodeId;
 use rota_wire::admin::StalledRequest;
 use rota_wire::admin::disks_client::DisksClient;
-use tonic::{Code, Response};
+use tonic::Response;
 
-use super::Client;
 use super::calls::ActingUser;
+use super::{Client, is_unknown_call};
 use crate::error::Error;
 
 impl Client {
-    /// The nodes that cannot write their Raft log. Empty if the daemon is too old to tell.
+    /// The nodes that cannot write their Raft log. The list is empty on a remote node, which cannot ask.
     pub(crate) fn stalled_nodes(&self) -> Result<Vec<NodeId>, Error> {
         self.call_read(async |_| {
             let user = ActingUser(crate::host::acting_user());
             let mut disks = DisksClient::with_interceptor(self.channel.clone(), user);
             match disks.stalled(StalledRequest {}).await {
-                Err(status) if status.code() == Code::Unimplemented => {
-                    Ok(Response::new(Vec::new()))
-                }
+                Err(status) if is_unknown_call(&status) => Ok(Response::new(Vec::new())),
                 reply => Ok(reply?.map(|reply| reply.node_ids.into_iter().map(NodeId).collect())),
             }
         })

@@ -5,7 +5,6 @@ use rota_wire::admin::instances_client::InstancesClient;
 use rota_wire::admin::{
     AgentNodesRequest, ConfirmStoppedRequest, StoppedRequest, agent_nodes_reply,
 };
-use tonic::{Code, Response};
 
 use super::Client;
 use super::calls::ActingUser;
@@ -34,17 +33,13 @@ impl Client {
         })
     }
 
-    /// Whether these configured resources are stopped everywhere, with no probe or start pending. `None` if the daemon
-    /// is too old to tell.
-    pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<Option<bool>, Error> {
+    /// Whether these configured resources are stopped everywhere, with no probe or start pending.
+    pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<bool, Error> {
         self.call_read(async |_| {
             let user = ActingUser(crate::host::acting_user());
             let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
             let resources = resources.iter().map(Text::to_string).collect();
-            match instances.stopped(StoppedRequest { resources }).await {
-                Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(None)),
-                reply => Ok(reply?.map(|reply| Some(reply.stopped))),
-            }
+            Ok(instances.stopped(StoppedRequest { resources }).await?.map(|reply| reply.stopped))
         })
     }
 }

@@ -26,11 +26,11 @@ use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
 use rota_fencing::coverage::CoverageReport;
-use rota_protocol::internal::TOOL_KEY;
+use rota_protocol::command::TOOL_KEY;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_settings::reload::Guard;
-use rota_status::internal::Status;
+use rota_status::Status;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
@@ -163,9 +163,7 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status(&mut self) -> Result<Status, Error> {
         let request = StatusRequest::default();
-        parse_status(
-            &self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?,
-        )
+        parse_status(&self.call_read(async |mut admin| admin.status(request).await)?)
     }
 
     /// The cluster status, with every member's link states.
@@ -174,8 +172,7 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status_with_all_links(&mut self) -> Result<Status, Error> {
         let request = StatusRequest { all_links: true };
-        let reply =
-            self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?;
+        let reply = self.call_read(async |mut admin| admin.status(request).await)?;
         parse_status(&reply)
     }
 
@@ -333,28 +330,23 @@ fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
     Response::new(response)
 }
 
-fn parse_status(response: &Response<StatusReply>) -> Result<Status, Error> {
-    let status: Status = serde_json::from_str(&response.get_ref().json)
-        .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))?;
-    if response.metadata().contains_key(Status::COMPLETE_KEY) {
-        return Ok(status);
-    }
-    let sent = response.metadata().get_bin(rota_status::Conditions::METADATA_KEY);
-    let sent = sent.and_then(|json| serde_json::from_slice(&json.to_bytes().ok()?).ok());
-    Ok(status.with_released_metadata(sent))
+fn parse_status(reply: &StatusReply) -> Result<Status, Error> {
+    serde_json::from_str(&reply.json)
+        .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
 }
 
 fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> {
     let (metadata, reply, _) = response.into_parts();
     if !reply.refused.is_empty() {
         let name = metadata.get(RefusalKind::METADATA_KEY).and_then(|name| name.to_str().ok());
+        // The relay of a remote node sends its own refusals without the metadata.
         let kind =
             name.map_or_else(|| Refusal::from_text(&reply.refused).kind, RefusalKind::from_name);
         return Err(match kind {
             RefusalKind::Stale => Error::Stale(reply.refused),
             RefusalKind::NoQuorum => Error::Alone(reply.refused),
             RefusalKind::NeedsForce => Error::Doubted(reply.refused),
-            _ => Error::Refused(reply.refused),
+            RefusalKind::InvalidToken | RefusalKind::Other => Error::Refused(reply.refused),
         });
     }
     Ok(Version {
@@ -402,6 +394,11 @@ fn is_connection_lost(status: &tonic::Status) -> bool {
     status.code() != tonic::Code::Unavailable && std::error::Error::source(status).is_some()
 }
 
+/// Whether the server does not have the call. The relay of a remote node serves only the `Admin` service.
+fn is_unknown_call(status: &tonic::Status) -> bool {
+    status.code() == tonic::Code::Unimplemented && status.message().is_empty()
+}
+
 fn convert_rpc_error(status: tonic::Status) -> Error {
     match status.code() {
         // Do not report a lost connection as a refusal, which would imply that nothing was changed.
@@ -412,7 +409,7 @@ fn convert_rpc_error(status: tonic::Status) -> Error {
         )),
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
         tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
-        tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(
+        _ if is_unknown_call(&status) => Error::Refused(
             "the daemon on this host is older than this 'rota' program, and does not support the \
              request; restart rotad so that the installed release runs"
                 .to_owned(),
@@ -435,39 +432,19 @@ mod tests {
             }
             committed_version(response).unwrap_err()
         };
-        let released = "there is no quorum: attributes of this boot are not written";
+        let relayed = "there is no quorum: attributes of this boot are not written";
         assert!(matches!(error("reworded", Some("stale")), Error::Stale(_)));
         assert!(matches!(error("reworded", Some("no-quorum")), Error::Alone(_)));
-        assert!(matches!(error(released, Some("future-kind")), Error::Refused(_)));
-        assert!(matches!(error(released, None), Error::Alone(_)));
-    }
-
-    const RELEASED_BODY: &str = r#"{"cluster": "c", "via": "n1", "quorum": false, "fencing": true, "term": 1,
-        "view": 1, "nodes": [], "resources": [], "failures": [], "fencing_now": [], "pending": [],
-        "fencing_history": [{"target": "n2", "at": 0, "proven": false, "outcome": "no device could do it: x"}],
-        "warnings": ["waiting for n2, which may have newer state: the peer is powered on, but does not respond."],
-        "unknown_resources": ["vm"]}"#;
-
-    #[test]
-    fn an_older_daemon_sends_conditions_in_the_metadata_or_only_as_text() {
-        let mut response = Response::new(StatusReply { json: RELEASED_BODY.into() });
-        let status = parse_status(&response).unwrap();
-        assert_eq!(status.powered_peer, Some("n2".into()));
-        assert!(status.failed_fencing_indices.contains(&0));
-        let sent = MetadataValue::from_bytes(br#"{"maintenance_mode": true}"#);
-        response.metadata_mut().insert_bin("rota-conditions-bin", sent);
-        let status = parse_status(&response).unwrap();
-        assert!(status.maintenance_mode && status.powered_peer.is_none());
-        assert!(status.unknown_resources.contains("vm"));
+        assert!(matches!(error(relayed, Some("future-kind")), Error::Refused(_)));
+        assert!(matches!(error(relayed, None), Error::Alone(_)));
     }
 
     #[test]
-    fn a_complete_body_is_the_status_even_with_an_unknown_fencing_cause() {
-        let added = r#"{"lacks_fence_device": true, "fencing_causes": [{"kind": "future"}],"#;
-        let json = RELEASED_BODY.replacen('{', added, 1);
-        let mut response = Response::new(StatusReply { json });
-        response.metadata_mut().insert("rota-complete-status", MetadataValue::from_static("1"));
-        let status = parse_status(&response).unwrap();
-        assert!(status.lacks_fence_device && status.powered_peer.is_none());
+    fn a_status_with_an_unknown_fencing_cause_is_readable() {
+        let json = r#"{"cluster": "c", "via": "n1", "quorum": false, "fencing": true, "term": 1, "view": 1,
+            "nodes": [], "resources": [], "failures": [], "fencing_now": [], "pending": [], "warnings": [],
+            "fencing_history": [{"target": "n2", "at": 0, "proven": false, "outcome": "no device could do it: x"}],
+            "lacks_fence_device": true, "fencing_causes": [{"kind": "future"}]}"#;
+        assert!(parse_status(&StatusReply { json: json.into() }).unwrap().lacks_fence_device);
     }
 }

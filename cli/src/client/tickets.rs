@@ -6,14 +6,15 @@ use rota_settings::AWAIT_FENCING_KEY;
 use rota_wire::admin::TicketUpdateRequest;
 use rota_wire::admin::tickets_client::TicketsClient;
 use tonic::metadata::MetadataValue;
-use tonic::{Code, Request, Response};
+use tonic::{Request, Response};
 
 use super::calls::ActingUser;
-use super::{Client, committed_version, encode_error};
+use super::{Client, committed_version, encode_error, is_unknown_call};
 use crate::error::Error;
 
 impl Client {
-    /// Applies the changes as one log entry, or one by one if the daemon or the feature level is too old for that.
+    /// Applies the changes as one log entry. A remote node lacks that call and sends them one by one, so that its
+    /// gateway refuses them and records the attempt.
     pub(crate) fn update_ticket(&mut self, update: TicketUpdate) -> Result<(), Error> {
         let mut request =
             Request::new(TicketUpdateRequest { update: update.encode().map_err(encode_error)? });
@@ -23,7 +24,7 @@ impl Client {
         let user = ActingUser(crate::host::acting_user());
         let mut tickets = TicketsClient::with_interceptor(self.channel.clone(), user);
         let reply = self.call_write(async |_| match tickets.update(request).await {
-            Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(None)),
+            Err(status) if is_unknown_call(&status) => Ok(Response::new(None)),
             reply => Ok(Response::new(Some(reply?))),
         })?;
         if let Some(reply) = reply {

@@ -19,8 +19,7 @@ pub mod topology;
 pub mod unsupported;
 
 use crate::args::Command;
-
-pub use crate::compat::commands_aliases::*;
+pub use desired_state::apply_file;
 
 /// The commands of all submodules.
 pub const COMMAND_GROUPS: &[&[Command]] = &[

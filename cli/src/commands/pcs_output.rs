@@ -3,17 +3,13 @@
 
 use std::process::ExitCode;
 
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport, Status};
 
 use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::crm_tools::{StatusFilter, render_resource_list};
 use crate::edit::EditRequest;
 use crate::error::Error;
-
-pub use crate::compat::commands_pcs_output_aliases::*;
-pub use crate::compat::status_report::render_nodes;
 
 /// `pcs status [--full] [--hide-inactive]` and `pcs cluster status`. Returns `None` for Rota-only arguments.
 ///

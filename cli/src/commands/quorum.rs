@@ -112,7 +112,7 @@ fn show_device(args: &CommandArgs<'_>) -> Result<(), Error> {
             Some(DeviceHealth::Claimed) => {
                 out!("  {node}: usable; holds the claim until its peer has caught up")
             }
-            Some(_) => out!("  {node}: usable"),
+            Some(DeviceHealth::Usable) => out!("  {node}: usable"),
             None => out!("  {node}: unknown"),
         }
     }

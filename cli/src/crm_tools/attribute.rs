@@ -4,8 +4,7 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, InsertPosition, Item, Lifetime,
     NewValue, apply, diff, xml_id,
 };
-use rota_cib::internal::AGENTS_SET_PREFIX;
-use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::nvset::{AGENTS_SET_PREFIX, NvPair, NvSet};
 use rota_cib::{Cib, Text};
 
 use super::args::Args;

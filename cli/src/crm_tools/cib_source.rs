@@ -5,12 +5,11 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::change::{Change, ChangeError, Configure, apply, new_duplicate_ids};
 use rota_cib::{Cib, Text, Version, xml};
-use rota_status::internal::Status;
+use rota_status::Status;
 
 use super::failure::{EXIT_BAD_CONFIG, EXIT_BAD_DATA, EXIT_DISCONNECTED, Failure};
 use crate::client::{Client, OpHistory, socket_path};
-use crate::document::acl;
-use crate::document::serialize_preserving_layout;
+use crate::document::{acl, serialize_preserving_layout};
 use crate::host::clock::now;
 use crate::host::input;
 use crate::status_view::StatusView;

@@ -1,7 +1,6 @@
 //! `crm_node`: membership queries.
 
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport, Status};
 use rota_xml::{Element, element};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};

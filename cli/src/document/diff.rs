@@ -3,13 +3,12 @@
 use std::fmt::Write;
 
 use rota_cib::change::{Edit, Item, diff};
-use rota_cib::internal::OWNERS_SET;
+use rota_cib::nvset::OWNERS_SET;
 use rota_cib::{Config, xml};
 use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
-pub use rota_access::internal::redact_json as redact_secrets;
-use rota_cib::internal::{is_sensitive, redact_recipient, redact_text};
-use rota_cib::secret::REDACTED;
+pub use rota_access::redact_json as redact_secrets;
+use rota_cib::secret::{REDACTED, is_sensitive, redact_recipient, redact_text};
 
 /// How two configurations differ.
 pub fn render_config_diff(a: &Config, b: &Config) -> String {

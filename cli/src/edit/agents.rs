@@ -19,7 +19,6 @@ pub trait AgentMetadata {
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
 
     /// The groups of parameters whose values, taken together, must differ between resources of this agent.
-    #[doc(hidden)]
     fn unique_parameters(&self, _agent: &AgentSpec) -> Vec<Vec<String>> {
         Vec::new()
     }

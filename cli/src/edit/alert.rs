@@ -327,7 +327,7 @@ pub(super) fn show_alerts(session: &mut EditSession<'_>, _: &[&str]) -> Result<(
         for one in &alert.recipients {
             let value = match session.has_option("--show-secrets") {
                 true => one.value.to_string(),
-                false => rota_cib::internal::redact_recipient(display_value("", &one.value, false)),
+                false => rota_cib::secret::redact_recipient(display_value("", &one.value, false)),
             };
             session.write_line(format!("   Recipient: {} (value={value})", one.id));
             write_details(session, 4, one.description.as_deref(), &one.parameters, &one.meta);

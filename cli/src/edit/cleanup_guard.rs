@@ -7,8 +7,6 @@ use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Text};
 use rota_ids::{WallTime, strip_instance_suffix};
 
-pub use crate::compat::edit_cleanup_guard_aliases::*;
-
 /// The nodes that have left the membership and are not fenced yet.
 pub struct UnfencedNodes<'c> {
     cib: &'c Cib,

@@ -11,8 +11,6 @@ use rota_ids::strip_instance_suffix;
 use super::name_value;
 use crate::error::UserError;
 
-pub use crate::compat::edit_failure_filter_aliases::*;
-
 /// Selects failures. An unset field matches all.
 #[derive(Clone, Copy)]
 pub struct FailureFilter<'a> {

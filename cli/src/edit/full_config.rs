@@ -93,7 +93,7 @@ fn show_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserErro
         let before = std::mem::take(&mut session.outcome.text);
         show(session, &[])?;
         let part = std::mem::replace(&mut session.outcome.text, before);
-        let part = if secrets { part } else { rota_cib::internal::redact_text(&part) };
+        let part = if secrets { part } else { rota_cib::secret::redact_text(&part) };
         if part.is_empty() {
             continue;
         }

@@ -7,8 +7,6 @@ use rota_protocol::watchdog;
 use super::nvsets::first_value;
 use super::session::EditSession;
 
-pub use crate::compat::edit_ignored_options_aliases::*;
-
 /// Each ignored option, and what Rota does instead.
 pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
     ("cluster-delay", "each action uses only its own timeout"),

@@ -54,11 +54,11 @@ mod watchdog_guard;
 pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use command::{CibCommand, CibScope};
 pub use complete::completion_candidates;
+pub use goal::Goal;
 pub use import::adapt_pacemaker_config;
 pub use preview::preview_transition;
 pub(crate) use preview::{describe_change, outage_warning};
 
-pub use crate::compat::edit_aliases::*;
 pub use desired::{PreliminaryStop, preliminary_stop};
 pub use fencing_guard::disable_fencing_refusal;
 pub use full_config::no_fencing_warning;
@@ -71,7 +71,7 @@ pub use session::{Context, Outcome, Restart, WaitTimeout};
 
 use std::time::Duration;
 
-pub use rota_cib::internal::RESTART_BAN_PREFIX;
+pub use rota_cib::constraint::RESTART_BAN_PREFIX;
 use rota_cib::{Config, Text};
 
 use crate::error::UserError;

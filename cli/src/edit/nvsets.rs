@@ -1,8 +1,7 @@
 //! Edits attribute sets (nvsets) in the same way as pcs.
 
 use rota_cib::id_generator::IdGenerator;
-use rota_cib::internal::is_agents_set;
-use rota_cib::nvset::NvSet;
+use rota_cib::nvset::{NvSet, is_agents_set};
 pub(super) use rota_cib::nvset::{remove_value, set_values as set_in_first};
 use rota_cib::{Score, Text};
 

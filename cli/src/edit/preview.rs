@@ -6,8 +6,7 @@ use rota_cib::change::{Author, Rules, apply_with};
 use rota_cib::constraint::Role;
 use rota_cib::secret::REDACTED;
 use rota_cib::{Cib, Config, Text};
-use rota_health::UnavailableService;
-use rota_health::internal::{Evaluator, Forecast};
+use rota_health::{Evaluator, Forecast, UnavailableService};
 use rota_ids::{NodeName, WallTime};
 use rota_policy::Plan;
 use rota_policy::explain::{ActionExplanation, Reason};
@@ -211,14 +210,12 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
     });
     let mut hidden: BTreeSet<&str> = redefined.collect();
     hidden.retain(|id| is_due_to_redaction(id, before, after));
-    let is_hidden = |line: &str| {
-        crate::compat::released_text::restarted_resource(line).is_some_and(|id| hidden.contains(id))
-    };
+    let is_hidden = |line: &str| restarted_resource(line).is_some_and(|id| hidden.contains(id));
     let lines = plan.summary.iter().filter(|line| !is_hidden(line));
     let stops = plan.explained.iter().filter(|action| action.task == "stop");
     let causes: BTreeMap<&str, &str> =
         stops.filter_map(|stop| Some((stop.resource.as_deref()?, stop_cause(stop)))).collect();
-    let render = |line: &String| match crate::compat::released_text::without_generic_reason(line) {
+    let render = |line: &String| match without_generic_reason(line) {
         Some((action, id)) => {
             let cause = causes.get(id).map(|cause| format!("      {cause}\n"));
             format!("  {action}\n{}", cause.unwrap_or_default())
@@ -344,4 +341,15 @@ pub(super) fn exclusion_reason(
     let fact = candidates.flat_map(|candidate| &candidate.facts).find(|fact| fact.decisive)?;
     let command = fact.command.as_ref().map(|command| format!("   -> {command}"));
     Some(format!("{}{}", fact.text, command.unwrap_or_default()))
+}
+
+/// The resource that a transition summary line, in `crm_simulate`'s columns, restarts or reloads.
+fn restarted_resource(line: &str) -> Option<&str> {
+    let mut columns = line.split_whitespace();
+    columns.next().filter(|verb| matches!(*verb, "Restart" | "Reload")).and(columns.next())
+}
+
+/// A transition summary line without Pacemaker's catch-all reason, and its resource, if it has that reason.
+fn without_generic_reason(line: &str) -> Option<(&str, &str)> {
+    line.strip_suffix("  due to node availability").zip(line.split_whitespace().nth(1))
 }

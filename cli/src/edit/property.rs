@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use rota_cib::Config;
 use rota_cib::change::Edit;
-use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX, is_owners_set};
 use rota_cib::node::NodeKind;
-use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::options::{CLUSTER, OptionSpec, find as find_option, suggest};
+use rota_cib::nvset::{NvPair, NvSet, is_owners_set};
+use rota_cib::options::{
+    CLUSTER, FENCING_TURN, FENCING_TURN_MAX, OptionSpec, find as find_option, suggest,
+};
 use rota_cib::value::parse_bool;
 use rota_fencing::two_node::SLOT;
 use rota_ids::Text;

@@ -31,7 +31,6 @@ impl EditRequest {
     }
 
     /// Like [`Self::run`], and also returns what the command is meant to achieve.
-    #[doc(hidden)]
     pub fn run_with_goal(&self, context: &Context<'_>) -> Result<(Outcome, Goal), UserError> {
         self.run_session(context, false).map(|(outcome, goal, _)| (outcome, goal))
     }

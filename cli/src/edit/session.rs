@@ -8,7 +8,7 @@ use rota_cib::id_generator::IdGenerator;
 use rota_cib::validate::errors;
 use rota_cib::validate::ids::duplicates;
 use rota_cib::{Cib, Config, Text};
-use rota_health::internal::Evaluator;
+use rota_health::Evaluator;
 use rota_ids::{WallTime, strip_instance_suffix};
 use rota_policy::Options;
 use rota_status::SchedulerContext;

@@ -1,7 +1,5 @@
 //! Stable error codes. `rota help errors` and `docs/reference/errors.md` are generated from this table.
 
-pub use crate::compat::error_codes_aliases::*;
-
 /// A kind of error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ErrorCode {

@@ -66,7 +66,7 @@ impl Period {
 #[derive(Default)]
 pub struct Report {
     files: Files,
-    secrets: rota_cib::internal::Secrets,
+    secrets: rota_cib::secret::Secrets,
     /// The nodes' names. A list of them is not free text.
     nodes: BTreeSet<Text>,
 }

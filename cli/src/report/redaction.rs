@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use rota_access::internal::redact_element;
+use rota_access::redact_element;
 use rota_cib::change::Edit;
-use rota_cib::internal::Secrets;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::Resource;
-use rota_cib::secret::REDACTED;
+use rota_cib::secret::{REDACTED, Secrets};
 use rota_cib::{Config, Text};
 use rota_xml::Element;
 

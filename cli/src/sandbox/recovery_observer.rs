@@ -10,7 +10,6 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::layout::{Host, Sandbox};
 use super::{service, show};
-use crate::compat::released_text;
 use crate::error::Error;
 
 /// The interval between requests to the service.
@@ -114,10 +113,8 @@ impl RecoveryObserver {
         let mut fenced = BTreeSet::new();
         loop {
             for line in self.logs.new_lines() {
-                if let Some(host) = self
-                    .sandbox
-                    .hosts()
-                    .find(|host| released_text::logs_fencing_of(&line.text, &host.name()))
+                if let Some(host) =
+                    self.sandbox.hosts().find(|host| logs_fencing_of(&line.text, &host.name()))
                 {
                     fenced.insert(host);
                 }
@@ -324,7 +321,18 @@ fn is_relevant_line(origin: &str, text: &str) -> bool {
         "rotad::lifecycle::supervisor",
         "rotad::lifecycle::start",
     ];
-    log_targets.contains(&origin) && !released_text::is_log_detail(text)
+    log_targets.contains(&origin) && !is_log_detail(text)
+}
+
+/// Whether a log message confirms the fencing of a node.
+fn logs_fencing_of(text: &str, node: &str) -> bool {
+    text.starts_with(&format!("{node} is off"))
+}
+
+/// Whether a log message is about a single link, action request or monitor.
+fn is_log_detail(text: &str) -> bool {
+    let details = ["link ", " is reachable", "requesting ", "_monitor_", "was not scheduled"];
+    details.iter().any(|part| text.contains(part))
 }
 
 #[cfg(test)]

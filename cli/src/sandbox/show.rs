@@ -5,8 +5,7 @@ use std::io::Write;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use rota_status::NodeCondition;
-use rota_status::internal::Status;
+use rota_status::{NodeCondition, Status};
 
 use super::layout::{Host, LINK_COUNT, Sandbox, file_error};
 use super::processes::{ProcessFilter, find_processes, process_state};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use rota_cib::{Cib, Text};
-use rota_protocol::internal::ORDERED_DELETION;
-use rota_status::internal::Status;
+use rota_protocol::level::ORDERED_DELETION;
+use rota_status::Status;
 
 use crate::client::Client;
 use crate::edit::Outcome;

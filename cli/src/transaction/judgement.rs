@@ -6,10 +6,9 @@ use std::ops::Deref;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
-use rota_health::internal::Evaluator;
+use rota_health::Evaluator;
 use rota_ids::strip_instance_suffix;
-use rota_status::internal::Status;
-use rota_status::{FencingReport, SchedulerContext};
+use rota_status::{FencingReport, SchedulerContext, Status};
 
 use super::verify::{StateBeforeCommand, fenced_message};
 use crate::edit::failure_filter::FailureFilter;

@@ -8,8 +8,6 @@ use rota_cib::{Cib, Config, Text};
 
 use crate::error::Error;
 
-pub use crate::compat::transaction_merge_aliases::*;
-
 /// Why a merge failed.
 #[derive(Debug)]
 pub enum MergeError {

@@ -16,10 +16,10 @@ mod watchdog_notice;
 use std::process::ExitCode;
 use std::time::Duration;
 
-pub use crate::compat::transaction_aliases::*;
 pub(crate) use attempts::Attempts;
 pub(crate) use deletion::Deletion;
 pub use file::CibFile;
+pub use judgement::{Observation, judge};
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
 use rota_status::SchedulerContext;
@@ -29,8 +29,7 @@ use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::edit::goal::Goal;
 use crate::edit::{CibScope, Context, EditRequest, Outcome, WaitTimeout};
-use crate::error::Error;
-use crate::error::UserError;
+use crate::error::{Error, UserError};
 use crate::host::clock::now;
 
 /// The maximum number of attempts when other clients change the configuration concurrently.

@@ -4,8 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_cib::constraint::Role;
 use rota_ids::NodeName;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, ResourceReport};
+use rota_status::{NodeCondition, ResourceReport, Status};
 
 use crate::client::Client;
 use crate::edit::Restart;

@@ -12,8 +12,6 @@ use crate::edit::goal::Goal;
 use crate::error::Error;
 
 pub(crate) use super::judgement::explain_stops;
-pub use crate::compat::status_report::stop_reasons;
-pub use crate::compat::transaction_verify_aliases::*;
 
 /// How long a remote node may take to switch to another gateway.
 const GATEWAY_CHANGE_TIMEOUT: Duration = Duration::from_secs(10);

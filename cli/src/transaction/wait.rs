@@ -8,8 +8,7 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, strip_instance_suffix};
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, ResourceReport};
+use rota_status::{NodeCondition, ResourceReport, Status};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
@@ -265,8 +264,7 @@ fn are_all_stopped(client: &Client, report: &Status, deleted: &[Text]) -> Result
     {
         return Ok(false);
     }
-    // An older daemon cannot answer, so require an idle cluster to rule out a pending probe or start.
-    Ok(client.are_stopped(deleted)?.unwrap_or(report.pending.is_empty()))
+    client.are_stopped(deleted)
 }
 
 /// Whether a resource is active or awaits a probe. After a refresh, it is shown on no node until it is probed.

@@ -8,8 +8,8 @@ use std::thread::{sleep, spawn};
 use std::time::Duration;
 
 use ratatui::crossterm::event;
+use rota_status::Status;
 use rota_status::history::{Record, RecordPosition};
-use rota_status::internal::Status;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::screen::Event;

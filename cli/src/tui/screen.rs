@@ -4,8 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport, ResourceReport};
+use rota_status::{NodeCondition, NodeReport, ResourceReport, Status};
 
 use super::key_bindings::{self, KeyBinding};
 use crate::commands::status;

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, PendingFencing};
+use rota_status::{NodeCondition, PendingFencing, Status};
 use serde_json::{Value, json};
 
 use super::render::{Size, render_screen};

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rota_test_programs::internal::wait_until;
+use rota_test_programs::loopback::wait_until;
 
 use crate::fixture::{Cluster, ROTA};
 

@@ -9,25 +9,22 @@
 mod catalog;
 pub mod check;
 mod command;
-mod compat;
 mod error;
 mod example;
 mod files;
 mod host_range;
 mod host_units;
-#[doc(hidden)]
-pub mod internal;
 mod notices;
 pub mod placement;
 mod services;
 pub mod site;
 pub mod spec;
 
-pub use crate::compat::root_aliases::*;
 pub use command::Command;
 pub use error::SpecError;
 pub use example::example;
 pub use files::{GeneratedFile, is_generated};
+pub use host_units::{HostUnit, MaskChange, maskable_units};
 pub use notices::{Migration, migrations};
 pub use placement::Topology;
 pub use services::{OPENSTACK_TAG, TAG};

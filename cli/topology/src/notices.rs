@@ -4,8 +4,7 @@ use std::fmt;
 
 use rota_oslo_config::Config;
 
-use crate::compat::is_from_earlier_release;
-use crate::files::GeneratedFile;
+use crate::files::{GeneratedFile, is_from_earlier_release};
 use crate::placement::{Placement, ServiceTier, role_name};
 use crate::site::Site;
 use crate::spec::{QueueType, Role, SstMethod};

@@ -4,8 +4,6 @@ use crate::error::{SpannedError, SpecError};
 use crate::site::{Host, ServiceUnit, Site};
 use crate::spec::{DatabaseKind, Role, Service};
 
-pub use crate::compat::placement_aliases::*;
-
 /// How services are spread over hosts and clusters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Topology {

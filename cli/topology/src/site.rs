@@ -12,7 +12,6 @@ use std::net::Ipv4Addr;
 
 use toml::Spanned;
 
-pub use crate::compat::site_aliases::*;
 use crate::error::{SpannedError, SpecError};
 use crate::host_range::expand;
 use crate::spec::{

@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-pub use crate::compat::spec_aliases::*;
 pub use placeholders::{EXAMPLE_PASSWORD, keys_with_example_password};
 pub use values::Seconds;
 
@@ -20,7 +19,6 @@ pub type SpannedString = Spanned<String>;
 /// The complete contents of a topology spec file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SpecDocument {
     /// The cluster's name.
     pub name: SpannedString,
@@ -148,7 +146,6 @@ pub enum QueueType {
 /// The compute hosts' settings.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ComputeSettings {
     /// Whether the compute hosts are remote nodes, which the cluster monitors and fences.
     #[serde(default)]
@@ -345,7 +342,6 @@ pub struct Pdu {
 /// The table `[database]`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct DatabaseTable {
     /// How the database survives the loss of a host.
     #[serde(default)]

@@ -1,8 +1,7 @@
 //! Which units are kept from starting as a dependency of another unit.
 
 use rota_topology::check::UnitFileState;
-use rota_topology::internal::{MaskChange, maskable_units};
-use rota_topology::{Topology, example, generate};
+use rota_topology::{MaskChange, Topology, example, generate, maskable_units};
 
 /// The units that are masked if none is masked, and those that are unmasked if all are.
 fn changes(topology: Topology, spec: &str, host: &str) -> [String; 2] {

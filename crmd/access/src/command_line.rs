@@ -1,7 +1,6 @@
 //! Removes the secrets from a command line, so that the history can record it.
 
-use rota_cib::internal::{Secrets, is_sensitive, redact_recipient};
-use rota_cib::secret::REDACTED;
+use rota_cib::secret::{REDACTED, Secrets, is_sensitive, redact_recipient};
 
 /// Longer arguments are documents or join tokens, which may hold secrets in any form.
 const ARGUMENT_BYTES_MAX: usize = 200;

@@ -1,7 +1,6 @@
 //! Redacts every secret in a document. Unlike in [`crate::redaction`], nothing restores these values.
 
-use rota_cib::internal::{is_sensitive, redact_recipient, redact_text};
-use rota_cib::secret::REDACTED;
+use rota_cib::secret::{REDACTED, is_sensitive, redact_recipient, redact_text};
 use rota_xml::Element;
 use serde_json::Value;
 

@@ -7,12 +7,9 @@
 
 mod change;
 mod command_line;
-mod compat;
 pub mod display;
 mod documents;
 mod hidden_elements;
-#[doc(hidden)]
-pub mod internal;
 mod permissions;
 pub mod redaction;
 mod references;
@@ -21,10 +18,12 @@ use rota_cib::Config;
 use rota_cib::acl::{AclSubject, are_enforced};
 use rota_xml::{Element, XPath};
 
-pub use crate::compat::root_aliases::*;
 pub use change::ForbiddenChange;
+pub use command_line::RedactedCommand;
+pub use documents::{redact_element, redact_json};
 pub use hidden_elements::keep_hidden_members;
 use permissions::{Permission, PermissionMap};
+pub use references::new_secret_reference;
 
 /// The gRPC metadata key by which root names the user whose ACLs are to apply (`CIB_user`).
 pub const ACTING_USER_KEY: &str = "rota-user-bin";
@@ -92,7 +91,6 @@ impl Rights {
     }
 
     /// Whether no role of the user permits any change.
-    #[doc(hidden)]
     pub fn is_read_only(&self) -> bool {
         self.0.iter().all(|rule| rule.permission != Permission::Write)
     }

@@ -9,8 +9,6 @@ use rota_cib::secret::{REDACTED, is_secret};
 use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
 
-pub use crate::compat::redaction_aliases::*;
-
 /// A placeholder with no stored password to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnresolvedPlaceholder {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_cib::Config;
-use rota_cib::internal::SecretReference;
+use rota_cib::secret::SecretReference;
 
 /// The first element that has a reference in `after` that it lacks in `before`.
 pub fn new_secret_reference(before: &Config, after: &Config) -> Option<String> {

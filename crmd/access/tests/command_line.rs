@@ -1,6 +1,6 @@
 //! Command lines as the history records them.
 
-use rota_access::internal::RedactedCommand;
+use rota_access::RedactedCommand;
 
 fn command(line: &str) -> RedactedCommand {
     RedactedCommand::new(&line.split('|').map(str::to_owned).collect::<Vec<_>>())

@@ -14,7 +14,6 @@ mod text_validation;
 use rota_ids::WallTime;
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::change_aliases::*;
 pub use attribute::{AttributeChange, AttributeKind, Lifetime, NewValue, xml_id};
 pub use duplicate_ids::new_duplicate_ids;
 pub use edit::{ConfigSection, Edit, InsertPosition, Item, diff};

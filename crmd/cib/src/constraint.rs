@@ -5,7 +5,7 @@ pub(crate) mod old_role_names;
 use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
 
-use crate::rule::Rule;
+use crate::rule::{Comparison, Condition, Rule};
 use crate::{Score, Text};
 
 /// One constraint.
@@ -297,3 +297,16 @@ impl LossPolicy {
         }
     }
 }
+
+/// Whether a constraint does nothing but ban promotion on all nodes except one. That is how DRBD's fence handler marks
+/// the other replicas as outdated.
+pub fn bans_promotion_elsewhere(location: &Location) -> bool {
+    let [rule] = location.rules.as_slice() else { return false };
+    let [Condition::Attribute(test)] = rule.conditions.as_slice() else { return false };
+    rule.role == Some(Role::Promoted)
+        && rule.score == Some(Score::NEG_INFINITY)
+        && test.operation == Comparison::Ne
+}
+
+/// The id prefix of the bans and meta attribute sets that keep a resource stopped during a restart.
+pub const RESTART_BAN_PREFIX: &str = "cli-restart-";

@@ -8,8 +8,6 @@ use jiff::civil::{Date, ISOWeekDate, Weekday};
 use crate::Text;
 use crate::zone::Zone;
 
-pub use crate::compat::date_aliases::*;
-
 const SECONDS_PER_DAY: i64 = 86_400;
 const EPOCH: Date = Date::constant(1970, 1, 1);
 

@@ -16,8 +16,6 @@ use crate::value::parse_duration;
 use crate::zone::{self, Zone};
 use crate::{Score, Text};
 
-pub use crate::compat::evaluate_aliases::*;
-
 /// A source of values by name.
 pub type Lookup<'a> = &'a dyn Fn(&str) -> Option<&'a str>;
 

@@ -1,8 +1,7 @@
 //! The part of a configuration needed to change the meta attributes of a few resources. With thousands of resources,
 //! transferring the rest takes longer than the change.
 
-use crate::internal::is_owners_set;
-use crate::nvset::NvSet;
+use crate::nvset::{NvSet, is_owners_set};
 use crate::resource::Resource;
 use crate::validate::ids::{all_in_use, for_each_xml_id};
 use crate::{Config, Text};

@@ -7,8 +7,6 @@ use rota_ids::strip_instance_suffix;
 use crate::Text;
 use crate::status::NodeState;
 
-pub use crate::compat::failures_aliases::*;
-
 /// The attribute that counts failures of an operation: `fail-count-vip#monitor_10000`.
 ///
 /// For an anonymous clone, `resource` has no instance number.

@@ -7,8 +7,6 @@ use rustc_hash::FxHashSet;
 use crate::validate::ids;
 use crate::{Config, Text};
 
-pub use crate::compat::id_generator_aliases::*;
-
 /// Generates ids that differ from those in a configuration and from those it has already returned.
 pub struct IdGenerator {
     /// The configuration whose ids must be avoided. They are collected lazily, since most changes need no new id.

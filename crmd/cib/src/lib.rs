@@ -16,7 +16,6 @@ pub mod acl;
 pub mod change;
 mod clones;
 pub mod codec;
-mod compat;
 pub mod constraint;
 pub mod date;
 pub mod evaluate;
@@ -25,8 +24,6 @@ pub mod failures;
 pub mod fencing;
 pub mod id_generator;
 pub mod index;
-#[doc(hidden)]
-pub mod internal;
 mod lost_links;
 pub mod node;
 pub mod nvset;
@@ -54,7 +51,8 @@ pub mod zone;
 
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::root_aliases::*;
+pub use excerpt::may_contain_references;
+pub use lost_links::{LOST_LINKS_ATTRIBUTE, LostLink};
 pub use rota_ids::Text;
 pub use score::Score;
 pub use shared::Shared;

@@ -5,8 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::Text;
 use crate::nvset::NvSet;
 
-pub use crate::compat::node_aliases::*;
-
 /// A node's entry in the configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

@@ -86,3 +86,19 @@ pub fn remove_value(sets: &mut [NvSet], name: &str) -> bool {
     }
     removed
 }
+
+/// The id of the property set that records which elements each desired-state file owns.
+pub const OWNERS_SET: &str = "rota-owners";
+
+/// Whether a property set is [`OWNERS_SET`], which holds no properties.
+pub fn is_owners_set(set: &NvSet) -> bool {
+    set.id.as_deref() == Some(OWNERS_SET)
+}
+
+/// The id prefix of the sets with the permanent node attributes that agents have created.
+pub const AGENTS_SET_PREFIX: &str = "rota-agents";
+
+/// Whether the set with this id holds the node attributes of agents.
+pub fn is_agents_set(id: &str) -> bool {
+    id.starts_with(AGENTS_SET_PREFIX)
+}

@@ -8,7 +8,6 @@ mod fence;
 mod on_fail;
 mod resource;
 
-pub use crate::compat::options_aliases::*;
 pub use crate::typed_options::*;
 pub use crate::value::{parse_bool, parse_duration, parse_score};
 pub use cluster::CLUSTER;
@@ -107,7 +106,7 @@ impl OptionSpec {
     }
 
     /// Whether one of its names is an underscore spelling, which has no effect since schema 3.0.
-    pub(crate) fn is_obsolete_spelling(&self, name: &str) -> bool {
+    pub fn is_obsolete_spelling(&self, name: &str) -> bool {
         name != self.name && name.contains('_')
     }
 

@@ -7,8 +7,6 @@ use regex::{Regex, RegexBuilder};
 
 use crate::Text;
 
-pub use crate::compat::pattern_aliases::*;
-
 /// A compiled pattern.
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);

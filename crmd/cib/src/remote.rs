@@ -18,8 +18,6 @@ use crate::value::{lenient_integer, parse_bool, parse_duration};
 use crate::zone::Zone;
 use crate::{Config, Text};
 
-pub use crate::compat::remote_aliases::*;
-
 /// The UDP port on which a remote node answers network checks.
 pub const DEFAULT_PORT: u16 = 3121;
 
@@ -61,7 +59,6 @@ impl Kind {
 
 /// A remote or guest node as it is configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Definition {
     /// The node's name.
     pub name: NodeName,

@@ -3,8 +3,6 @@
 use crate::Text;
 use crate::rule::{BooleanOp, Comparison, Condition, Rule};
 
-pub use crate::compat::rule_format_aliases::*;
-
 /// Formats a rule on one line.
 pub fn format_rule(rule: &Rule) -> String {
     let separator = match rule.boolean_op {

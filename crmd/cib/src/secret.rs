@@ -5,7 +5,9 @@ pub(crate) mod known;
 pub(crate) mod patterns;
 pub(crate) mod reference;
 
-pub use crate::compat::secret_aliases::*;
+pub use known::Secrets;
+pub use patterns::{is_sensitive, redact_recipient, redact_text, url_passwords};
+pub use reference::SecretReference;
 
 /// Substrings of secret parameter names, as in `secret_key` or SNMP's `community`.
 const SECRET_NAME_PARTS: [&str; 9] = [

@@ -8,7 +8,6 @@ mod marks;
 use rota_ids::{OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::status_aliases::*;
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
 pub use marks::{RecordFlag, last_role, may_be_promoted};

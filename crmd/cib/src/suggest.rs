@@ -1,7 +1,5 @@
 //! Suggests corrections for misspelled names.
 
-pub use crate::compat::suggest_aliases::*;
-
 /// The name closest to `word`, if at most a third of the letters differ. Case is ignored, and the first name wins a
 /// tie.
 pub fn closest_match<'n>(word: &str, names: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {

@@ -297,6 +297,17 @@ pub const ROLE: TypedOption<Role> = TypedOption::new(OPERATION, &["role"], role_
 pub const START_DELAY: TypedOption<Duration> =
     TypedOption::new(OPERATION, &["start-delay"], duration_value);
 
+/// `fencing-turn`.
+pub const FENCING_TURN: TypedOption<Duration> =
+    TypedOption::new(CLUSTER, &["fencing-turn"], duration_value);
+
+/// `move-on-link-loss`.
+pub const MOVE_ON_LINK_LOSS: TypedOption<bool> =
+    TypedOption::new(META, &["move-on-link-loss"], bool_value);
+
+/// The longest [`FENCING_TURN`]. One node waits a whole turn before it fences a hung peer.
+pub const FENCING_TURN_MAX: Duration = Duration::from_secs(300);
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,8 +9,6 @@ use crate::resource::{CloneChild, Resource};
 use crate::validate::unsupported::{is_remote, unsupported_features};
 use crate::{Cib, Text, remote};
 
-pub use crate::compat::unenrolled_aliases::*;
-
 /// Removes unenrolled remote nodes and the histories of their connection resources from the scheduler's input, so that
 /// a failed connection start does not cause a stop.
 pub fn remove_unenrolled_nodes(cib: &mut Cib) {

@@ -17,8 +17,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::{Config, Text};
-
-pub use crate::compat::validate_aliases::*;
+pub use movable_addresses::movable_addresses;
 
 /// A validation error or warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! Parsers for booleans, scores and durations, shared by XML, the CLI and the scheduler.
 
-pub use crate::compat::value_aliases::*;
-pub use rota_ids::duration::parse_timeout;
-pub use rota_ids::duration::{parse as parse_duration, parses_exactly as is_tidy_duration};
+pub use rota_ids::duration::{
+    parse as parse_duration, parse_timeout, parses_exactly as is_tidy_duration,
+};
 
 use crate::Score;
 

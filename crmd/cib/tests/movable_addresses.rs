@@ -1,7 +1,6 @@
 //! `move-on-suspicion` is accepted only where running twice is harmless.
 
-use rota_cib::internal::movable_addresses;
-use rota_cib::validate::validate;
+use rota_cib::validate::{movable_addresses, validate};
 use rota_cib::xml;
 
 const OPT_IN: &str = "<meta_attributes id='ID-meta'><nvpair id='ID-moves' name='move-on-suspicion' value='true'/></meta_attributes>";

@@ -1,7 +1,6 @@
 //! Which parameters are secret.
 
-use rota_cib::internal::{Secrets, redact_text};
-use rota_cib::secret::{REDACTED, contains_secret, is_secret};
+use rota_cib::secret::{REDACTED, Secrets, contains_secret, is_secret, redact_text};
 
 #[test]
 fn common_fence_agent_secrets_are_recognized_by_name() {

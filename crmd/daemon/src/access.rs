@@ -4,8 +4,7 @@ pub mod user;
 
 use std::sync::Arc;
 
-use rota_access::internal::{new_secret_reference, redact_element};
-use rota_access::{Rights, keep_hidden_members, redaction};
+use rota_access::{Rights, keep_hidden_members, new_secret_reference, redact_element, redaction};
 use rota_cib::change::{Change, ChangeError, Lifetime, apply_live, new_duplicate_ids};
 use rota_cib::{Cib, xml};
 use rota_xml::Element;

@@ -4,8 +4,7 @@ use anyhow::Result;
 use rota_fencing_devices::Registry;
 use rota_host::agents::AgentOptions;
 use rota_ids::NodeName;
-use rota_node::RunId;
-use rota_node::internal::Input;
+use rota_node::{Input, RunId};
 use rota_settings::Settings;
 use rota_transition::ResourceOp;
 

@@ -136,7 +136,7 @@ pub fn serve<Request: DeserializeOwned, Reply: Serialize>(
         .and_then(|()| io::stdin().as_fd().try_clone_to_owned().map(UnixStream::from));
     let Ok(socket) = socket else { return ExitCode::FAILURE };
     // The daemon has the same privileges, and has logged any refusal.
-    let _ = rota_membership_net::internal::lock_memory();
+    let _ = rota_membership_net::lock_memory();
     let _ = priority::try_raise_priority();
     for request in read_messages(&socket) {
         // The remaining requests are served even if the daemon has exited.

@@ -10,9 +10,8 @@ use std::time::Duration;
 use anyhow::Result;
 use rota_ids::Moment;
 use rota_membership::Report;
-use rota_node::event_loop::BATCH_MAX;
-use rota_node::internal::{self, Driver, Input, Output};
-use rota_node::{HostAcknowledgement, Node, Now, RequestId};
+use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
+use rota_node::{HostAcknowledgement, Input, Node, Now, Output, RequestId};
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -108,7 +107,7 @@ impl EventLoop {
                 self.batch.push(LoopInput::Node(Input::RequestsAbandoned(abandoned)));
             }
         }
-        internal::run_iteration(self)?;
+        run_iteration(self)?;
         if self.exit_code.is_some() {
             return Ok(self.exit_code);
         }

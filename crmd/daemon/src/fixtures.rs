@@ -1,6 +1,6 @@
 //! Test data that several modules use.
 
-use rota_status::internal::Status;
+use rota_status::Status;
 
 /// The report of a cluster with one resource.
 pub fn status_report(local_node: &str, role: &str) -> Status {

@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use rota_node::internal::Input;
-use rota_node::{ClientReply, ExtendedRequest, Node};
+use rota_node::{ClientReply, ExtendedRequest, Input, Node};
 use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};

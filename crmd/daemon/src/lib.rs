@@ -7,7 +7,6 @@
 mod access;
 mod admin;
 mod agents;
-mod compat;
 mod config;
 mod device_process;
 mod effects;
@@ -40,12 +39,7 @@ use crate::fencing::watchdog::feeder;
 use crate::lifecycle::{last_message, reload, start, supervisor};
 use crate::storage::{export, recover, store};
 use rota_host::agents::KEEPER_ARG;
-
-/// Items that only this workspace uses. They are not part of the public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use rota_store::internal::SparseAllocator;
-}
+pub use rota_store::SparseAllocator;
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]

@@ -8,6 +8,7 @@ pub mod keys;
 pub mod link_status;
 pub mod links;
 pub mod lost_links;
+mod removed_node;
 pub mod server;
 mod timeouts;
 mod tls_errors;

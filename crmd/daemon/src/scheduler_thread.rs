@@ -8,9 +8,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use rota_ids::Term;
-use rota_node::internal::Input;
 use rota_node::planner::Cancellation;
-use rota_node::{SchedulerJob, TransitionSummary};
+use rota_node::{Input, SchedulerJob, TransitionSummary};
 
 use crate::inputs::{InputSender, LoopInput};
 use crate::scheduler_inputs::{SchedulerInput, SchedulerInputStore, TransitionId};

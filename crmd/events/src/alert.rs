@@ -14,8 +14,6 @@ use rota_ids::{Text, WallTime};
 use crate::cluster_event::ClusterEvent;
 use crate::watcher::AttributeUpdate;
 
-pub use crate::compat::alert_aliases::*;
-
 /// The default agent timeout.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 

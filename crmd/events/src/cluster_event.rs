@@ -15,8 +15,6 @@ use rota_status::history::Operation;
 use crate::history::NodeChange;
 use crate::watcher::{AttributeUpdate, LocalNode};
 
-pub use crate::compat::cluster_event_aliases::*;
-
 /// A cluster event that can trigger alerts.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ClusterEvent {

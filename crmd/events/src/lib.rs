@@ -5,13 +5,12 @@
 
 pub mod alert;
 pub mod cluster_event;
-mod compat;
 pub mod history;
+mod node_names;
 mod watcher;
 
-pub use crate::compat::root_aliases::*;
 pub use cluster_event::ClusterEvent;
-pub use compat::with_node_names;
+pub use node_names::with_node_names;
 pub use rota_status::history::Operation;
 pub use rota_status::impact;
 pub use watcher::{

@@ -11,7 +11,7 @@ use rota_ids::{BootId, Incarnation, NodeId, StartId, Text};
 use rota_node::entry::Entry;
 use rota_node::extension::Extension;
 use rota_node::{ObserverEvent, TransitionSummary};
-use rota_protocol::internal::Interruption;
+use rota_protocol::observations::Interruption;
 
 use crate::test_cluster::{TestCluster, first_incarnation};
 

@@ -8,8 +8,6 @@ use serde::{Deserialize, Serialize};
 use crate::agent::RunId;
 use crate::notifications::PostNotifications;
 
-pub use crate::compat::action_request_aliases::*;
-
 /// The fencing token of an action request. A node refuses tokens older than the newest it has seen, so a deposed DC can
 /// start nothing.
 #[derive(

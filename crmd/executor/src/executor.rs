@@ -10,8 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeName, Term, Text, ViewId, WallTime};
-use rota_instance::internal::observer;
-use rota_instance::{OcfCode, Op, Role, RoleSet};
+use rota_instance::{OcfCode, Op, Role, RoleSet, observer};
 use rota_transition::ResourceOp;
 
 use crate::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
@@ -253,7 +252,6 @@ impl Executor {
 
     /// Disregards the failure of an agent call that the cluster itself has held up. A monitor runs again at its next
     /// interval. Another call is repeated when all operations may start, and fails if the node declines activations.
-    #[doc(hidden)]
     pub fn repeat_call(&mut self, run: RunId, outcome: AgentOutcome) {
         let Some(AgentCall { instance, .. }) = self.calls.remove(&run) else { return };
         if self.persistent.jobs.contains_key(&instance) {

@@ -5,7 +5,6 @@
 
 pub mod action_request;
 mod agent;
-mod compat;
 mod definition;
 mod executor;
 mod instance_row;
@@ -16,7 +15,6 @@ pub mod record;
 pub mod remote;
 mod report;
 
-pub use crate::compat::root_aliases::*;
 pub use agent::{AgentOutcome, ExecStatus, Now, PlugsByNode, RunId};
 pub use definition::{Definition, is_validation};
 pub use executor::{ExecutionPermit, Executor, Output};

@@ -6,8 +6,6 @@ use rota_ids::{NodeName, Term};
 use rota_transition::{Digests, Params, ResourceOp, UnitId};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::notifications_aliases::*;
-
 /// The prefix of the notification variables that all instances of a clone share.
 const NOTIFY_PREFIX: &str = "CRM_meta_notify_";
 

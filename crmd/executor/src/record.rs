@@ -8,8 +8,6 @@ use rota_transition::{Digests, ResourceOp};
 use crate::action_request::ActionRequest;
 use crate::agent::{AgentOutcome, ExecStatus};
 
-pub use crate::compat::record_aliases::*;
-
 /// The CRM feature set written to operation records. Agents select tool options based on it, and Pacemaker 2.1.5's
 /// tools refuse documents with a newer one.
 pub const FEATURE_SET: &str = "3.16.1";

@@ -18,7 +18,6 @@ use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
 use crate::agent::{AgentOutcome, Now, RunId};
-pub use crate::compat::remote_aliases::*;
 use crate::executor::{ExecutionPermit, Executor, Output};
 use crate::persistent_state::PersistentState;
 use dialer::{DialDecision, Dialer};

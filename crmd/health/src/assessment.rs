@@ -1,6 +1,5 @@
 //! The inputs of a health check, and its verdict on the current state.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
@@ -8,17 +7,15 @@ use rota_cib::query::is_maintenance_mode;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, WallTime};
 use rota_policy::Options;
-use rota_policy::internal::{Services, services};
-use rota_status::internal::{FailureDetection, Margin, ServiceReport, Status};
+use rota_policy::services::{Services, services};
 use rota_status::votes::{TieBreakerReport, even_votes_warning};
-use rota_status::{NodeCondition, RemoteKind};
+use rota_status::{FailureDetection, Margin, NodeCondition, RemoteKind, ServiceReport, Status};
 
 use crate::report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
 use crate::simulation::SimulationCache;
 
 /// Whether the other nodes' fence devices could fence a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FencingAbility {
     /// A device can power the node off.
     Power,
@@ -37,9 +34,8 @@ pub struct Assessment<'a> {
     /// The tie-breaker, if the cluster is a pair that has one.
     pub tie_breaker: Option<TieBreakerReport>,
     /// The cluster's feature level.
-    #[doc(hidden)]
     pub feature_level: u32,
-    pub(crate) status: Cow<'a, Status>,
+    pub(crate) status: &'a Status,
     pub(crate) cib: &'a Cib,
     pub(crate) now: WallTime,
     pub(crate) options: Options,
@@ -49,17 +45,7 @@ pub struct Assessment<'a> {
 
 impl<'a> Assessment<'a> {
     /// Prepares a check. `status` and `cib` must describe the same moment.
-    #[doc(hidden)]
     pub fn from_status(status: &'a Status, cib: &'a Cib, now: WallTime, zone: &Zone) -> Self {
-        Self::prepare(Cow::Borrowed(status), cib, now, zone)
-    }
-
-    pub(crate) fn prepare(
-        status: Cow<'a, Status>,
-        cib: &'a Cib,
-        now: WallTime,
-        zone: &Zone,
-    ) -> Self {
         let options = status.restraint.clone().into_options(zone.clone());
         Self {
             fencing: BTreeMap::new(),

@@ -11,7 +11,7 @@ use rota_cib::status::PENDING;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, OpKind, Text, WallTime, strip_instance_suffix};
 use rota_policy::explain::explain_placement;
-use rota_policy::internal::{Service, Services};
+use rota_policy::services::{Service, Services};
 use rota_policy::simulate::{self, InjectedFailures};
 use rota_policy::{Options, Plan};
 use rota_status::{RemoteReport, SchedulerContext};

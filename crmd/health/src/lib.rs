@@ -3,10 +3,7 @@
 //! `rota health`, the HTTP endpoints and the metrics all render one [`HealthReport`].
 
 mod assessment;
-mod compat;
 mod evaluator;
-#[doc(hidden)]
-pub mod internal;
 mod node_loss;
 mod report;
 mod simulation;
@@ -15,5 +12,7 @@ mod tests;
 mod votes;
 
 pub use assessment::{Assessment, FencingAbility};
+pub use evaluator::{Evaluator, Forecast};
 pub use report::{HealthLevel, HealthReport, NodeLoss, Problem, UnavailableService};
 pub use simulation::SimulationCache;
+pub use votes::{QuorumProblem, Votes};

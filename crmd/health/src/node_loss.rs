@@ -1,7 +1,7 @@
 //! Predicts whether quorum and fencing would permit recovery from the loss of a node.
 
-use rota_membership::internal::Means;
-use rota_protocol::internal::SUSPICION;
+use rota_membership::survival::Means;
+use rota_protocol::level::SUSPICION;
 use rota_status::NodeReport;
 
 use crate::assessment::{Assessment, FencingAbility};

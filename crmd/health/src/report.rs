@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 /// The result of a health check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HealthReport {
     /// The overall result.
     pub status: HealthLevel,
@@ -36,7 +35,6 @@ pub struct HealthReport {
 /// The states of a Nagios plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum HealthLevel {
     /// All services are available, and would survive the loss of any one node.
     Ok,
@@ -72,7 +70,6 @@ impl HealthLevel {
 
 /// Something that is wrong now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Problem {
     /// The problem's severity.
     pub level: HealthLevel,
@@ -82,7 +79,6 @@ pub struct Problem {
 
 /// A service without an active instance, or a promotable one without a promoted instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct UnavailableService {
     /// The resource's ID.
     pub resource: String,
@@ -92,7 +88,6 @@ pub struct UnavailableService {
 
 /// What would happen if a node lost power now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct NodeLoss {
     /// The node.
     pub node: String,

@@ -5,8 +5,7 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 use rota_policy::simulate;
-use rota_status::SchedulerContext;
-use rota_status::internal::Status;
+use rota_status::{SchedulerContext, Status};
 use serde_json::json;
 
 use crate::evaluator::ONLINE;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_ids::{NodeId, NodeName};
-use rota_membership::internal::{
+use rota_membership::survival::{
     Claim, Condition, Decision, Facts, Logged, Means, Peer, PowerStep, Standing, Wait, Waited,
 };
 use rota_replica::Members;

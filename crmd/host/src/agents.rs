@@ -23,8 +23,6 @@ use rota_transition::digest::AgentParams;
 
 use self::output::ExpectedResult;
 
-pub use crate::compat::agents_aliases::*;
-
 /// The argument that runs a daemon binary as a keeper, the helper process that runs one agent
 /// ([`rota_runner::keeper`]).
 pub const KEEPER_ARG: &str = "keep-agent";

@@ -1,7 +1,5 @@
 //! What `rotad` puts into the container of a bundle's replica, and where `rota-remoted` finds it.
 
-pub use crate::compat::bundle_replica_aliases::*;
-
 /// The environment variable that holds the replica's node name.
 pub const NAME_VARIABLE: &str = "ROTA_REPLICA";
 

@@ -17,8 +17,6 @@ use rota_settings::markers::{BOOT_MARKER as MARKER, HOST_BOOT_MARKER, KERNEL_BOO
 use crate::files::{replace, replace_durably};
 use crate::machine_id::machine_id;
 
-pub use crate::compat::incarnation_aliases::*;
-
 /// The name of the file that records the boot id in the configuration directory.
 const CONFIG_MARKER: &str = "last-boot";
 
@@ -45,7 +43,7 @@ pub fn register_start(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Re
 }
 
 /// The incarnation of the daemon that ran last, in this boot or an earlier one; `None` if there was none.
-pub(crate) fn read_last(state_dir: &Path) -> Result<Option<Incarnation>> {
+pub fn read_last(state_dir: &Path) -> Result<Option<Incarnation>> {
     let path = state_dir.join(MARKER);
     let record = read_optional(&path)?.map(|text| parse(&path, &text)).transpose()?;
     Ok(record.map(|it| Incarnation { boot: it.boot, start: StartId(it.start_number) }))

@@ -5,8 +5,6 @@
 
 use rota_ids::NodeId;
 
-pub use crate::compat::network_check_aliases::*;
-
 /// The length of a network check request or reply, in bytes.
 pub const DATAGRAM_LEN: usize = 16;
 

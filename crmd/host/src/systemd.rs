@@ -5,8 +5,6 @@ use std::time::Duration;
 use rota_ids::Moment;
 use sd_notify::NotifyState;
 
-pub use crate::compat::systemd_aliases::*;
-
 /// Whether standard output is the journal. `JOURNAL_STREAM` must match it, since a desktop session may also set it.
 pub fn stdout_is_journal() -> bool {
     let Ok(journal) = std::env::var("JOURNAL_STREAM") else { return false };

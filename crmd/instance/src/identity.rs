@@ -65,7 +65,6 @@ impl<'a> Service<'a> {
 
 /// How the definition that an instance runs with relates to the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DefinitionStatus {
     /// The resource is configured with this definition.
     Current,
@@ -77,7 +76,6 @@ pub enum DefinitionStatus {
 
 /// What an action of another resource does with its service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Access {
     /// It probes the service on one node.
     Probe,
@@ -91,7 +89,6 @@ pub enum Access {
 
 /// What a [`Claim`] requires of an action of another resource, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Conflict {
     /// The action is independent of the claim.
     None,

@@ -11,14 +11,12 @@
 //! feature level.
 
 mod admission;
-mod compat;
 pub mod identity;
 mod instance;
 mod instances;
-#[doc(hidden)]
-pub mod internal;
 pub mod lifecycle;
 pub mod management;
+pub mod observer;
 mod operation;
 pub mod probe;
 mod role;

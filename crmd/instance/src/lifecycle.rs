@@ -17,7 +17,6 @@ pub const VALIDATE_ACTION: &str = "validate-all";
 
 /// The validation of committed parameters that are to replace those of a running instance, at feature level 33.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Validation {
     /// The digest of the new parameters.
     pub digest: Text,

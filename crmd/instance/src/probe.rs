@@ -9,8 +9,6 @@ use crate::instance::{Instance, ProbeCause};
 use crate::operation::{OcfCode, Outcome};
 use crate::role::Role;
 
-pub use crate::compat::probe_aliases::*;
-
 /// A probe or monitor in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Probe<D> {

@@ -6,8 +6,6 @@ use std::sync::{Mutex, PoisonError};
 use rota_events::alert::AlertTarget;
 use rota_ids::Text;
 
-pub use crate::compat::alert_health_aliases::*;
-
 /// Called when an alert's health changes, with the agent's path and error, or `None` if it works.
 pub type HealthCallback = Box<dyn Fn(&Text, Option<&str>) + Send + Sync>;
 

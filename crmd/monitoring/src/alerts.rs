@@ -12,11 +12,11 @@ use std::time::Duration;
 use jiff::Zoned;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::{Pid, User, geteuid};
-use rota_cib::internal::{SecretReference, Secrets, redact_recipient};
+use rota_cib::secret::{SecretReference, Secrets, redact_recipient};
 use rota_events::alert::{AlertTarget, alert_variables};
 use rota_events::cluster_event::ClusterEvent;
 use rota_ids::Text;
-use rota_runner::internal::SecretStore;
+use rota_runner::SecretStore;
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStderr, Command};
 use tokio::runtime::Handle;
@@ -28,8 +28,6 @@ use crate::limits::{
 };
 use crate::metrics::Counters;
 use crate::timestamp;
-
-pub use crate::compat::alerts_aliases::*;
 
 /// The users for alert agents if the daemon is root. "Pacemaker Explained" specifies the first, which may not exist.
 const AGENT_USERS: [&str; 2] = ["hacluster", "nobody"];

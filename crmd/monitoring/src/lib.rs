@@ -5,16 +5,12 @@
 
 pub mod alert_health;
 pub mod alerts;
-mod compat;
 mod history_store;
-#[doc(hidden)]
-pub mod internal;
 pub mod limits;
 pub mod metrics;
 mod observer;
 mod timestamp;
 pub mod web;
 
-pub use crate::compat::root_aliases::*;
 pub use history_store::{HistoryQuery, HistoryStore};
 pub use observer::{Config, LogObserver, StateFetcher};

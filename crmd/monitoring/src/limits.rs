@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-pub use crate::compat::limits_aliases::*;
-
 /// The queue limit for log entries, which bounds memory. On overflow the state is fetched again, and the skipped events
 /// are not reported.
 pub const QUEUED_ENTRIES_MAX: usize = 4_096;

@@ -9,18 +9,16 @@ use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
-use rota_monitoring::internal::metrics_document;
-use rota_monitoring::metrics::{Counters, render_metrics};
+use rota_monitoring::metrics::{Counters, metrics_document};
 use rota_monitoring::{Config, LogObserver};
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
 use rota_node::level::LATEST;
 use rota_node::remotes::RemoteEvent;
-use rota_node::report::StatusReport;
 use rota_node::state::{ClusterState, FIRST_REMOTE_ID};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{Node, Now, ObserverEvent};
 use rota_replica::{LogIndex, MemStore, Replica, StoreId};
-use rota_status::internal::Status;
+use rota_status::Status;
 use tokio::runtime::Runtime;
 
 /// One node, one service that has failed, one link.
@@ -170,9 +168,9 @@ fn nodes_lost_with_quorum_are_counted() {
     observer.submit(ObserverEvent::Restored { at: LogIndex(1), state: Box::new(state) });
     observer.submit(ObserverEvent::Missing([NodeId(2)].into()));
 
-    let report: StatusReport = serde_json::from_str(REPORT).unwrap();
+    let report: Status = serde_json::from_str(REPORT).unwrap();
     let is_counted = || {
-        let page = render_metrics(&report, &counters);
+        let page = metrics_document(&report, None, None, &counters);
         page.contains("rota_nodes_gone_total{node=\"n2\"} 1\n")
     };
     let deadline = Instant::now() + Duration::from_secs(20);
@@ -185,7 +183,7 @@ fn nodes_lost_with_quorum_are_counted() {
 /// Otherwise a node that rejoins with running services would trigger alerts.
 #[test]
 fn probe_that_finds_a_running_service_is_not_counted_as_failed() {
-    let report: StatusReport = serde_json::from_str(REPORT).unwrap();
+    let report: Status = serde_json::from_str(REPORT).unwrap();
     let counters = Counters::default();
     let Some(ClusterEvent::Operation(start)) = entry_with_events().happenings.pop() else {
         panic!("no operation")
@@ -198,7 +196,7 @@ fn probe_that_finds_a_running_service_is_not_counted_as_failed() {
     };
     counters
         .count_events(&[ClusterEvent::Operation(Box::new(probe)), ClusterEvent::Operation(start)]);
-    let page = render_metrics(&report, &counters);
+    let page = metrics_document(&report, None, None, &counters);
     let counted = page.lines().filter(|line| line.starts_with("rota_operations_total{"));
     assert_eq!(
         counted.collect::<Vec<_>>(),
@@ -226,8 +224,8 @@ fn suspects_and_interruptions_are_exported() {
 /// One job may scrape several clusters: the quorum of one would hide that another has none.
 #[test]
 fn gauges_have_a_cluster_label() {
-    let report: StatusReport = serde_json::from_str(REPORT).unwrap();
-    let page = render_metrics(&report, &Counters::default());
+    let report: Status = serde_json::from_str(REPORT).unwrap();
+    let page = metrics_document(&report, None, None, &Counters::default());
     assert!(page.contains("rota_quorum{cluster=\"shop\"} 1\n"), "{page}");
     let mut active = page.lines().filter(|line| line.starts_with("rota_resource_active{"));
     assert!(active.any(|line| line.contains("cluster=\"shop\"")), "{page}");
@@ -238,10 +236,9 @@ fn gauges_have_a_cluster_label() {
 fn rules_use_the_exported_role_labels() {
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics-rules.yml");
     let rules = std::fs::read_to_string(rules).unwrap();
-    let report: StatusReport =
-        serde_json::from_str(&REPORT.replace("Started", "Unpromoted")).unwrap();
+    let report: Status = serde_json::from_str(&REPORT.replace("Started", "Unpromoted")).unwrap();
     let label = r#"role="unpromoted""#;
-    assert!(render_metrics(&report, &Counters::default()).contains(label));
+    assert!(metrics_document(&report, None, None, &Counters::default()).contains(label));
     assert!(rules.contains(label));
 }
 
@@ -270,10 +267,10 @@ fn metrics_and_web_ui_count_nothing_on_an_unclean_node_as_active() {
         ("unclean", r#"{"health":"unclean","severity":"critical","active_nodes":[]}"#),
     ] {
         let report = serde_json::from_str(&healthy.replace("online", state)).unwrap();
-        let metrics = render_metrics(&report, &Counters::default());
+        let metrics = metrics_document(&report, None, None, &Counters::default());
         assert_eq!(metrics.contains("rota_resource_active{"), state == "online", "{metrics}");
-        let json = rota_monitoring::web::status_json(&report).unwrap();
+        let json = rota_monitoring::web::status_document(&report).unwrap();
         assert!(json.contains(health), "{json}");
-        assert_eq!(serde_json::from_str::<StatusReport>(&json).unwrap(), report);
+        assert_eq!(serde_json::from_str::<Status>(&json).unwrap(), report);
     }
 }

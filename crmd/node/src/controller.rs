@@ -51,8 +51,6 @@ use scheduling::{InputChange, Scheduling};
 use throttle::RestartThrottle;
 use transitions::Transitions;
 
-pub use crate::compat::controller::ControllerContext;
-pub use crate::compat::controller_aliases::*;
 pub use crate::planner::ordering::{NodeOperation, OrderingRelations};
 pub(crate) use input::{Input, MemberHealth};
 
@@ -134,10 +132,6 @@ impl Controller {
     pub fn with_time_zone(mut self, zone: Zone) -> Self {
         self.time_zone = zone;
         self
-    }
-
-    pub(crate) fn member_health_mut(&mut self) -> &mut MemberHealth {
-        &mut self.health
     }
 
     /// The term that this controller leads in.

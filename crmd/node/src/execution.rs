@@ -41,8 +41,8 @@ pub(crate) struct Execution {
 }
 
 enum Backend {
-    /// The backend for clusters with an instance table. The legacy executor is idle; the public API still exposes it.
-    Table(Box<TableBackend>, Box<legacy::local::Local>),
+    /// The backend for clusters with an instance table.
+    Table(Box<TableBackend>),
     Legacy(Box<legacy::Execution>),
 }
 
@@ -58,17 +58,10 @@ pub(crate) enum Disposition {
 macro_rules! on_backend {
     ($backend:expr, $($call:tt)*) => {
         match $backend {
-            Backend::Table(backend, _) => backend.$($call)*,
+            Backend::Table(backend) => backend.$($call)*,
             Backend::Legacy(backend) => backend.$($call)*,
         }
     };
-}
-
-impl Backend {
-    fn from_table(backend: TableBackend, cx: &Context<impl LogStore>) -> Self {
-        let retired = legacy::Execution::retired(backend.newest_token(), cx);
-        Self::Table(Box::new(backend), Box::new(retired))
-    }
 }
 
 impl Execution {
@@ -78,7 +71,7 @@ impl Execution {
         {
             Some(saved) if saved.cluster == cx.config.cluster => {
                 let power_ons = saved.power_ons.clone().into_owned();
-                (Backend::from_table(TableBackend::from_saved(saved, cx), cx), power_ons)
+                (Backend::Table(Box::new(TableBackend::from_saved(saved, cx))), power_ons)
             }
             Some(foreign) => {
                 let running = foreign.running.into_keys().collect();
@@ -98,11 +91,11 @@ impl Execution {
 
     /// What the runtime state says about this node's right to continue without its only peer.
     pub fn saved_takeover(&self) -> Option<SavedTakeover> {
-        if let Backend::Table(backend, _) = &self.backend { backend.takeover() } else { None }
+        if let Backend::Table(backend) = &self.backend { backend.takeover() } else { None }
     }
 
     pub fn save_takeover(&mut self, takeover: Option<SavedTakeover>) {
-        if let Backend::Table(backend, _) = &mut self.backend {
+        if let Backend::Table(backend) = &mut self.backend {
             backend.set_takeover(takeover);
         }
     }
@@ -116,10 +109,10 @@ impl Execution {
                 let mut backend = TableBackend::new(memory, last_run, reprobe, cx);
                 backend.raise_token(token);
                 backend.load_rows(cx);
-                self.backend = Backend::from_table(backend, cx);
+                self.backend = Backend::Table(Box::new(backend));
             }
             // The Raft log was restored to a point before the instance table was enabled.
-            (Backend::Table(..), None) if cx.is_member() => {
+            (Backend::Table(_), None) if cx.is_member() => {
                 self.backend = Backend::Legacy(Box::new(legacy::Execution::new(None, cx)));
                 self.raise_token(token);
             }
@@ -131,14 +124,14 @@ impl Execution {
     /// Registers this daemon in the cluster state, and requests any probes that its resources need.
     pub fn advance(&mut self, quorate: bool, is_departing: bool, cx: &mut Context<impl LogStore>) {
         match &mut self.backend {
-            Backend::Table(..) if is_departing => {}
-            Backend::Table(backend, _) => backend.register(cx),
+            Backend::Table(_) if is_departing => {}
+            Backend::Table(backend) => backend.register(cx),
             Backend::Legacy(backend) => backend.advance(quorate, cx),
         }
     }
 
     pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context<impl LogStore>) {
-        if let Backend::Table(backend, _) = &mut self.backend {
+        if let Backend::Table(backend) = &mut self.backend {
             backend.run_agents(conditions, cx);
         }
     }
@@ -201,7 +194,7 @@ impl Execution {
 
     pub fn snapshot_restored(&mut self, before: ClusterState, cx: &Context<impl LogStore>) {
         match &mut self.backend {
-            Backend::Table(backend, _) => backend.load_rows(cx),
+            Backend::Table(backend) => backend.load_rows(cx),
             Backend::Legacy(backend) => backend.keep_old_definitions(&before, cx),
         }
     }
@@ -224,7 +217,7 @@ impl Execution {
             }
         }
         match &mut self.backend {
-            Backend::Table(backend, _) => backend.entry_applied(proposal, rows, cx),
+            Backend::Table(backend) => backend.entry_applied(proposal, rows, cx),
             Backend::Legacy(backend) => backend.entry_applied(proposal, cx),
         }
     }
@@ -357,22 +350,19 @@ impl Execution {
 
     pub fn raise_token(&mut self, token: FencingToken) {
         on_backend!(&mut self.backend, raise_token(token));
-        if let Backend::Table(_, retired) = &mut self.backend {
-            retired.see(token);
-        }
     }
 
     /// Whether this node's resources need probes that the Raft log does not record yet. The DC waits until it does.
     pub fn needs_reprobe(&self, cx: &Context<impl LogStore>) -> bool {
         match &self.backend {
-            Backend::Table(backend, _) => backend.reprobe_cause().is_some(),
+            Backend::Table(backend) => backend.reprobe_cause().is_some(),
             Backend::Legacy(backend) => backend.is_in_doubt(cx),
         }
     }
 
     pub fn has_lost_runtime_state(&self) -> bool {
         match &self.backend {
-            Backend::Table(backend, _) => backend.has_lost_runtime_state(),
+            Backend::Table(backend) => backend.has_lost_runtime_state(),
             Backend::Legacy(backend) => backend.local().has_lost_its_memory(),
         }
     }
@@ -409,7 +399,7 @@ impl Execution {
         cx: &Context<impl LogStore>,
     ) -> Option<Graph> {
         match &self.backend {
-            Backend::Table(backend, _) => Some(backend.plan_ticket_loss(tickets, cx)),
+            Backend::Table(backend) => Some(backend.plan_ticket_loss(tickets, cx)),
             Backend::Legacy(_) => None,
         }
     }
@@ -447,14 +437,6 @@ impl Execution {
 
     pub fn may_run_a_service(&self) -> bool {
         on_backend!(&self.backend, may_run_a_service())
-    }
-
-    /// The executor of a cluster below feature level 31; idle from then on.
-    pub fn legacy_executor(&self) -> &legacy::local::Local {
-        match &self.backend {
-            Backend::Table(_, retired) => retired,
-            Backend::Legacy(backend) => backend.local(),
-        }
     }
 
     fn open_requests(&self) -> Vec<ActionRequest> {

@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{AttemptId, Event, FenceCause, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
-use rota_membership::internal::Means;
+use rota_membership::survival::Means;
 use rota_replica::{LogIndex, LogStore};
 use rota_status::PendingFencing;
 use rota_transition::FenceAction;

@@ -10,10 +10,10 @@ use crate::event::Output;
 use crate::limits::{NODE_REMOVAL_TIMEOUT, RESEND_KEYS, RESEND_LINK_TEST};
 use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::entry::Entry;
-use crate::protocol::internal::Timers;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
 use crate::protocol::level::KEY_ROTATION;
 use crate::protocol::links::LinkTrial;
+use crate::protocol::timers::Timers;
 use crate::unit_guards::SentGuards;
 
 /// The settings that the host was last asked to apply.

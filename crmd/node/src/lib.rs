@@ -1,13 +1,12 @@
 //! One cluster node as a state machine (pure).
 //!
 //! The daemon drives [`Node`] with real sockets, disks and agents, and the simulator with simulated ones. Data flows
-//! one way: [`internal::Input`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
+//! one way: [`Input`] → [`entry::Proposal`] → Raft log → [`state::ClusterState::apply`] → scheduler and [`controller`]
 //! on the DC → logged operation request → executor → result, which is a proposal again.
 //! `docs/contributing/architecture.md` describes the layers.
 
 mod activity;
 mod cib;
-mod compat;
 mod consensus;
 mod context;
 pub mod controller;
@@ -19,8 +18,6 @@ mod execution;
 mod fencing;
 mod hash;
 mod host_settings;
-#[doc(hidden)]
-pub mod internal;
 mod legacy;
 pub mod limits;
 mod log_event;
@@ -52,26 +49,25 @@ mod watchdogs;
 
 use rota_protocol as protocol;
 
-pub use crate::compat::root_aliases::*;
-pub use compat::events::{Effect, Event};
-pub use compat::local;
 pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
 pub use event::observer::{ObserverEvent, TransitionSummary};
 pub use event::{
     AgentOutcome, ClientReply, ClientRequest, ExecStatus, ExtendedRequest, HostAcknowledgement,
-    NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
+    Input, MonitoredPower, NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, Output, RequestId, RunId,
 };
 pub use fencing::configured as fences;
+pub use fencing::rejected_logins::{LOGIN_REJECTED, recorded_rejection};
+pub use legacy::local;
 pub use log_event::LogEvent;
 pub use membership::follower_progress;
 pub use node::{Config, Error, Node};
+pub use peers::{Evidence, Suspicion};
 pub use planner::{SchedulerJob, SchedulerResult, unreachable};
-pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
 pub use protocol::{
     cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions,
-    promotion_hold, quorum_device, ticket, timing, watchdog,
+    promotion_hold, quorum_device, remote as remotes, rolling, ticket, timers, timing, watchdog,
 };
 pub use restore::{RestoreError, beyond_lost_log};
 pub use rota_executor::{action_request, notifications};

@@ -4,9 +4,6 @@ use std::time::Duration;
 
 pub use rota_protocol::limits::*;
 
-pub use crate::compat::RECHECK;
-pub use crate::compat::limits_aliases::*;
-
 /// An uncommitted proposal is resent after this long. Duplicates are harmless (see [`crate::state::ClusterState`]).
 pub const RESEND_PROPOSAL: Duration = Duration::from_millis(400);
 
@@ -63,15 +60,8 @@ pub const REMEMBERED_ATTEMPTS: usize = 256;
 /// The delay from the loss of contact to the first time slot of a two-node fence race.
 pub const RACE_FIRST_SLOT_DELAY: Duration = rota_fencing::two_node::GRACE;
 
-/// The delay from the loss of contact to the second time slot of a two-node fence race with the shortest turns.
-pub const RACE_SECOND_SLOT_DELAY: Duration =
-    RACE_FIRST_SLOT_DELAY.saturating_add(rota_fencing::two_node::SLOT);
-
 /// How long after the start of a fence race its ARP check is valid; the network may recover.
 pub const ARP_CHECK_VALIDITY: Duration = Duration::from_millis(500);
-
-/// The length of a time slot in a two-node fence race that uses cloud fence agents.
-pub const RACE_CLOUD_SLOT: Duration = rota_fencing::two_node::CLOUD_SLOT;
 
 /// The initial delay before a failed two-node fencing is retried. It doubles, because BMCs lock out repeated attempts.
 pub const RACE_RETRY_DELAY: Duration = Duration::from_secs(2);
@@ -82,9 +72,6 @@ pub const RACE_QUERY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The longest [`RACE_RETRY_DELAY`].
 pub const RACE_RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
-
-/// Without effect: one of two nodes that cannot fence its peer accepts attribute writes provisionally.
-pub const RACE_CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long this node may lack quorum before it applies `no-quorum-policy`. An election after a leader's loss takes
 /// about 100 ms and must not stop services. With fencing enabled the wait is safe, because other nodes take over only

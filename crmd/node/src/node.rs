@@ -112,7 +112,6 @@ impl<S: LogStore> Node<S> {
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    #[doc(hidden)]
     pub fn handle(&mut self, now: Now, input: Input) -> Result<(), Error> {
         self.cx.now = now;
         self.detect_loop_stall();
@@ -210,7 +209,7 @@ impl<S: LogStore> Node<S> {
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    pub(crate) fn take_outputs(&mut self, now: Now) -> Result<Vec<Output>, Error> {
+    pub fn take_outputs(&mut self, now: Now) -> Result<Vec<Output>, Error> {
         // Bounds the flush loop: applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
         (self.cx.now, self.has_more_effects) = (now, false);

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::sanitize_exit_reason;
-use rota_cib::internal::redact_text;
+use rota_cib::secret::redact_text;
 use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
 use rota_executor::{Report, is_validation};
 use rota_ids::{Moment, Term, strip_instance_suffix};
-use rota_policy::internal::ValidationCalls;
+use rota_policy::ValidationCalls;
 use rota_replica::LogStore;
 
 use crate::context::Context;

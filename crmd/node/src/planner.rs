@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use proposed_change::{may_change_parameters, required_validations};
 use rota_cib::status::ResourceHistory;
 pub use rota_cib::unenrolled as unreachable;
 use rota_cib::zone::Zone;
@@ -28,15 +29,12 @@ pub use rota_status::SchedulerContext;
 use rota_transition::executor::Limits;
 use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
 
-use crate::cib;
-pub use crate::compat::planner_aliases::*;
-use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
-use crate::protocol::internal::validates_after_commit;
-use crate::protocol::level::TICKET_LIFECYCLE;
+use crate::protocol::level::{TICKET_LIFECYCLE, validates_after_commit};
 use crate::state::deletions::Deletions;
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
+use crate::{cib, legacy};
 pub(crate) use displaced::DisplacedAddresses;
 use failure_times::FailureTimes;
 use ordering::OrderingRelations;

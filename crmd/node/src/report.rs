@@ -19,16 +19,14 @@ pub mod votes;
 mod warning;
 mod watchdogs;
 
-pub use crate::compat::awaits_powered_peer;
-pub use crate::compat::report_aliases::*;
-pub use crate::compat::status::{StatusDraft, brief_status, status};
 pub use crate::fencing::progress as fencing;
 pub use agent_activity::{AgentActivity, agent_activity};
+pub use build::{StatusBuilder, full_status, membership_status};
 pub use degraded::alert_attribute;
 pub use denials::{DENIALS_ATTRIBUTE, with_denial};
 pub use rota_status::{
     DatagramReport, FailureReport, FencingReport, Health, KeysReport, LinkReport,
     NO_FENCE_DEVICE_WARNING, NodeCondition, NodeReport, PendingFencing, RemoteKind, RemoteReport,
-    ResourceReport, SchedulerContext, Severity, StatusReport, problems, removed_node_settings,
+    ResourceReport, SchedulerContext, Severity, Status, problems, removed_node_settings,
 };
 pub use stopped::are_stopped;

@@ -1,7 +1,7 @@
 //! Why this node refuses a client's request.
 
 use rota_ids::{NodeName, Text};
-use rota_policy::internal::WithheldSecret;
+use rota_policy::WithheldSecret;
 use rota_protocol::refusal::{NO_QUORUM_MESSAGE, Refusal, RefusalKind};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 

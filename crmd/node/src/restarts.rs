@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Author, Change, Configure, Edit, diff};
-use rota_cib::constraint::Constraint;
-use rota_cib::internal::RESTART_BAN_PREFIX;
+use rota_cib::constraint::{Constraint, RESTART_BAN_PREFIX};
 use rota_cib::nvset::NvSet;
 use rota_cib::remote::history_ids;
 use rota_cib::resource::{Primitive, Resource};

@@ -12,7 +12,6 @@ use crate::state::ClusterState;
 
 /// Why a configuration was not restored. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RestoreError {
     /// A node still has the cluster state.
     #[error("{0} has a Raft log, which the other nodes can copy; see 'rota status' there")]

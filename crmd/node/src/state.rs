@@ -48,7 +48,6 @@ pub(crate) mod rules;
 pub(crate) mod settings;
 mod watchdogs;
 
-pub use crate::compat::state_aliases::*;
 pub use crate::legacy::{Migration, SideTables};
 pub use attributes::{DampenedAttribute, PrivateAttributes};
 pub use credentials::NO_SUCH_TOKEN;
@@ -58,6 +57,7 @@ pub use error::ResumeError;
 pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};
+pub use observations::InterruptionRecord;
 pub use recovery::RemovedNode;
 pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
 pub(crate) use remotes::{PowerCheck, UNSEEN_START, unseen_incarnation};
@@ -161,7 +161,7 @@ pub struct ClusterState {
     api_tokens: api_tokens::ApiTokens,
     /// The latest rolling maintenance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) rolling_job: Option<crate::protocol::internal::rolling::RollingJob>,
+    pub(crate) rolling_job: Option<crate::protocol::rolling::RollingJob>,
     /// After every member's daemon was replaced: the members that stayed in their boot, and have not said yet whether
     /// they were shut down. The granted tickets depend on their answers.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]

@@ -15,13 +15,11 @@ use crate::consensus::consistency::ReplicaStatus;
 use crate::consensus::stall::CommitStall;
 use crate::node::Node;
 use crate::protocol::entry::OperationResult;
-use crate::protocol::internal::Timers;
 use crate::protocol::pending_actions::PendingActions;
+use crate::protocol::timers::Timers;
 use crate::remote::RemoteObservations;
 use crate::state::ClusterState;
 use crate::voting::Obstacle;
-
-pub use crate::compat::status_snapshot_aliases::*;
 
 /// A snapshot of what one node knows about the cluster, from which status reports are built.
 #[derive(Clone, Debug)]

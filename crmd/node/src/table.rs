@@ -17,7 +17,6 @@ use rota_instance::lifecycle::Validation;
 use rota_instance::{IntentId, Limits, Migration, Op, Outcome, ProbeCause, Refusal};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::table_aliases::*;
 pub(crate) use records::InstanceRecords;
 pub use rota_instance::{Key, Role};
 

@@ -26,7 +26,7 @@ use std::time::Duration;
 use rota_fencing::two_node::LogState;
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
-use rota_membership::internal::{Claim, Finding, Reason, Wait};
+use rota_membership::survival::{Claim, Finding, Reason, Wait};
 use rota_replica::{LogStore, StoreId};
 
 use crate::context::Context;

@@ -4,17 +4,18 @@ use std::time::Duration;
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_node::entry::DampenedWrite;
-use rota_node::{ClientReply, ClientRequest, Effect, Event, RequestId};
+use rota_node::{ClientReply, ClientRequest, Input, Output, RequestId};
 
 use crate::single_node::SingleNodeCluster;
 
 impl SingleNodeCluster {
     fn submit(&mut self, client_request: ClientRequest) {
         let request = RequestId(self.now_ms);
-        let effects = self.step(Event::Asked { request, ask: client_request });
-        let is_done =
-            |effect: &Effect| matches!(effect, Effect::Tell { told: ClientReply::Done(_), .. });
-        assert!(effects.iter().any(is_done), "{effects:?}");
+        let outputs = self.step(Input::Request { id: request, request: client_request.into() });
+        let is_done = |output: &Output| {
+            matches!(output, Output::Reply { reply: Ok(ClientReply::Done(_)), .. })
+        };
+        assert!(outputs.iter().any(is_done), "{outputs:?}");
     }
 
     /// `attrd_updater -n ping -U VALUE -d 1 -N NODE`; with `-B` it sets the delay as well.
@@ -36,7 +37,7 @@ impl SingleNodeCluster {
         (0..100)
             .find(|_| {
                 let has_values = self.attribute_values() == expected;
-                self.step(Event::Tick);
+                self.step(Input::Tick);
                 has_values
             })
             .unwrap_or_else(|| panic!("{:?}", self.attribute_values()))
@@ -68,7 +69,7 @@ fn writes_within_the_delay_enter_the_cib_together() {
     cluster.submit(set("100"));
     let before = cluster.last_log_index();
     for _ in 0..40 {
-        cluster.step(Event::Tick);
+        cluster.step(Input::Tick);
         assert_eq!(cluster.attribute_values(), ["100", "100"]);
     }
     assert_eq!(cluster.last_log_index(), before, "nothing is left to write");

@@ -6,7 +6,7 @@ use rota_fencing::{
 use rota_ids::{Moment, NodeId};
 use rota_node::entry::{Entry, ProposalId};
 use rota_node::extension::{ConfirmStopped, ExtendedProposal, Extension};
-use rota_node::{ClientReply, Effect, Event, ExtendedRequest, Now, RequestId};
+use rota_node::{ExtendedRequest, Input, Now, Output, RequestId};
 
 use crate::single_node::{NOW, SingleNodeCluster, incarnation};
 
@@ -32,9 +32,10 @@ fn an_extension_is_refused_before_the_upgrade_is_finalized() {
     let mut cluster = SingleNodeCluster::new();
     let before = cluster.last_log_index();
     let now = Now { moment: Moment::from_millis(cluster.now_ms), wall: NOW };
-    cluster.node.submit(now, RequestId(1), ExtendedRequest::ConfirmStopped(confirmation()));
-    let refusal = cluster.step(Event::Tick).into_iter().find_map(|effect| match effect {
-        Effect::Tell { told: ClientReply::Refused(why), .. } => Some(why),
+    let request = ExtendedRequest::ConfirmStopped(confirmation());
+    cluster.node.handle(now, Input::Request { id: RequestId(1), request }).unwrap();
+    let refusal = cluster.step(Input::Tick).into_iter().find_map(|output| match output {
+        Output::Reply { reply: Err(refusal), .. } => Some(refusal.message),
         _ => None,
     });
     assert!(refusal.unwrap().contains("rota upgrade finalize"));

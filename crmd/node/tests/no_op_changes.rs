@@ -5,7 +5,7 @@ use rota_fencing::FenceGoal;
 use rota_ids::NodeId;
 use rota_node::entry::{Entry, Proposal, ProposalId};
 use rota_node::message::Message;
-use rota_node::{ClientReply, ClientRequest, Effect, Event, RequestId};
+use rota_node::{ClientReply, ClientRequest, Input, Output, RequestId};
 
 use crate::single_node::{NOW, SingleNodeCluster, incarnation};
 
@@ -14,20 +14,22 @@ impl SingleNodeCluster {
     fn request_change(&mut self, change: Change) -> (bool, u64) {
         let before = self.last_log_index();
         let request = RequestId(self.now_ms);
-        let effects = self.step(Event::Asked { request, ask: ClientRequest::Change(change) });
-        let is_done =
-            |effect: &Effect| matches!(effect, Effect::Tell { told: ClientReply::Done(_), .. });
-        (effects.iter().any(is_done), self.last_log_index() - before)
+        let outputs = self
+            .step(Input::Request { id: request, request: ClientRequest::Change(change).into() });
+        let is_done = |output: &Output| {
+            matches!(output, Output::Reply { reply: Ok(ClientReply::Done(_)), .. })
+        };
+        (outputs.iter().any(is_done), self.last_log_index() - before)
     }
 
     /// Delivers a peer's message. Returns whether it is answered as a no-op, and the number of new log entries.
     fn deliver_peer_message(&mut self, message: Message) -> (bool, u64) {
         let before = self.last_log_index();
-        let effects = self.step(Event::Peer { from: NodeId(2), message });
-        let is_answered = |effect: &Effect| {
-            matches!(effect, Effect::Peer { to: NodeId(2), message: Message::Unchanged { .. } })
+        let outputs = self.step(Input::Peer { from: NodeId(2), message });
+        let is_answered = |output: &Output| {
+            matches!(output, Output::Peer { to: NodeId(2), message: Message::Unchanged { .. } })
         };
-        (effects.iter().any(is_answered), self.last_log_index() - before)
+        (outputs.iter().any(is_answered), self.last_log_index() - before)
     }
 }
 
@@ -53,7 +55,7 @@ fn rewriting_an_unchanged_value_writes_no_log_entry() {
     let mut cluster = SingleNodeCluster::new();
     let (done, grown) = cluster.request_change(set_attribute_change("5"));
     assert!(done && grown >= 1, "it is new: {done} {grown}");
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     assert_eq!(cluster.request_change(set_attribute_change("5")), (true, 0));
     let (done, grown) = cluster.request_change(set_attribute_change("6"));
     assert!(done && grown >= 1, "another value: {done} {grown}");
@@ -64,7 +66,7 @@ fn a_resent_no_op_from_a_peer_goes_through_the_log() {
     let mut cluster = SingleNodeCluster::new();
     cluster.add_second_node();
     cluster.request_change(set_attribute_change("5"));
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     assert_eq!(
         cluster.deliver_peer_message(Message::Ask(encode_proposal(1, set_attribute_change("5")))),
         (true, 0)
@@ -72,7 +74,7 @@ fn a_resent_no_op_from_a_peer_goes_through_the_log() {
     let (reply, grown) =
         cluster.deliver_peer_message(Message::Ask(encode_proposal(2, set_attribute_change("6"))));
     assert!(!reply && grown == 1, "it changes something: {reply} {grown}");
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     // A copy of the first message may still be in transit, so a resent change must be deduplicated.
     let (reply, grown) = cluster
         .deliver_peer_message(Message::Propose(encode_proposal(3, set_attribute_change("6"))));
@@ -86,9 +88,9 @@ fn a_fencing_request_without_a_device_is_refused() {
     let (before, request) = (cluster.last_log_index(), RequestId(7));
     let client_request =
         ClientRequest::Fence { target: "n2".into(), wish: FenceGoal::Reboot, by: "root".into() };
-    let effects = cluster.step(Event::Asked { request, ask: client_request });
-    let is_refused = |effect: &Effect| matches!(effect, Effect::Tell { told: ClientReply::Refused(reason), .. } if reason.contains("no fence device"));
-    assert!(effects.iter().any(is_refused));
+    let outputs = cluster.step(Input::Request { id: request, request: client_request.into() });
+    let is_refused = |output: &Output| matches!(output, Output::Reply { reply: Err(refusal), .. } if refusal.message.contains("no fence device"));
+    assert!(outputs.iter().any(is_refused));
     assert_eq!(cluster.last_log_index(), before, "the wish would be carried out when there is one");
 }
 

@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 use rota_ids::{NodeId, Term, WallTime};
-use rota_node::{ClientReply, ClientRequest, Effect, Event, RequestId};
+use rota_node::{ClientRequest, Input, Output, RequestId};
 use rota_replica::record::{Envelope, Message, MessageType};
 
 use crate::single_node::{NOW, SingleNodeCluster};
@@ -11,12 +11,12 @@ impl SingleNodeCluster {
     /// Makes a request, and returns its refusal, if any.
     fn request_error(&mut self, client_request: ClientRequest) -> Option<String> {
         let request = RequestId(self.now_ms);
-        self.step(Event::Asked { request, ask: client_request }).into_iter().find_map(|effect| {
-            match effect {
-                Effect::Tell { told: ClientReply::Refused(reason), .. } => Some(reason.to_string()),
+        self.step(Input::Request { id: request, request: client_request.into() })
+            .into_iter()
+            .find_map(|output| match output {
+                Output::Reply { reply: Err(refusal), .. } => Some(refusal.message.to_string()),
                 _ => None,
-            }
-        })
+            })
     }
 
     /// Delivers a leader's heartbeat from a much later term. Returns the local term afterwards.
@@ -31,7 +31,7 @@ impl SingleNodeCluster {
         let raft_message =
             Envelope { message: Some(message), from_store: 1, to_store: 1, before: None };
         let message = raft_message.encode_to_vec();
-        self.step(Event::Raft { from: NodeId(from), message });
+        self.step(Input::Raft { from: NodeId(from), message });
         self.node.replica().term()
     }
 }
@@ -67,7 +67,7 @@ fn a_removed_node_cannot_depose_the_leader() {
         cluster.request_error(ClientRequest::Remove { node: "n2".into(), keys: None }),
         None
     );
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     assert!(cluster.node.member(NodeId(2)).is_none(), "it is removed");
     let term = cluster.node.replica().term();
     assert_eq!(cluster.receive_leader_heartbeat(2), term);

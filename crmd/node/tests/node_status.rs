@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rota_ids::{Text, WallTime};
-use rota_node::report::{NodeCondition, status};
+use rota_node::report::{NodeCondition, full_status};
 use rota_node::status_snapshot::StatusSnapshot;
 
 use crate::single_node::{NOW, SingleNodeCluster};
@@ -25,11 +25,12 @@ const CIB: &str = "
 fn a_node_in_standby_after_a_failure_is_reported_as_standby() {
     let cluster = SingleNodeCluster::new();
     let mut snapshot = StatusSnapshot::capture(&cluster.node);
-    let condition = |snapshot: &StatusSnapshot| status(snapshot, &"n1".into(), NOW).nodes[0].state;
+    let condition =
+        |snapshot: &StatusSnapshot| full_status(snapshot, &"n1".into(), NOW).nodes[0].state;
     let well = condition(&snapshot);
     snapshot.state.cib = Arc::new(rota_cib::xml::read(CIB.as_bytes()).expect("a good document"));
     assert_eq!((well, condition(&snapshot)), (NodeCondition::Online, NodeCondition::Standby));
-    let warnings = status(&snapshot, &"n1".into(), NOW).warnings;
+    let warnings = full_status(&snapshot, &"n1".into(), NOW).warnings;
     assert!(warnings.iter().any(|one| one.contains("cleanup node=n1")), "{warnings:?}");
 }
 
@@ -39,7 +40,7 @@ fn a_missing_key_rotation_after_a_removal_gets_a_warning() {
     let mut snapshot = StatusSnapshot::capture(&SingleNodeCluster::new().node);
     snapshot.state.left_with_keys = Some(("n3".into(), NOW));
     let is_reported = |later: i64| {
-        let report = status(&snapshot, &"n1".into(), WallTime(NOW.0 + later));
+        let report = full_status(&snapshot, &"n1".into(), WallTime(NOW.0 + later));
         report.warnings.iter().any(|one| one.contains("n3") && one.contains("keys rotate"))
     };
     assert_eq!([is_reported(5), is_reported(100)], [false, true]);
@@ -50,7 +51,7 @@ fn a_missing_key_rotation_after_a_removal_gets_a_warning() {
 fn a_pending_shutdown_gets_a_warning() {
     let mut snapshot = StatusSnapshot::capture(&SingleNodeCluster::new().node);
     let is_reported = |snapshot: &StatusSnapshot| {
-        let warnings = status(snapshot, &"n1".into(), NOW).warnings;
+        let warnings = full_status(snapshot, &"n1".into(), NOW).warnings;
         warnings.iter().any(|one| one.starts_with("n1 is shutting down"))
     };
     let before = is_reported(&snapshot);
@@ -82,7 +83,7 @@ fn failed_stops_on_a_node_needed_for_quorum_show_as_blocked() {
     );
     let mut snapshot = StatusSnapshot::capture(&SingleNodeCluster::new().node);
     snapshot.state.cib = Arc::new(rota_cib::xml::read(text.as_bytes()).expect("a good document"));
-    let shown = status(&snapshot, &"n1".into(), NOW).resources;
+    let shown = full_status(&snapshot, &"n1".into(), NOW).resources;
     let has_warning = |reason: &Option<Text>| {
         reason.as_deref().is_some_and(|reason: &str| reason.contains("may be promoted"))
     };
@@ -96,7 +97,7 @@ fn warnings_with(edits: &[(&str, &str)]) -> String {
     let text = edits.iter().fold(CIB.to_owned(), |text, (old, new)| text.replace(old, new));
     let mut snapshot = StatusSnapshot::capture(&SingleNodeCluster::new().node);
     snapshot.state.cib = Arc::new(rota_cib::xml::read(text.as_bytes()).expect("a good document"));
-    status(&snapshot, &"n1".into(), NOW).warnings.join("\n")
+    full_status(&snapshot, &"n1".into(), NOW).warnings.join("\n")
 }
 
 #[test]

@@ -12,8 +12,7 @@ use rota_node::links::LinkChangeRequest;
 use rota_node::message::Message;
 use rota_node::planner::SchedulerRunId;
 use rota_node::{
-    ClientReply, ClientRequest, Effect, Event, LogEvent, Now, RequestId, SchedulerJob,
-    SchedulerResult,
+    ClientRequest, Input, LogEvent, Now, Output, RequestId, SchedulerJob, SchedulerResult,
 };
 use rota_transition::{OpKey, ResourceOp};
 
@@ -24,8 +23,8 @@ impl SingleNodeCluster {
         let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
         let proposal = Proposal { id, settled_below: number, at: NOW, entry };
         let (bytes, before) = (proposal.encode().expect("it has bytes"), self.last_log_index());
-        self.step(Event::Peer { from: NodeId(2), message: Message::Propose(bytes) });
-        self.step(Event::Tick);
+        self.step(Input::Peer { from: NodeId(2), message: Message::Propose(bytes) });
+        self.step(Input::Tick);
         assert!(self.last_log_index() > before, "it comes into the log, whatever that makes of it");
     }
 
@@ -38,7 +37,7 @@ impl SingleNodeCluster {
         let in_flight =
             vec![ActionRequest { id, token: FencingToken::default(), task, afterwards: None }];
         let message = Message::Synced { term: self.node.replica().term(), in_flight };
-        self.step(Event::Peer { from, message });
+        self.step(Input::Peer { from, message });
     }
 
     /// Sets a cluster property. Returns the scheduler job that follows, if any.
@@ -47,9 +46,10 @@ impl SingleNodeCluster {
         let edits = vec![Edit::SetProperties { set: "p".into(), values }];
         let change = Change::Configure(Configure { edits, ..Configure::default() });
         let request = RequestId(self.now_ms);
-        let mut effects = self.step(Event::Asked { request, ask: ClientRequest::Change(change) });
-        effects.extend(self.step(Event::Tick));
-        find_scheduler_job(effects)
+        let mut outputs = self
+            .step(Input::Request { id: request, request: ClientRequest::Change(change).into() });
+        outputs.extend(self.step(Input::Tick));
+        find_scheduler_job(outputs)
     }
 
     /// Delivers a scheduler result. Returns whether it is executed, and the next job.
@@ -57,10 +57,10 @@ impl SingleNodeCluster {
         &mut self,
         scheduler_result: SchedulerResult,
     ) -> (bool, Option<SchedulerJob>) {
-        let mut effects = self.step(Event::Planned(Box::new(scheduler_result)));
-        effects.extend(self.step(Event::Tick));
-        let begins = |effect: &Effect| matches!(effect, Effect::Tale(LogEvent::Planned { .. }));
-        (effects.iter().any(begins), find_scheduler_job(effects))
+        let mut outputs = self.step(Input::Scheduled(Box::new(scheduler_result)));
+        outputs.extend(self.step(Input::Tick));
+        let begins = |output: &Output| matches!(output, Output::Log(LogEvent::Planned { .. }));
+        (outputs.iter().any(begins), find_scheduler_job(outputs))
     }
 
     /// Installs a membership that node 2 belongs to, or has left cleanly.
@@ -75,9 +75,9 @@ impl SingleNodeCluster {
     }
 }
 
-fn find_scheduler_job(effects: Vec<Effect>) -> Option<SchedulerJob> {
-    effects.into_iter().find_map(|effect| match effect {
-        Effect::Plan(job) => Some(*job),
+fn find_scheduler_job(outputs: Vec<Output>) -> Option<SchedulerJob> {
+    outputs.into_iter().find_map(|output| match output {
+        Output::Schedule(job) => Some(*job),
         _ => None,
     })
 }
@@ -90,10 +90,11 @@ fn link_addresses_cannot_change_while_a_node_is_offline() {
     let mut refused = || {
         let addresses = [("n1".into(), ([10, 9, 0, 1], 7610).into())].into();
         let client_request = ClientRequest::Links(LinkChangeRequest::Update(0, addresses));
-        let mut effects = cluster.step(Event::Asked { request: RequestId(9), ask: client_request });
-        effects.extend(cluster.step(Event::Tick));
-        effects.into_iter().find_map(|effect| match effect {
-            Effect::Tell { told: ClientReply::Refused(reason), .. } => Some(reason),
+        let mut outputs =
+            cluster.step(Input::Request { id: RequestId(9), request: client_request.into() });
+        outputs.extend(cluster.step(Input::Tick));
+        outputs.into_iter().find_map(|output| match output {
+            Output::Reply { reply: Err(refusal), .. } => Some(refusal.message),
             _ => None,
         })
     };
@@ -156,14 +157,14 @@ fn an_unanswered_request_is_abandoned() {
         ..Default::default()
     };
     cluster.report_in_flight(NodeId(1), id, RequestedAction::Run(Box::new(op)));
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     cluster.now_ms += 75_000;
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
     assert!(cluster.has_pending_operation("vip_start_0"), "it may hang as long as that");
     let before = cluster.last_log_index();
     cluster.now_ms += 10_000;
-    cluster.step(Event::Tick);
-    cluster.step(Event::Tick);
+    cluster.step(Input::Tick);
+    cluster.step(Input::Tick);
     assert!(
         !cluster.has_pending_operation("vip_start_0"),
         "{:?}",
@@ -212,8 +213,8 @@ impl SingleNodeCluster {
         let edits = cib.config.resources.iter().cloned().map(put).collect();
         let change = Change::Configure(Configure { edits, ..Configure::default() });
         let request = RequestId(self.now_ms);
-        self.step(Event::Asked { request, ask: ClientRequest::Change(change) });
-        self.step(Event::Tick);
+        self.step(Input::Request { id: request, request: ClientRequest::Change(change).into() });
+        self.step(Input::Tick);
     }
 
     /// Requests the power-off of node 2. Returns the device attempt, if any.
@@ -221,15 +222,15 @@ impl SingleNodeCluster {
         let request = RequestId(self.now_ms);
         let client_request =
             ClientRequest::Fence { target: "n2".into(), wish: FenceGoal::Off, by: "root".into() };
-        self.fence_attempt_after(Event::Asked { request, ask: client_request })
+        self.fence_attempt_after(Input::Request { id: request, request: client_request.into() })
     }
 
     /// The device attempt that follows this event, if any.
-    fn fence_attempt_after(&mut self, event: Event) -> Option<AttemptId> {
-        let mut effects = self.step(event);
-        effects.extend(self.step(Event::Tick));
-        effects.into_iter().find_map(|effect| match effect {
-            Effect::RunDevice(order) => Some(order.attempt),
+    fn fence_attempt_after(&mut self, input: Input) -> Option<AttemptId> {
+        let mut outputs = self.step(input);
+        outputs.extend(self.step(Input::Tick));
+        outputs.into_iter().find_map(|output| match output {
+            Output::RunDevice(order) => Some(order.attempt),
             _ => None,
         })
     }
@@ -253,10 +254,10 @@ fn a_copy_on_another_machine_is_not_fenced_in_place_of_the_lost_host() {
     assert!(cluster.node.state().unclean.contains_key(&NodeId(2)), "it is lost");
     let (peer, incarnation) = on(8, 3);
     let birth = JoinKind::HostRestarted;
-    cluster.step(Event::Membership(Report::PeerHeard { peer, incarnation, birth }));
+    cluster.step(Input::Membership(Report::PeerHeard { peer, incarnation, birth }));
     cluster.add_fence_device();
     assert_eq!(cluster.request_fencing(), None);
-    let gone = Event::Membership(Report::PeerAbsent { peer });
+    let gone = Input::Membership(Report::PeerAbsent { peer });
     assert!(
         cluster.fence_attempt_after(gone).is_some(),
         "whoever is switched off now is the old one"
@@ -273,18 +274,18 @@ fn a_manual_request_runs_the_device_again_despite_an_earlier_confirmation() {
 
     let attempt = cluster.request_fencing().expect("the device is asked");
     let reply = Reply::ProvenOff { how: "off twice".into() };
-    cluster.step(Event::DeviceEnded { attempt, reply });
-    cluster.step(Event::Tick);
+    cluster.step(Input::DeviceEnded { attempt, reply });
+    cluster.step(Input::Tick);
     let again = cluster.request_fencing();
     assert!(again.is_some_and(|next| next != attempt), "answered with the old proof");
 }
 
-fn refused_requests(effects: Vec<Effect>) -> Vec<RequestId> {
-    let of = |effect| match effect {
-        Effect::Tell { request, told: ClientReply::Refused(_) } => Some(request),
+fn refused_requests(outputs: Vec<Output>) -> Vec<RequestId> {
+    let of = |output| match output {
+        Output::Reply { request, reply: Err(_) } => Some(request),
         _ => None,
     };
-    effects.into_iter().filter_map(of).collect()
+    outputs.into_iter().filter_map(of).collect()
 }
 
 /// Disconnected clients go unnoticed.
@@ -300,8 +301,9 @@ fn the_oldest_idle_query_is_refused_when_too_many_wait() {
     let last = u64::try_from(CLIENTS_MAX).expect("a small number");
     let mut rejected = Vec::new();
     for number in 0..=last {
-        let event = Event::Asked { request: RequestId(number), ask: ClientRequest::WaitIdle };
-        rejected.extend(refused_requests(cluster.step(event)));
+        let input =
+            Input::Request { id: RequestId(number), request: ClientRequest::WaitIdle.into() };
+        rejected.extend(refused_requests(cluster.step(input)));
     }
     assert_eq!(rejected, [RequestId(0)]);
 }
@@ -316,9 +318,10 @@ fn the_number_of_pending_changes_is_limited() {
         let values = vec![("batch-limit".into(), number.to_string().into())];
         let edits = vec![Edit::SetProperties { set: "p".into(), values }];
         let change = Change::Configure(Configure { edits, ..Configure::default() });
-        let event = Event::Asked { request: RequestId(number), ask: ClientRequest::Change(change) };
+        let input =
+            Input::Request { id: RequestId(number), request: ClientRequest::Change(change).into() };
         // None is sent before the next flush.
-        cluster.node.step(now, event).expect("it goes on");
+        cluster.node.handle(now, input).expect("it goes on");
     }
-    assert_eq!(refused_requests(cluster.step(Event::Tick)), [RequestId(last)]);
+    assert_eq!(refused_requests(cluster.step(Input::Tick)), [RequestId(last)]);
 }

@@ -19,20 +19,17 @@ pub type Validations = BTreeMap<(Text, Text), Validation>;
 
 /// The definitions in use.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Definitions {
     /// Each definition that an instance may be running with.
     pub active: Vec<ActiveDefinition>,
     /// The known validations, at feature level 33. If `None`, committed changes are applied without validation.
     pub validations: Option<Validations>,
     /// The orderings of the deleted resources that have not stopped yet.
-    #[doc(hidden)]
     pub retained_orderings: Vec<RetainedOrdering>,
 }
 
 /// A definition that an instance may be running with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ActiveDefinition {
     /// The instance's name.
     pub instance: Text,

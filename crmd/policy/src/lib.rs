@@ -8,7 +8,6 @@
 mod assign;
 mod blocked_moves;
 mod cancel;
-mod compat;
 mod current_state;
 mod date;
 pub mod definitions;
@@ -17,8 +16,6 @@ pub mod explain;
 mod graph;
 mod history;
 mod input;
-#[doc(hidden)]
-pub mod internal;
 pub mod left_running;
 mod level_33;
 pub mod lifecycle;
@@ -33,25 +30,26 @@ mod plan;
 mod relevant_attributes;
 mod schedule;
 mod score;
-mod services;
+pub mod services;
 pub mod simulate;
 pub mod status_tree;
 mod unpack;
 mod validation;
 
-pub use crate::compat::root_aliases::*;
 pub use cancel::{Cancellation, Cancelled};
-pub use compat::{check, is_found};
 pub use current_state::{
     InstanceStatus, in_standby_by_failure, instance_statuses, instance_statuses_with, lacks_fencer,
     unclean_nodes, unprobed_instances,
 };
+pub use deleted::{RetainedOrdering, deletion_marker};
 pub use graph::agent_params;
 pub use history::multiple_active::failure_to_count;
 pub use limits::{ConfiguredLimits, FenceTrigger, ResourceLimits};
+pub use observers::missing_services;
 pub use options::{Options, Semantics};
 pub use plan::{InstancePlacement, Plan, plan, plan_live, plan_since, plan_with_limits};
 pub use relevant_attributes::depends_on_attribute;
 pub use rota_transition::digest::parameters_digest;
 pub use schedule::fence::{PriorityFencing, priority_fencing};
 pub use unpack::options::{is_fencing_enabled, recheck_interval};
+pub use validation::{ValidationCalls, WithheldSecret, validation_calls};

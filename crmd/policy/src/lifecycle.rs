@@ -36,7 +36,6 @@ pub fn unmanaged_resources(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<Te
 
 /// A primitive that a ticket constraint applies to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct TicketDependent {
     /// The ticket.
     pub ticket: Text,

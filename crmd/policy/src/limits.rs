@@ -25,7 +25,6 @@ pub struct ConfiguredLimits {
 
 /// Why the scheduler fences a node even if it is online.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FenceTrigger {
     /// An action of this resource has failed.
     Failure(Text),

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use rota_cib::Text;
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::observed_aliases::*;
-
 /// The observed state of all instances, by node name and then by the instance's ID in the operation history.
 pub type Observations = BTreeMap<Text, BTreeMap<Text, ObservedInstance>>;
 

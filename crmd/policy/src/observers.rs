@@ -6,7 +6,7 @@ use rota_cib::constraint::Role;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rota_ids::{OpKind, WallTime};
-use rota_instance::internal::observer;
+use rota_instance::observer;
 
 use crate::model::{BanReason, NodeIdx, OpConf, PrimitiveConf, ResourceIdx, WorkingSet};
 use crate::options::Options;

@@ -4,7 +4,7 @@ use rota_cib::status::NodeState;
 use rota_cib::zone::UTC;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
-use rota_policy::internal::{DemandTracker, Demands, demands};
+use rota_policy::services::{DemandTracker, Demands, demands};
 
 fn cib(properties: &str, resources: &[&str], rest: &str) -> Cib {
     let document = format!(

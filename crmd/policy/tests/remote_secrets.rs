@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::Cib;
 use rota_ids::WallTime;
-use rota_policy::internal::validation_calls;
-use rota_policy::{Options, plan};
+use rota_policy::{Options, plan, validation_calls};
 use rota_transition::Task;
 use rota_transition::digest::parameters_digest;
 

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 /// What the cluster stores of a token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ApiToken {
     /// The unique name by which the token is listed and revoked.
     pub name: Text,
@@ -28,7 +27,6 @@ impl ApiToken {
 
 /// A change to the set of tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ApiTokenChange {
     /// Adds a token.
     Create(ApiToken),

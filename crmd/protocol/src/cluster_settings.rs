@@ -3,8 +3,6 @@
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::cluster_settings_aliases::*;
-
 /// A cluster-wide setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClusterSetting {

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// The host's observations of the disk that holds the Raft log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DiskReport {
     /// The error with which writes are failing now.
     pub error: Option<Text>,
@@ -22,7 +21,6 @@ pub struct DiskReport {
 /// The report of a node that has no Raft log. It includes the node's name, because its peers may have no cluster state
 /// in which to look that up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LostLog {
     /// The node's name.
     pub node: Text,
@@ -39,7 +37,6 @@ impl LostLog {
 
 /// A copy of the configuration outside the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SavedConfiguration {
     /// The last Raft log index that the saved configuration includes.
     pub index: u64,

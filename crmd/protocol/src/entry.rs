@@ -15,7 +15,6 @@ use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub use super::intent::{DispatchRequest, ExecutorEvent};
-pub use crate::compat::entry_aliases::*;
 use crate::keys::{KeySet, RotationStep};
 use crate::limits::{CLOCK_TOLERANCE_S, PROPOSAL_HEAD_BYTES};
 use crate::links::LinkChangeRequest;

@@ -1,7 +1,6 @@
 //! The log entries of feature level 33 and above.
 //!
-//! [`Entry`] and [`Proposal`] are released and exhaustive, so new data is logged as an [`Extension`], in an additional
-//! field of the encoded proposal. A proposal without one is encoded as before.
+//! An [`Extension`] is stored in an additional field of the encoded [`Proposal`]. The field is omitted without one.
 
 pub use rota_fencing::FenceCause;
 use rota_fencing::HistoryEntry;
@@ -11,9 +10,10 @@ use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub use crate::api_token::ApiTokenChange;
+use crate::command::CommandRecord;
 use crate::entry::{CodecError, Entry, Proposal, ProposalId};
-use crate::internal::{CommandRecord, Interruption, PowerReading};
 use crate::limits::PROPOSAL_HEAD_BYTES;
+use crate::observations::{Interruption, PowerReading};
 use crate::promotion_hold::HoldUpdate;
 use crate::quorum_device::QuorumDevice;
 use crate::ticket::TicketUpdate;
@@ -21,7 +21,6 @@ use crate::watchdog::ArmedDevice;
 
 /// A state change that [`Entry`] cannot express.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Extension {
     /// The user who requested the base entry, for the history. It does not change the entry's effect.
     RequestedBy(Text),
@@ -48,32 +47,25 @@ pub enum Extension {
     /// Adds the tie-breaker of a pair, or removes it. The text names the user.
     QuorumDevice(Option<Box<QuorumDevice>>, Text),
     /// Members were silent, and were reachable again before they were lost.
-    #[doc(hidden)]
     Interruptions(Vec<Interruption>),
     /// Fence devices have reported another power status for running nodes than the log records.
-    #[doc(hidden)]
     PowerReadings(Vec<PowerReading>),
     /// This boot of a node has armed its watchdog.
     WatchdogArmed(NodeId, BootId, ArmedDevice),
     /// A write of a host's private attribute during its fencing. The attribute outlives the host's incarnation.
     LastingAttribute(NodeName, Text, rota_cib::change::NewValue),
     /// A fence device took this long to power a member off.
-    #[doc(hidden)]
     PowerOffTime(NodeId, std::time::Duration),
     /// Asks an instance's agent to validate parameters that are not committed yet. Any member may propose this.
-    #[doc(hidden)]
     Validation(Box<crate::intent::DispatchRequest>),
     /// A change to the job of a rolling maintenance, and the user who made it.
-    #[doc(hidden)]
-    Rolling(Box<crate::internal::rolling::RollingUpdate>, Text),
+    Rolling(Box<crate::rolling::RollingUpdate>, Text),
     /// A command has begun or ended. This is only for the history, and changes no state.
-    #[doc(hidden)]
     Command(Box<CommandRecord>),
 }
 
 /// An administrator's confirmation that a resource is stopped on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfirmStopped {
     /// The resource's ID.
     pub resource: Text,
@@ -92,9 +84,8 @@ impl ConfirmStopped {
 
 /// The extensible successor of [`Entry`].
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ExtendedEntry {
-    /// The entry as code that knows only the released types sees it.
+    /// The entry without its extension.
     pub base: Entry,
     /// If present, this determines the entry's effect, unless it is [`Extension::RequestedBy`].
     pub extension: Option<Extension>,
@@ -133,7 +124,6 @@ impl From<Extension> for ExtendedEntry {
 
 /// The extensible successor of [`Proposal`].
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ExtendedProposal {
     /// The proposal's ID and time, and [`ExtendedEntry::base`].
     pub base: Proposal,

@@ -9,8 +9,6 @@ use std::collections::BTreeSet;
 use rota_ids::{NodeId, Text};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::keys_aliases::*;
-
 /// The keys of a cluster.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeySet {

@@ -9,9 +9,6 @@ use rota_fencing::Proof;
 use crate::cluster_settings::ClusterSetting;
 use crate::entry::Entry;
 use crate::extension::Extension;
-use crate::internal::{COMMAND_RECORDS, SUSPICION};
-
-pub use crate::compat::level_aliases::*;
 
 /// The highest feature level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever
 /// an existing kind is applied differently.
@@ -155,6 +152,34 @@ pub const DYNAMIC_VOTES: u32 = 33;
 /// From this feature level on, a probe that finds no usable agent does not rule out an instance on a migration's target.
 pub const STRICT_MIGRATION_PROBES: u32 = 33;
 
+/// From this feature level on, the default detection time is [`crate::timers::Timers::DEFAULT`], evidence of a node's
+/// death ends the wait for it, and interruptions are recorded.
+pub const SUSPICION: u32 = 34;
+
+/// From this feature level on, changed parameters are validated before their commit, and whatever is committed is
+/// acted on.
+pub const VALIDATION_BEFORE_COMMIT: u32 = 34;
+
+/// From this feature level on, a deleted resource keeps its ordering and the options of its stop until it has stopped.
+pub const ORDERED_DELETION: u32 = 34;
+
+/// From this feature level on, fencing ends the migrations to a node, and an unnoticed reboot of their target does not.
+pub const MIGRATION_ACROSS_BOOTS: u32 = 34;
+
+/// From this feature level on, the only member of a cluster does not trust its record of remote nodes after a reboot.
+pub const SOLE_MEMBER_REBOOT: u32 = 34;
+
+/// From this feature level on, a power-on that is reported after the node has joined is not repeated.
+pub const JOIN_ENDS_POWER_ON: u32 = 34;
+
+/// Whether the DC validates committed parameters, and keeps an instance as it is if its agent rejects them.
+pub const fn validates_after_commit(level: u32) -> bool {
+    level >= DEFINITION_LIFECYCLE && level < VALIDATION_BEFORE_COMMIT
+}
+
+/// From this feature level on, the log records administrators' commands.
+pub const COMMAND_RECORDS: u32 = 34;
+
 /// The highest feature level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 
@@ -177,8 +202,8 @@ impl Extension {
             | Self::FencingResult(..) => EXTENSIBLE_ENTRIES,
             Self::AbsentAtColdStart(..) | Self::QuorumDevice(..) => DYNAMIC_VOTES,
             Self::WatchdogArmed(..) | Self::LastingAttribute(..) => RELEASE_0_5,
-            Self::Rolling(..) => crate::internal::rolling::ROLLING_JOBS,
-            Self::Validation(_) => crate::internal::VALIDATION_BEFORE_COMMIT,
+            Self::Rolling(..) => crate::rolling::ROLLING_JOBS,
+            Self::Validation(_) => crate::level::VALIDATION_BEFORE_COMMIT,
             Self::Interruptions(_) | Self::PowerReadings(_) | Self::PowerOffTime(..) => SUSPICION,
             Self::Command(_) => COMMAND_RECORDS,
         }

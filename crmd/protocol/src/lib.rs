@@ -4,24 +4,25 @@
 
 pub mod api_token;
 pub mod cluster_settings;
-mod compat;
+pub mod command;
 pub mod disk;
 pub mod entry;
 pub mod extension;
 mod intent;
-#[doc(hidden)]
-pub mod internal;
 pub mod keys;
 pub mod level;
 pub mod limits;
 pub mod links;
 pub mod message;
+pub mod observations;
 pub mod pending_actions;
 pub mod promotion_hold;
 pub mod quorum_device;
 pub mod refusal;
 pub mod remote;
+pub mod rolling;
 pub mod stream;
 pub mod ticket;
+pub mod timers;
 pub mod timing;
 pub mod watchdog;

@@ -6,8 +6,6 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use rota_ids::{NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::links_aliases::*;
-
 /// The placeholder address of a removed link, so that the other links keep their numbers.
 pub const NO_LINK: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 

@@ -12,8 +12,6 @@ use crate::quorum_device::DeviceHealth;
 use crate::watchdog::Lease;
 use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
 
-pub use crate::compat::message_aliases::*;
-
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Message {
@@ -179,7 +177,6 @@ pub struct TransitionSummary {
 
 /// What a daemon tells its peers about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReplicaStatus {
     /// The daemon's incarnation.
     pub incarnation: Incarnation,
@@ -223,9 +220,8 @@ pub struct ReplicaStatus {
     #[serde(default, skip_serializing_if = "is_default")]
     pub introduction: Option<Member>,
     /// What decides between the histories of two nodes that have both continued alone.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "is_default")]
-    pub history: rota_membership::internal::History,
+    pub history: rota_membership::survival::History,
 }
 
 impl ReplicaStatus {

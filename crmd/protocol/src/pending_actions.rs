@@ -15,8 +15,6 @@ use crate::limits::{
 };
 use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
 
-pub use crate::compat::pending_actions_aliases::*;
-
 /// The DC's current activity.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PendingActions {

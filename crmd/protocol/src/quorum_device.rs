@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 /// The tie-breaker that a pair uses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QuorumDevice {
     /// Identifies the pair's two records. A store without them is unusable, never clear.
     pub key: DeviceKey,
@@ -54,7 +53,6 @@ impl fmt::Debug for DeviceKey {
 
 /// Where a tie-breaker keeps its records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum DeviceStore {
     /// The path of a shared disk, which is the same on both nodes.
     Disk(Text),
@@ -73,7 +71,6 @@ impl fmt::Display for DeviceStore {
 
 /// One access to the tie-breaker: an optional write of this node's record, and then a read of both.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Exchange {
     /// The tie-breaker.
     pub device: QuorumDevice,
@@ -95,7 +92,6 @@ pub type ExchangeResult = Result<[Record; 2], Text>;
 
 /// Whether a node can use the tie-breaker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum DeviceHealth {
     /// It can.
     Usable,

@@ -2,12 +2,11 @@
 
 use rota_ids::Text;
 
-/// The message of [`RefusalKind::NoQuorum`]. Released clients match it, so it must not change.
+/// The message of [`RefusalKind::NoQuorum`]. Remote nodes recognize the refusal by it, so it must not change.
 pub const NO_QUORUM_MESSAGE: &str = "cannot write transient attributes: this node has no quorum";
 
 /// The refusals that clients tell apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum RefusalKind {
     /// The configuration has changed since the client read it. The client may retry its edit.
     Stale,
@@ -19,7 +18,6 @@ pub enum RefusalKind {
     /// Any other reason.
     Other,
     /// An agent has rejected changed parameters. The client may force the change.
-    #[doc(hidden)]
     NeedsForce,
 }
 
@@ -50,7 +48,6 @@ impl RefusalKind {
 /// A refused request. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
-#[non_exhaustive]
 pub struct Refusal {
     /// The reason, for programs.
     pub kind: RefusalKind,
@@ -58,9 +55,42 @@ pub struct Refusal {
     pub message: Text,
 }
 
+/// The sentences that identify the kind of a refusal that is stored or relayed as text. They must never change.
+const MATCHED_SENTENCES: [(RefusalKind, &str); 3] = [
+    (RefusalKind::Stale, "the configuration has changed since it was read"),
+    (RefusalKind::NoQuorum, NO_QUORUM_MESSAGE),
+    // Release deba5c04 wrote this.
+    (RefusalKind::NoQuorum, "there is no quorum: attributes of this boot are not written"),
+];
+
 impl Refusal {
+    /// Recovers the kind of a refusal that is only text, as in [`crate::entry::Entry::Rejected`].
+    pub fn from_text(message: impl Into<Text>) -> Self {
+        let message = message.into();
+        let matched = MATCHED_SENTENCES.iter().find(|(_, sentence)| message.contains(sentence));
+        Self::new(matched.map_or(RefusalKind::Other, |(kind, _)| *kind), message)
+    }
+
     /// Creates a refusal.
     pub fn new(kind: RefusalKind, message: impl Into<Text>) -> Self {
         Self { kind, message: message.into() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wording_of_every_release_has_its_kind() {
+        let current = [
+            (RefusalKind::Stale, rota_cib::change::STALE_MESSAGE_PREFIX),
+            (RefusalKind::NoQuorum, NO_QUORUM_MESSAGE),
+        ];
+        for (kind, sentence) in MATCHED_SENTENCES.into_iter().chain(current) {
+            assert_eq!(Refusal::from_text(format!("{sentence}: details")).kind, kind);
+            assert_eq!(RefusalKind::from_name(kind.name()), kind);
+        }
+        assert_eq!(Refusal::from_text("this node has no quorum").kind, RefusalKind::Other);
     }
 }

@@ -8,8 +8,6 @@ use rota_executor::remote::Hello;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::remote_aliases::*;
-
 /// The SHA-256 digest of a join secret or a public key.
 pub type Digest = [u8; 32];
 

@@ -9,7 +9,6 @@ use crate::extension::Extension;
 
 /// The changes of one `crm_ticket` call, which take effect together.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TicketUpdate {
     /// The ticket.
     pub id: Text,

@@ -18,8 +18,6 @@ use rota_cib::{Cib, query};
 use rota_ids::{BootId, NodeName, OpKind, Text, ViewId, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::watchdog_aliases::*;
-
 /// The names of the cluster option that sets how long to wait for a lost node's watchdog to fire.
 pub const TIMEOUT_PROPERTIES: [&str; 2] = ["fencing-watchdog-timeout", "stonith-watchdog-timeout"];
 

@@ -57,7 +57,7 @@ pub fn run(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
     // A daemon that waits for a stalled disk, to write its log or to load one of its pages, gets its host fenced.
     rota_host::logging::write_in_background()?;
     if replica.is_none()
-        && let Err(error) = rota_membership_net::internal::lock_memory()
+        && let Err(error) = rota_membership_net::lock_memory()
     {
         tracing::warn!(%error, "could not lock the daemon's memory, so a stalled disk can get this node fenced");
     }

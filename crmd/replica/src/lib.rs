@@ -32,10 +32,8 @@ mod store;
 mod sync_tracker;
 mod validate;
 
-mod compat;
 pub mod store_contract;
 
-pub use crate::compat::root_aliases::*;
 pub use buffer::{WriteBuffer, WriteJob};
 pub use config::{Config, Effect, Input, LogIndex, Position, Role};
 pub use core::Replica;

@@ -1,7 +1,5 @@
 //! The replica's timeouts and size limits, each with its rationale.
 
-pub use crate::compat::limits_aliases::*;
-
 /// One tick of the caller's clock, in milliseconds. Twenty wake-ups a second cost nothing that
 /// can be measured and are fine enough for a fallback timer.
 pub const TICK_MS: u64 = 50;

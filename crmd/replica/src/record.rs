@@ -3,8 +3,6 @@
 //! Field numbers are those of `eraftpb.proto` in raft-rs, so that its schema can read a dump. The fields are plain
 //! integers; the typed equivalents are in the crate root. Fields are only ever added.
 
-pub use crate::compat::record_aliases::*;
-
 /// What an entry is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]

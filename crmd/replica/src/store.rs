@@ -126,7 +126,6 @@ pub trait LogStore {
 
 /// Counts a store's background syncs, which complete in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SyncProgress {
     /// The sequence number of the latest sync request.
     pub requested: u64,

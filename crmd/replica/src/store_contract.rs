@@ -8,8 +8,6 @@ use std::collections::BTreeMap;
 use crate::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
 use crate::{Bounds, LogStore, StoreError, StoreId};
 
-pub use crate::compat::store_contract_aliases::*;
-
 /// Tests the [`LogStore`] contract with `seeds` random runs of 60 steps. `create` makes an empty store; `reopen` closes
 /// a store (or cuts its power, if it can) and opens it again.
 ///

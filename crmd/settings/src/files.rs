@@ -1,9 +1,8 @@
 //! Reading and writing the files of one host.
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use rota_atomic_file::AtomicFile;
 use sha2::{Digest as _, Sha256};
@@ -184,7 +183,6 @@ impl ConfigDir {
     ///
     /// # Errors
     /// If a file cannot be read or written.
-    #[doc(hidden)]
     pub fn update_corosync_conf(&self) -> Result<(), Error> {
         let text = self.generated_corosync_conf()?;
         if self.read(corosync_conf::FILE).is_ok_and(|old| old == text) {
@@ -197,7 +195,6 @@ impl ConfigDir {
     ///
     /// # Errors
     /// If a file cannot be read.
-    #[doc(hidden)]
     pub fn generated_corosync_conf(&self) -> Result<String, Error> {
         Ok(corosync_conf::render(&self.base_settings()?.cluster, &self.roster()?))
     }

@@ -9,8 +9,6 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-pub use crate::compat::formats_aliases::*;
-
 /// The name of the file that lists the format versions in each directory.
 pub const FILE: &str = "formats.toml";
 

@@ -13,7 +13,6 @@
 //! | `roster.toml` | the last known nodes, used if the store is lost | root |
 //! | `corosync.conf` | the cluster's name and nodes, for Pacemaker's clients | everybody |
 
-mod compat;
 mod corosync_conf;
 mod daemon_probe;
 mod drop_in;
@@ -30,7 +29,6 @@ pub mod supervisor;
 mod text_file;
 mod time_zone;
 
-pub use crate::compat::root_aliases::*;
 pub use daemon_probe::DaemonLiveness;
 pub use files::{ConfigDir, Error};
 pub use identity::{

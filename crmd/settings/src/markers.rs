@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-pub use crate::compat::markers_aliases::*;
-
 /// Identifies the host's current boot. It is created when the first daemon starts.
 pub const BOOT_MARKER: &str = "boot";
 

@@ -12,8 +12,6 @@ use crate::drop_in::DropIn;
 use crate::files::{ConfigDir, Error, LAST_SETTINGS};
 use crate::settings::Settings;
 
-pub use crate::compat::permissions_aliases::*;
-
 /// Each secret file, its forbidden permission bits, and its content. Some files allow group access,
 /// which may be deliberate for a web server or `haclient`.
 const SECRET_FILES: [(&str, u32, Secret); 8] = [

@@ -10,8 +10,6 @@ use sha2::{Digest, Sha256};
 use crate::files::Error;
 use crate::identity::CertificateAuthority;
 
-pub use crate::compat::remote_aliases::*;
-
 /// A certificate request that has proved possession of its key.
 pub struct CertificateRequest(CertificateSigningRequestParams);
 

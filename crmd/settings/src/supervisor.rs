@@ -7,8 +7,6 @@ use std::fs::{File, TryLockError};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-pub use crate::compat::supervisor_aliases::*;
-
 /// How long a supervisor may take to exit after its daemon.
 pub const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 

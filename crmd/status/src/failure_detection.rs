@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_ids::{NodeName, WallTime};
-use rota_protocol::internal::FENCE_RACE_WINDOW as WINDOW;
+use rota_protocol::timers::FENCE_RACE_WINDOW as WINDOW;
 use rota_protocol::timing::LOST_AFTER_MAX;
 use serde::{Deserialize, Serialize};
 

@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use rota_ids::{Text, strip_instance_suffix};
 use serde::Serialize;
 
-pub use crate::compat::impact_aliases::*;
-pub use crate::compat::{fencing_blockers, fencing_obstacles};
-use crate::internal::Status;
-use crate::{NodeCondition, NodeReport, ResourceReport, split_remedy};
+use crate::{NodeCondition, NodeReport, ResourceReport, Status, split_remedy};
 
 /// What a failure affects, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -2,14 +2,11 @@
 //!
 //! Programs read these types as JSON, so fields are only ever added.
 
-mod compat;
 mod failure_detection;
 mod fencing;
 mod health;
 pub mod history;
 pub mod impact;
-#[doc(hidden)]
-pub mod internal;
 mod network;
 mod node;
 pub mod problems;
@@ -22,16 +19,18 @@ mod services;
 mod ticket;
 pub mod votes;
 
-pub use crate::compat::root_aliases::*;
-pub use compat::split_remedy;
-pub use compat::status_report::{Conditions, ReportExtension, StatusReport};
+pub use failure_detection::{
+    DetectionTimeSource, FailureDetection, FenceRaceTiming, Interruptions, Margin,
+    RecordedInterruption, WatchdogTiming,
+};
 pub use fencing::FencingReport;
 pub use health::{Health, Severity};
 pub use network::{DatagramReport, KeysReport, LinkReport};
 pub use node::{NodeCondition, NodeReport};
 pub use remote::{RemoteKind, RemoteReport};
-pub use report::NO_FENCE_DEVICE_WARNING;
-pub use resource::{FailureReport, ResourceReport};
+pub use report::{NO_FENCE_DEVICE_WARNING, Status};
+pub use resource::{FailureReport, ResourceReport, split_remedy};
 pub use rota_protocol::pending_actions::PendingFencing;
 pub use scheduler_context::{SchedulerContext, SchedulerContextSource};
+pub use services::ServiceReport;
 pub use ticket::{TicketCondition, TicketReport};

@@ -6,12 +6,10 @@ use rota_cib::zone::Zone;
 use rota_ids::{Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::list_problems;
-pub use crate::compat::problems_aliases::*;
-pub use crate::compat::troubles as of;
-use crate::internal::Status;
 use crate::services::InstanceIndex;
-use crate::{FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext, split_remedy};
+use crate::{
+    FailureReport, Health, NodeCondition, ResourceReport, SchedulerContext, Status, split_remedy,
+};
 
 /// Something that needs attention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

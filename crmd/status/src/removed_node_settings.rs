@@ -4,8 +4,6 @@ use rota_cib::node::Node;
 use rota_cib::nvset::NvSet;
 use rota_ids::shell::quote;
 
-pub use crate::compat::removed_node_settings_aliases::*;
-
 /// A notice with the commands that restore these nodes' attributes and utilization; none if they have none. Rules may
 /// depend on them, so a host that rejoins without them may run nothing.
 pub fn removal_notice<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {

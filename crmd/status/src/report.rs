@@ -117,7 +117,7 @@ pub struct Status {
     /// The latest rolling maintenance.
     #[serde(default, deserialize_with = "default_if_unknown")]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub rolling_job: Option<rota_protocol::internal::rolling::RollingJob>,
+    pub rolling_job: Option<rota_protocol::rolling::RollingJob>,
     /// The state of each service; empty from a daemon up to release 0.3.0.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<Text, ServiceReport>,

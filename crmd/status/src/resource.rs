@@ -49,3 +49,9 @@ pub struct FailureReport {
     /// When the operation failed.
     pub at: WallTime,
 }
+
+/// Splits [`ResourceReport::why`], whose format is `REASON` or `REASON -> COMMAND`.
+pub fn split_remedy(text: &str) -> (&str, Option<&str>) {
+    text.split_once(" -> ")
+        .map_or((text, None), |(reason, command)| (reason.trim_end(), Some(command)))
+}

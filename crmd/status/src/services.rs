@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_policy::internal::Services;
+use rota_policy::services::Services;
 use serde::{Deserialize, Serialize};
 
-use crate::internal::Status;
-use crate::{Health, NodeReport, ResourceReport, split_remedy};
+use crate::{Health, NodeReport, ResourceReport, Status, split_remedy};
 
 /// The state of a service. All instances of a clone or bundle are one service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,14 +6,13 @@ use rota_cib::Cib;
 use rota_cib::status::TicketState;
 use rota_cib::zone::Zone;
 use rota_ids::{Text, WallTime};
-use rota_policy::internal::is_held_elsewhere;
 use rota_policy::lifecycle::ticket_dependents;
+use rota_policy::services::is_held_elsewhere;
 use serde::{Deserialize, Serialize};
 
 /// Whether this cluster holds a ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum TicketCondition {
     /// This cluster holds the ticket.
     Granted,
@@ -28,7 +27,6 @@ pub enum TicketCondition {
 
 /// The status of a ticket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TicketReport {
     /// The ticket.
     pub id: Text,

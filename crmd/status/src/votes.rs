@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 /// The state of a pair's tie-breaker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TieBreakerReport {
     /// The disk or the arbiter.
     pub store: Text,

@@ -20,7 +20,6 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The result of a background write or verification of the Raft log.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum DiskEvent<'a> {
     /// Writes have become durable, which took this long.
     Synced(Duration),

@@ -6,7 +6,6 @@
 mod allocator;
 mod archive;
 mod background;
-mod compat;
 mod encryption;
 mod error;
 mod file;
@@ -19,7 +18,7 @@ mod redb_kv;
 mod salvage;
 mod writer;
 
-pub use crate::compat::root_aliases::*;
+pub use allocator::SparseAllocator;
 pub use archive::Archive;
 pub use background::{BackgroundLog, DiskEvent, LoadedLog, Scrubber};
 pub use encryption::Key;
@@ -28,12 +27,6 @@ pub use log::KvLog;
 pub use open::{OpenOutcome, next_backup_path, open, open_existing, set_aside, set_aside_as};
 pub use redb_kv::RedbKv;
 pub use salvage::salvage_file;
-
-/// Items that only this workspace uses. They are not part of the public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::allocator::SparseAllocator;
-}
 
 /// A store that reads and writes its file directly. After a failed write, that file must not be
 /// opened this way again before a reboot; [`LoadedLog`] has no such limit.

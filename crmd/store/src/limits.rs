@@ -1,8 +1,5 @@
 //! The store's size limits, each with its rationale.
 
-pub use crate::compat::limits_aliases::*;
-pub use crate::compat::{ARCHIVE_EVENT_BYTES_MAX, ARCHIVE_EVENTS_MAX};
-
 /// The database's cache size. It is small because the log is rarely read and the daemon's budget is 40 MB.
 pub const CACHE_BYTES: usize = 4 << 20;
 

@@ -1,7 +1,5 @@
 //! The execution state of an action.
 
-pub use crate::compat::action_aliases::*;
-
 /// The state of an action in a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionState {

@@ -4,8 +4,6 @@ use std::fmt::Write;
 
 use crate::graph::{Action, Graph, Task};
 
-pub use crate::compat::dot_aliases::*;
-
 /// The graph in the dot language: pseudo actions orange, the others black.
 pub fn render(graph: &Graph) -> String {
     let mut out = String::from(" digraph \"g\" {\n");

@@ -9,8 +9,6 @@ use crate::dispatch_limits::{is_delayed, is_migration};
 use crate::graph::{Action, ActionId, Graph, Task, UnitPhase};
 use crate::ready_queue::ReadyQueue;
 
-pub use crate::compat::executor_aliases::*;
-
 /// How the loss of a node affects a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodeLossImpact {
@@ -165,12 +163,6 @@ impl Executor {
     /// Whether nothing is in flight and nothing more can begin.
     pub fn is_finished(&self) -> bool {
         self.finished
-    }
-
-    /// The number of successful actions and the total number.
-    pub fn done_and_total(&self) -> (usize, usize) {
-        let done = self.states.iter().filter(|p| matches!(p, ActionState::Done)).count();
-        (done, self.states.len())
     }
 
     /// The actions in flight, in the order of their ids.

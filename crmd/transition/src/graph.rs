@@ -5,8 +5,6 @@ use std::fmt;
 use rota_ids::{NodeName, OpKind, Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::graph_aliases::*;
-
 /// An action within its graph: an index into [`Graph::actions`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]

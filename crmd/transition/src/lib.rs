@@ -7,7 +7,6 @@ mod abandon;
 pub mod abort;
 pub mod action;
 mod carry_over;
-mod compat;
 pub mod digest;
 mod dispatch_limits;
 pub mod dot;
@@ -15,7 +14,6 @@ pub mod executor;
 pub mod graph;
 mod ready_queue;
 
-pub use crate::compat::root_aliases::*;
 pub use abort::AbortReason;
 pub use action::ActionState;
 pub use carry_over::{CarriedOverActions, notifies_after_failure};

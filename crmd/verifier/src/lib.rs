@@ -3,7 +3,6 @@
 //! The verifier is deliberately simple: it has its own history reader and checks only what must never happen. It runs
 //! in tests, in the simulator, and before a graph is executed.
 
-mod compat;
 mod constraints;
 mod cycles;
 mod meta;

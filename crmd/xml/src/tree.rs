@@ -8,7 +8,6 @@ use rota_ids::xml::Escaping;
 
 /// Why a text is not an acceptable XML document.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum XmlError {
     /// The elements are nested too deeply.
     #[error("the XML document is rejected: its elements are nested deeper than {DEPTH_MAX} levels")]

@@ -1,7 +1,5 @@
 //! Properties of upstream agents that the fencer needs before running them. All are from their manual pages.
 
-pub use crate::compat::agents_aliases::*;
-
 /// Fabric fencing agents, which cut a host off from its storage or network and leave it on. Their "on" is unfencing. As
 /// part of a reboot, it would restore a running host's access to resources that were recovered elsewhere.
 const FABRIC_AGENTS: [&str; 7] = [

@@ -12,8 +12,6 @@ use rota_ids::Text;
 
 use crate::device::Device;
 
-pub use crate::compat::arp_check_aliases::*;
-
 /// The number of ARP rounds. The devices must answer in every round and the peer in none, so that frame loss is not
 /// mistaken for a lost host.
 pub const ROUNDS: usize = 4;

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The cause of a fencing request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "kind", content = "subject")]
-#[non_exhaustive]
 pub enum FenceCause {
     /// A member or a remote node was lost.
     NodeLost,

@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_ids::{BootId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-pub use crate::compat::coverage_aliases::*;
 pub use check_schedule::{DueChecks, next_due_checks};
 pub use config_errors::unused_level_reason;
 use device_index::DeviceIndex;

@@ -16,7 +16,6 @@ pub struct Gate {
 
 /// What the gate needs to know about a request.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Candidate {
     /// The node to power off.
     pub target: NodeName,
@@ -36,7 +35,6 @@ pub struct Candidate {
 
 /// Which of the gate's rules apply to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Precedence {
     /// A manual request that has not had to wait. Only such a request may cost quorum.
     Immediate,
@@ -48,7 +46,6 @@ pub enum Precedence {
 
 /// Why a power-off may not begin.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Denial {
     /// Another node is fenced first.
     #[error("waiting for the fencing of {0}")]

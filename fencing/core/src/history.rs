@@ -7,7 +7,6 @@ use rota_ids::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::cause::FenceCause;
-use crate::compat::{CANCELLED_REASON, is_manual_cancellation};
 use crate::limits::HISTORY_ENTRIES_MAX;
 use crate::proof::Proof;
 use crate::request::FenceGoal;
@@ -173,4 +172,11 @@ impl History {
             None => self.entries.clear(),
         }
     }
+}
+
+/// The reason recorded for a manual cancellation. It is stored in Raft logs and snapshots, so it must not change.
+const CANCELLED_REASON: &str = "taken back by hand";
+
+fn is_manual_cancellation(reason: &str) -> bool {
+    reason == CANCELLED_REASON
 }

@@ -14,7 +14,6 @@
 pub mod agents;
 pub mod arp_check;
 mod cause;
-mod compat;
 pub mod config;
 pub mod coverage;
 mod device;
@@ -39,9 +38,7 @@ mod topology;
 pub mod two_node;
 mod wrong_target;
 
-pub use crate::compat::root_aliases::*;
 pub use cause::FenceCause;
-pub use compat::duration;
 pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
 pub use device_task::{AttemptId, JobContext};
 pub use executors::{Executor, should_keep_session};

@@ -8,8 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 
-pub use crate::compat::lifecycle_aliases::*;
-
 /// The state of a node's latest incarnation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum NodeState {
@@ -130,7 +128,6 @@ impl NodeRecord {
     }
 
     /// Like [`Self::step`] with a job's result, but a node that has joined before its power-on is reported is not booting.
-    #[doc(hidden)]
     pub fn step_job(&mut self, job: &HistoryEntry, at: WallTime) {
         let has_booted = self.power == PowerState::On && self.has_joined_since(job);
         self.step(NodeEvent::Reported(job), at);

@@ -5,8 +5,6 @@ use rota_ids::NodeName;
 
 use crate::device::{Device, Targets};
 
-pub use crate::compat::multi_host_aliases::*;
-
 /// The parameter that tells the executing node how a device's hosts are determined.
 pub const HOST_CHECK: &str = "pcmk_host_check";
 

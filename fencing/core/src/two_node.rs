@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::lifecycle::NodeState;
 
-pub use crate::compat::two_node_aliases::*;
-
 /// The time from a network split to the first fencing slot, so that a short interruption fences no node.
 pub const GRACE: Duration = Duration::from_millis(1_500);
 

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use rota_agent_process::metadata::Metadata;
-use rota_cib::internal::Secrets;
+use rota_cib::secret::Secrets;
 use rota_cib::validate::corosync;
 use rota_fencing::off_state::SETTLING_TIME;
 use rota_fencing::{Action, Reply, agents};
@@ -17,12 +17,11 @@ use zeroize::Zeroizing;
 use crate::child::{self, ExitKind, ProcessResult};
 use crate::device::DeviceCall;
 use crate::host_list::HostList;
-use crate::implied_parameters;
 use crate::limits::RETRY_CUTOFF_FRACTION;
 use crate::preflight::{MISSING_AS_OFF, is_falsy};
 use crate::registry::ClusterToolPaths;
 use crate::sanitize::sanitize_line;
-use crate::{Error, Params};
+use crate::{Error, Params, implied_parameters};
 
 /// The exit code of "status" for a host that is off.
 const STATUS_OFF: i32 = 2;

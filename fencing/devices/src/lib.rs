@@ -8,15 +8,12 @@ mod agent;
 mod builtin;
 mod child;
 mod cluster_glue;
-mod compat;
 mod core_dumps;
 mod device;
 mod failure;
 mod host_check;
 mod host_list;
 mod implied_parameters;
-#[doc(hidden)]
-pub mod internal;
 pub mod ipmi;
 mod limits;
 pub mod metadata;
@@ -30,13 +27,12 @@ pub mod standalone;
 
 use rota_ids::Text;
 
-pub use crate::compat::root_aliases::*;
 pub use builtin::BuiltIn;
-pub use compat::{ActionInfo, Metadata, Parameter};
 pub use core_dumps::disable_core_dumps;
 pub use device::{DeviceCall, Params};
 pub use host_list::HostList;
 pub use metadata::ParameterType;
+pub use monitor::MonitorResult;
 pub use preflight::PreflightReport;
 pub use registry::{ClusterToolPaths, ParameterProblem, Registry};
 pub use rota_fencing::{Action, Reply};

@@ -124,15 +124,20 @@ impl ParameterType {
 
 /// Why a fence agent's metadata cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum MetadataError {
+pub enum MetadataError {
+    /// The XML cannot be parsed.
     #[error(transparent)]
     Malformed(#[from] MetadataParseError),
+    /// The metadata does not name the agent.
     #[error("the fence agent's metadata has no <resource-agent name=...> element")]
     Unnamed,
 }
 
 /// Parses a fence agent's metadata, which must name the agent.
-pub(crate) fn parse(xml: &str) -> Result<Metadata, MetadataError> {
+///
+/// # Errors
+/// If the XML is malformed, or has no name.
+pub fn parse(xml: &str) -> Result<Metadata, MetadataError> {
     let metadata = Metadata::parse(xml)?;
     if metadata.name.is_empty() { Err(MetadataError::Unnamed) } else { Ok(metadata) }
 }

@@ -28,7 +28,6 @@ impl From<Reply> for MonitorResult {
 
 impl Registry {
     /// Like [`Registry::run`] with [`Action::Monitor`], but tells a rejected login from other failures.
-    #[doc(hidden)]
     pub async fn monitor(&self, call: &DeviceCall, deadline: Duration) -> MonitorResult {
         let expires_at = Instant::now() + deadline;
         if let Err(reply) = self.check_multi_host(call, deadline).await {

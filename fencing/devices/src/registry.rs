@@ -6,22 +6,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use rota_agent_process::metadata::{Metadata, Parameter};
-use rota_cib::internal::SecretReference;
+use rota_cib::secret::SecretReference;
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use strsim::levenshtein;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout_at};
 
-use crate::Error;
 use crate::agent::{self, ExternalAgent};
 use crate::builtin::BuiltIn;
 use crate::child::{self, ExitKind};
-use crate::cluster_glue;
 use crate::device::{DeviceCall, Params};
 use crate::host_list::HostList;
 use crate::limits::{METADATA_TIMEOUT, MISSPELT_DISTANCE_MAX};
 use crate::metadata::{self, ParameterType};
+use crate::{Error, cluster_glue};
 
 /// Where distributions install fence agents.
 const DIRECTORY: &str = "/usr/sbin";

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
+use rota_fencing_devices::metadata::{parse, render_xml, unfences};
 use rota_fencing_devices::{
-    Action, BuiltIn, ClusterToolPaths, DeviceCall, Error, Metadata, ParameterType, Params,
-    Registry, Reply,
+    Action, BuiltIn, ClusterToolPaths, DeviceCall, Error, ParameterType, Params, Registry, Reply,
 };
 use rota_test_programs::skip;
 
@@ -406,7 +406,7 @@ async fn agent_names_cannot_escape_the_agent_directory() {
     let all = ["fence_rota_ipmi", "fence_rota_redfish", "fence_test"];
     assert_eq!(registry.list_agents(), all);
     for name in ["../fence_test", "fence_../x", "other", "fence_", "fence_missing", "/bin/true"] {
-        let known = registry.metadata(name).await;
+        let known = registry.agent_metadata(name).await;
         assert!(matches!(known, Err(Error::NoAgent(_))), "{name}: {known:?}");
     }
 }
@@ -437,7 +437,7 @@ async fn parameters_are_validated_against_metadata() {
             "true ip is required",
         ]
     );
-    assert!(registry.metadata("fence_test").await.unwrap().unfences());
+    assert!(unfences(&registry.agent_metadata("fence_test").await.unwrap()));
     assert_eq!(registry.validate("fence_test", &params()).await.unwrap(), []);
     let built_in = Params::from([("ip", "h"), ("password", "x"), ("cipher", "0")]);
     let findings = registry.validate("fence_rota_ipmi", &built_in).await.unwrap();
@@ -447,8 +447,8 @@ async fn parameters_are_validated_against_metadata() {
 #[tokio::test]
 async fn built_in_metadata_round_trips() {
     for device in BuiltIn::ALL {
-        let ours = device.metadata();
-        assert_eq!(Metadata::parse(&ours.to_xml()).unwrap(), ours);
+        let ours = device.agent_metadata();
+        assert_eq!(parse(&render_xml(&ours)).unwrap(), ours);
     }
 }
 
@@ -460,7 +460,7 @@ async fn metadata_is_requested_on_standard_input() {
     let body = "case \"$(cat)\" in *action=metadata*) echo '<resource-agent name=\"fence_own\"/>';; \
                 *) exit 1;; esac";
     write_script(&directory.path().join("fence_own"), body);
-    let metadata = registry_in(directory.path()).metadata("fence_own").await.unwrap();
+    let metadata = registry_in(directory.path()).agent_metadata("fence_own").await.unwrap();
     assert_eq!(metadata.name, "fence_own");
 }
 
@@ -473,7 +473,7 @@ async fn invalid_metadata_is_an_error() {
         "no agent",
         "<resource-agent name='x'><parameter name=\"&bad;\">",
     ] {
-        assert!(Metadata::parse(xml).is_err(), "{xml}");
+        assert!(parse(xml).is_err(), "{xml}");
     }
 }
 
@@ -485,10 +485,10 @@ async fn the_real_fence_ipmilan_describes_itself_and_fences() {
         return;
     }
     let registry = Registry::default();
-    let metadata = registry.metadata("fence_ipmilan").await.unwrap();
+    let metadata = registry.agent_metadata("fence_ipmilan").await.unwrap();
     assert_eq!(metadata.name, "fence_ipmilan");
     let login_timeout = metadata.parameter("login_timeout").unwrap();
-    assert_eq!(login_timeout.kind, ParameterType::Second);
+    assert_eq!(ParameterType::from_parameter(login_timeout), ParameterType::Second);
     let (_bmc, address) = spawn_bmc(Default::default()).await;
     let params = with_params(
         login_params(address),

@@ -218,11 +218,11 @@ async fn invalid_redfish_parameters_are_rejected() {
 #[tokio::test]
 async fn all_fence_redfish_parameters_are_accepted() {
     let registry = Registry::default();
-    let Ok(theirs) = registry.metadata("fence_redfish").await else {
+    let Ok(theirs) = registry.agent_metadata("fence_redfish").await else {
         skip::missing("fence_redfish is not installed");
         return;
     };
-    let ours = registry.metadata(redfish::NAME).await.unwrap();
+    let ours = registry.agent_metadata(redfish::NAME).await.unwrap();
     let names = theirs.parameters.iter().map(|parameter| parameter.name.as_str());
     let missing: Vec<&str> = names.filter(|name| ours.parameter(name).is_none()).collect();
     // These two are for interactive use.

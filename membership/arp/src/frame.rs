@@ -2,8 +2,6 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-pub use crate::compat::frame_aliases::*;
-
 /// A MAC address.
 pub type Mac = [u8; 6];
 /// An IP address and the MAC address that claims it.

@@ -2,12 +2,10 @@
 //! space and IP firewall rules. Requires `CAP_NET_RAW`.
 
 mod address_claims;
-mod compat;
 pub mod frame;
 mod link;
 mod segment;
 
-pub use crate::compat::root_aliases::*;
 pub use address_claims::{AddressClaimer, announce, find_address_conflict};
 pub use link::Link;
 pub use segment::NetworkSegment;

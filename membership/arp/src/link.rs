@@ -35,7 +35,6 @@ impl Link {
     }
 
     /// An interface as rtnetlink(7) describes it. `address` is empty if it has none.
-    #[doc(hidden)]
     #[expect(unsafe_code, reason = "nix cannot construct a link-layer address")]
     pub fn from_netlink(
         (name, alternative_names): (String, Vec<String>),
@@ -63,7 +62,6 @@ impl Link {
     }
 
     /// Whether this is the interface's name, or one of its alternative names.
-    #[doc(hidden)]
     pub fn has_name(&self, name: &str) -> bool {
         self.name == name || self.alternative_names.iter().any(|other| other == name)
     }

@@ -21,13 +21,10 @@
 //! A lost peer may still be running. Only fencing proves that it is not. Nodes may see different sets of peers:
 //! [`select_members`] picks one, and it becomes a [`View`] when the Raft log commits it.
 
-mod compat;
 mod detector;
 mod duplicate_boots;
 mod events;
 mod heartbeat_gaps;
-#[doc(hidden)]
-pub mod internal;
 mod limits;
 mod links;
 mod liveness;
@@ -39,13 +36,11 @@ mod reachability;
 mod selection;
 mod state_machine;
 mod status;
-mod survival;
+pub mod survival;
 pub mod tie_breaker;
 mod view;
 pub mod voters;
 
-pub use crate::compat::pair;
-pub use crate::compat::root_aliases::*;
 pub use events::{Effect, Input, JoinKind, LostReason, PeerLinks, Report};
 pub use limits::{LINKS_MAX, NODES_MAX};
 pub use links::LinkState;
@@ -53,7 +48,10 @@ pub use message::{Echo, Heartbeat};
 pub use options::{Options, OptionsError, Timing};
 pub use quorum::{Quorum, QuorumOptions, quorum};
 pub use reachability::{Reachability, ReachabilityRow};
-pub use selection::{ProposedMembers, SelectionError, select_members, select_with_probation};
+pub use selection::{
+    LossCosts, ProposedMembers, SelectionError, select_members, select_with_costs,
+    select_with_probation,
+};
 pub use state_machine::Membership;
 pub use status::{LinkStatus, PeerLiveness, PeerStatus, Status};
 pub use view::{View, ViewChange};

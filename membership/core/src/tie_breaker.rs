@@ -14,7 +14,6 @@ pub type LogPosition = (u64, u64);
 
 /// The state of a node's claim to vote alone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Claim {
     /// The node does not vote alone.
     #[default]
@@ -37,7 +36,6 @@ impl Claim {
 
 /// One node's record in the tie-breaker. The default is the record of a new tie-breaker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Record {
     /// Orders the node's writes. A store never lets a delayed write replace a later one.
     pub sequence: u64,
@@ -71,7 +69,6 @@ impl Record {
 
 /// What a node needs from the tie-breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Demand {
     /// Nothing, but the peer may lack entries that this node has committed alone.
     Nothing,
@@ -85,7 +82,6 @@ pub enum Demand {
 
 /// Whether a node may vote alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum ClaimOutcome {
     /// That needs further exchanges.
     Undecided,

@@ -14,7 +14,6 @@ pub const MAJORITY_VOTERS_MIN: usize = 3;
 
 /// A node that votes, or that is online and could vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct VoteCandidate {
     /// The node.
     pub node: NodeId,
@@ -37,7 +36,6 @@ impl VoteCandidate {
 
 /// How many nodes vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct VotePolicy {
     /// The maximum number of voters.
     pub limit: usize,

@@ -292,8 +292,7 @@ fn slow_weakening_the_tie_breaker_gives_a_counterexample() {
 
 #[test]
 fn a_record_reads_back_and_other_bytes_are_refused() {
-    let mut record = Record::default();
-    (record.sequence, record.claim, record.floor) = (7, Claim::Held, (3, u64::MAX));
+    let record = Record { sequence: 7, claim: Claim::Held, floor: (3, u64::MAX) };
     let bytes = record.to_bytes();
     assert_eq!((bytes.len(), Record::from_bytes(&bytes)), (Record::LENGTH, Some(record)));
     assert_eq!(Record::from_bytes(&bytes[1..]), None);

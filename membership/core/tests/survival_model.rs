@@ -3,7 +3,7 @@
 //! A Raft log is reduced to its length, a power-off is atomic, and the tie-breaker is one register, whose protocol
 //! `pair_model` checks. A daemon may crash between deciding to continue and writing that to its Raft log.
 
-use rota_membership::internal::{
+use rota_membership::survival::{
     Claim, ClaimStep, Condition, Decision, Facts, Finding, History, Logged, Means, Merge, Peer,
     PowerStep, Reason, Standing, Waited,
 };

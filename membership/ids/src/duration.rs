@@ -3,8 +3,6 @@
 
 use std::time::Duration;
 
-pub use crate::compat::duration_aliases::*;
-
 /// Parses a duration: `10` or `10s` (seconds), `500ms`, `20us`, `2m`/`2min`, `1h`/`1hr`, or ISO 8601 such as `PT1M30S`
 /// or `P1DT2H` (a month is 30 days and a year 365).
 ///

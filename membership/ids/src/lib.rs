@@ -2,7 +2,6 @@
 //!
 //! Each identifier is a newtype, so that a view id cannot be passed as a term.
 
-mod compat;
 pub mod duration;
 mod moment;
 mod names;
@@ -11,7 +10,6 @@ mod op_kind;
 pub mod shell;
 pub mod xml;
 
-pub use crate::compat::root_aliases::*;
 pub use moment::{Moment, WallTime};
 pub use names::{BadNodeName, NODE_NAME_MAX, NodeName, strip_instance_suffix};
 pub use numeric_ids::{BootId, Incarnation, LinkId, MachineDigest, NodeId, StartId, Term, ViewId};

@@ -6,7 +6,6 @@ use crate::Text;
 ///
 /// Stored and transmitted types keep the name as text, because a configuration may use any name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum OpKind {
     /// Starts the resource.
     Start,

@@ -2,7 +2,6 @@
 
 /// Selects the characters to escape. Rota's output formats use different sets, and must stay byte-identical.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Escaping {
     /// `<`, `>` and `&`, for element content.
     Content,

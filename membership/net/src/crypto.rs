@@ -42,8 +42,6 @@ use zeroize::Zeroizing;
 
 use crate::limits::{DATAGRAM_MAX, OLDER_KEYS_MAX, REPLAY_WINDOWS_MAX};
 
-pub use crate::compat::crypto_aliases::*;
-
 const VERSION: u8 = 1;
 const HEADER_LEN: usize = 44;
 const TAG_LEN: usize = 16;

@@ -261,7 +261,6 @@ impl Handle {
     }
 
     /// Fetches the sends that failed in the last few seconds, one for each link and peer.
-    #[doc(hidden)]
     pub fn send_failures(&self) -> Result<Vec<SendFailure>, Error> {
         self.query(Command::SendFailures)
     }

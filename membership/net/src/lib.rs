@@ -9,7 +9,6 @@
 
 mod address;
 mod codec;
-mod compat;
 mod counters;
 pub mod crypto;
 mod flood_filter;
@@ -22,18 +21,11 @@ mod send_failures;
 mod thread;
 mod udp;
 
-pub use crate::compat::root_aliases::*;
 pub use address::PeerAddresses;
 pub use counters::Counters;
 pub use crypto::{Key, Keys};
-pub use handle::{Config, Error, Handle, NetStatus, UnboundLinks, start};
+pub use handle::{Config, Error, Handle, NetStatus, UnboundLinks, start, start_with_last_messages};
+pub use last_message::{LastMessageHandler, send_last_message};
+pub use memory::lock_memory;
 pub use privileges::{PrivilegeOutcome, Privileges};
-
-/// Items that only this workspace uses. They are not part of the public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::handle::start_with_last_messages;
-    pub use crate::last_message::{LastMessageHandler, send_last_message};
-    pub use crate::memory::lock_memory;
-    pub use crate::send_failures::SendFailure;
-}
+pub use send_failures::SendFailure;

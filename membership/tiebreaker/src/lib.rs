@@ -19,7 +19,6 @@ use disk::Disk;
 
 /// Why a store could not be used.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// A file or device could not be read or written.
     #[error("could not access {}: {}", .0.display(), .1)]
@@ -63,9 +62,6 @@ pub enum Error {
     /// The arbiter is unreachable, or has failed a request.
     #[error("{0}")]
     Arbiter(String),
-    /// The store is of a kind that a later release has added.
-    #[error("this release does not support that kind of tie-breaker")]
-    Unsupported,
 }
 
 /// Writes a new pair's records to a blank shared disk, or to one that the cluster with this ID has used before.
@@ -126,7 +122,6 @@ impl Connection {
                 self.arbiter = Some(client);
                 Ok(records)
             }
-            _ => Err(Error::Unsupported),
         }
     }
 }

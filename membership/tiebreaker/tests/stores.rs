@@ -18,9 +18,7 @@ fn device((key, store): (DeviceKey, DeviceStore)) -> QuorumDevice {
 }
 
 fn record(sequence: u64, claim: Claim) -> Record {
-    let mut record = Record::default();
-    (record.sequence, record.claim) = (sequence, claim);
-    record
+    Record { sequence, claim, ..Record::default() }
 }
 
 async fn exchange(

@@ -11,8 +11,6 @@ use nix::unistd::Pid;
 
 use crate::ocf::Failure;
 
-pub use crate::compat::cmdline_matcher_aliases::*;
-
 /// The polling interval while waiting for processes to exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 

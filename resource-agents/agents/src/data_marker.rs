@@ -10,8 +10,6 @@ use rota_atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 
-pub use crate::compat::data_marker_aliases::*;
-
 /// The recorded state of the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DataState {

@@ -2,7 +2,6 @@
 
 pub mod cinder_volume;
 pub mod cmdline_matcher;
-mod compat;
 pub mod connection_guard;
 pub mod data_marker;
 pub mod dlm;
@@ -20,11 +19,4 @@ pub mod rabbitmq;
 pub mod state_file;
 pub mod vip;
 
-pub use crate::compat::root_aliases::*;
-
-/// What the `rota-agent` program needs beyond the public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::galera::recovery::GaleraRecovery;
-    pub use crate::observer::Observer;
-}
+pub use observer::Observer;

@@ -9,14 +9,13 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use rota_agents::cinder_volume::CinderVolume;
-use rota_agents::galera::Galera;
+use rota_agents::galera::{Galera, GaleraRecovery};
 use rota_agents::galera_health::GaleraHealth;
 use rota_agents::haproxy::Haproxy;
-use rota_agents::internal::{GaleraRecovery, Observer};
 use rota_agents::ocf::{self, Agent, OcfCode};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
-use rota_agents::{connection_guard, dlm};
+use rota_agents::{Observer, connection_guard, dlm};
 
 const AGENTS: &[&dyn Agent] = &[
     &CinderVolume,

@@ -10,8 +10,6 @@ use crate::ocf::{AgentCall, Failure};
 use crate::process::{last_line, run_checked};
 use crate::program::run;
 
-pub use crate::compat::node_attributes_aliases::*;
-
 /// The timeout of one call of `attrd_updater`, `crm_attribute` or `crm_node`.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
 

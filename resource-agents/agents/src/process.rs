@@ -1,13 +1,12 @@
 //! Starts, finds and stops the server processes that outlive an agent call.
 
 use std::ffi::OsStr;
-use std::fs;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{Signal, kill};
@@ -15,8 +14,6 @@ use nix::unistd::{Pid, User};
 
 use crate::ocf::{Failure, OcfCode};
 use crate::program::{ProgramOutput, run};
-
-pub use crate::compat::process_aliases::*;
 
 /// The polling interval while waiting for processes to exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -13,8 +13,6 @@ use nix::unistd::Pid;
 
 use crate::ocf::{Failure, OcfCode};
 
-pub use crate::compat::program_aliases::*;
-
 /// The polling interval while waiting for a program to exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// The interval grows to this for a slow program, so that polling does not add to the load that slows it.

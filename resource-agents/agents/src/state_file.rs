@@ -9,8 +9,6 @@ use rota_atomic_file::AtomicFile;
 
 use crate::ocf::{AgentCall, Failure};
 
-pub use crate::compat::state_file_aliases::*;
-
 /// A state file.
 pub struct StateFile {
     path: PathBuf,

@@ -26,8 +26,6 @@ use crate::limits::{KILL_POLL, KILL_WAIT, TERM_GRACE};
 use crate::spawn::spawn_with_retries;
 use crate::tail_buffer::TailBuffer;
 
-pub use crate::compat::child_aliases::*;
-
 /// A program to run.
 #[derive(Debug)]
 pub struct Invocation {

@@ -4,7 +4,6 @@
 //! agent. `rota-runner` and `rota-fencing-devices` interpret the output and exit codes.
 
 pub mod child;
-mod compat;
 mod environment;
 mod kill_guard;
 pub mod limits;
@@ -12,6 +11,5 @@ pub mod metadata;
 mod spawn;
 mod tail_buffer;
 
-pub use crate::compat::root_aliases::*;
 pub use environment::agent_environment;
 pub use spawn::is_transient;

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-pub use crate::compat::limits_aliases::*;
-
 /// The time between SIGTERM and SIGKILL. Agents clean up within milliseconds, and a longer wait would delay recovery
 /// after a timeout.
 pub const TERM_GRACE: Duration = Duration::from_millis(500);

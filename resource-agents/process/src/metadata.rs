@@ -5,9 +5,6 @@ use std::time::Duration;
 
 mod parser;
 
-pub use crate::compat::distance;
-pub use crate::compat::metadata_aliases::*;
-
 /// An agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {

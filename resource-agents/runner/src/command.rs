@@ -161,7 +161,7 @@ pub(crate) fn lsb_code(action: Action, code: i32) -> i32 {
 fn is_disk_error(why: &str) -> bool {
     use nix::errno::Errno::{EBADMSG, EIO, ENODEV, ENXIO, EUCLEAN};
     let disk_errors = [EBADMSG, EIO, ENODEV, ENXIO, EUCLEAN].map(|errno| errno as i32);
-    crate::compat::errno_in_message(why).is_some_and(|number| disk_errors.contains(&number))
+    errno_in_message(why).is_some_and(|number| disk_errors.contains(&number))
 }
 
 /// Builds the outcome from how the process ended and the meaning of its exit code.
@@ -230,6 +230,11 @@ fn last_error_line(stderr: &str) -> String {
     let last = stderr.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     let readable = last.trim().chars().map(|c| if c.is_control() { ' ' } else { c });
     readable.take(REASON_CHARS_MAX).collect()
+}
+
+/// The error number in the text of an I/O error. `End::Failed` and the keepers' result files hold only that text.
+fn errno_in_message(message: &str) -> Option<i32> {
+    message.rsplit_once("(os error ")?.1.strip_suffix(')')?.parse().ok()
 }
 
 #[cfg(test)]

@@ -19,8 +19,6 @@ use crate::limits::{JOURNAL_BYTES, RECORD_BYTES};
 use crate::outcome::Outcome;
 use crate::request::{Action, Agent, Class, OpId};
 
-pub use crate::compat::journal_aliases::*;
-
 /// The start record of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartRecord {

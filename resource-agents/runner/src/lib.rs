@@ -11,11 +11,9 @@
 
 mod child;
 mod command;
-mod compat;
 mod drop_in;
 mod environment;
-#[doc(hidden)]
-pub mod internal;
+mod exit_code;
 pub mod journal;
 pub mod keeper;
 pub mod limits;
@@ -33,12 +31,13 @@ mod systemd;
 mod unit_guard;
 mod unjournaled_agents;
 
-pub use crate::compat::root_aliases::*;
-pub use compat::OcfCode;
 pub use environment::environment;
+pub use exit_code::OcfCode;
 pub use outcome::{Outcome, Status};
 pub use recovery::{InFlightOperation, RecoveredOperations, RecoveredOutcome};
 pub use request::{Action, Agent, AgentError, Class, OpId, Request};
 pub use rota_agent_process::agent_environment;
 pub use runner::{Config, Error, Keeper, Runner};
+pub use secret_store::{SecretError, SecretStore};
+pub use secrets::resolve_secrets;
 pub use unit_guard::GuardStore;

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-pub use crate::compat::limits_aliases::*;
 pub use rota_agent_process::limits::{
     KILL_POLL, KILL_WAIT, METADATA_DEPTH, SPAWN_RETRY_DELAY, TERM_GRACE,
 };

@@ -15,7 +15,6 @@ use crate::limits::METADATA_TIMEOUT;
 use crate::request::{Action, Agent, OpId, Request};
 use crate::runner::Config;
 
-pub use crate::compat::metadata_aliases::*;
 pub use rota_agent_process::metadata::{
     ActionSpec, Metadata, MetadataParseError, Parameter, ParameterFault,
 };

@@ -1,17 +1,16 @@
 //! Recovers unreported results and running agents after a daemon restart.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::Duration;
+use std::{fs, io};
 
 use nix::time::{ClockId, clock_gettime};
 use nix::unistd::Pid;
-use rota_cib::internal::Secrets;
+use rota_cib::secret::Secrets;
 use rota_ids::Text;
 use tokio::net::unix::pipe::Receiver;
 use tokio::time::{Instant, sleep};

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use nix::sys::signal::Signal;
-use rota_cib::internal::Secrets;
+use rota_cib::secret::Secrets;
 use rota_instance::OcfCode;
 use rota_instance::management::UnitGuards;
 use tokio::sync::Notify;

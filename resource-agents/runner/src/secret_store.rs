@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use md5::{Digest as _, Md5};
 use nix::libc::O_NONBLOCK;
 use nix::unistd::geteuid;
-use rota_cib::internal::{SecretReference, Secrets};
+use rota_cib::secret::{SecretReference, Secrets};
 use rota_ids::{Text, strip_instance_suffix};
 
 /// The kernel limits the length of an environment variable to twice this.

@@ -1,7 +1,7 @@
 //! Gives an agent its secrets, and removes them from its output before that reaches the journal, a log or the Raft log.
 
 use nix::unistd::Pid;
-use rota_cib::internal::{SecretReference, Secrets};
+use rota_cib::secret::{SecretReference, Secrets};
 use rota_ids::Text;
 
 use crate::child::ProcessResult;

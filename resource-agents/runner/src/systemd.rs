@@ -5,8 +5,7 @@
 
 use std::time::Duration;
 
-use rota_instance::OcfCode;
-use rota_instance::internal::observer;
+use rota_instance::{OcfCode, observer};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 

@@ -3,10 +3,9 @@
 use std::fs::{Permissions, create_dir_all, set_permissions, write};
 use std::os::unix::fs::PermissionsExt;
 
-use rota_cib::internal::Secrets;
+use rota_cib::secret::Secrets;
 use rota_ids::Text;
-use rota_runner::Action;
-use rota_runner::internal::SecretStore;
+use rota_runner::{Action, SecretStore};
 
 use crate::common::{RunnerFixture, request};
 

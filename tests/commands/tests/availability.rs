@@ -10,7 +10,7 @@ use rota_node::ObserverEvent;
 use rota_node::extension::Extension;
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND, Time, wall_clock};
-use rota_sim::internal::Cause;
+use rota_sim::operator::Cause;
 use rota_sim::world::World;
 use rota_status::history::availability::AvailabilityReport;
 

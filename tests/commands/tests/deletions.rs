@@ -1,11 +1,11 @@
 //! A file that deletes or renames resources is one commit, and they still stop in their configured order.
 
 use rota_cib::change::Author;
-use rota_cli::internal::apply_file;
+use rota_cli::commands::apply_file;
 use rota_node::level::{DEFINITION_LIFECYCLE, LATEST};
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::Cause;
+use rota_sim::operator::Cause;
 use rota_sim::world::World;
 
 use crate::client::{View, commit};

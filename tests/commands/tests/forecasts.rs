@@ -8,16 +8,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::change::{Author, Change, Configure, Rules, apply_with, diff};
 use rota_cib::zone::UTC;
 use rota_cli::edit::Outcome;
-use rota_cli::internal::{Observation, judge};
 use rota_cli::transaction::verify::StateBeforeCommand;
-use rota_health::internal::{Evaluator, Forecast, Votes};
-use rota_health::{Assessment, FencingAbility, SimulationCache, UnavailableService};
+use rota_cli::transaction::{Observation, judge};
+use rota_health::{
+    Assessment, Evaluator, FencingAbility, Forecast, SimulationCache, UnavailableService, Votes,
+};
 use rota_node::ClientRequest;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::SECOND;
-use rota_sim::internal::Cause;
+use rota_sim::operator::Cause;
 use rota_sim::world::World;
 
 use crate::client::{View, commit, commit_change, wait_idle};

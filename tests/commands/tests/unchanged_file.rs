@@ -2,12 +2,11 @@
 
 use rota_cib::Config;
 use rota_cib::change::{Change, Configure, diff};
-use rota_cib::internal::{AGENTS_SET_PREFIX, is_owners_set};
-use rota_cib::nvset::{NvPair, NvSet};
-use rota_cli::internal::apply_file;
+use rota_cib::nvset::{AGENTS_SET_PREFIX, NvPair, NvSet, is_owners_set};
+use rota_cli::commands::apply_file;
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::Cause;
+use rota_sim::operator::Cause;
 use rota_sim::world::World;
 
 use crate::client::{View, commit, commit_change};

@@ -4,7 +4,7 @@ use rota_node::ClientRequest;
 use rota_node::level::{DEFINITION_LIFECYCLE, LATEST};
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::Cause;
+use rota_sim::operator::Cause;
 use rota_sim::world::World;
 
 use crate::seeds::assert_seeds;

@@ -10,8 +10,6 @@ use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockProtocol, SockType
 use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership_net::crypto::{Encryptor, Key, Keys};
 
-pub use crate::compat::invalid_datagrams_aliases::*;
-
 /// The length of the Ethernet, IPv4 (without options) and UDP headers.
 const HEADERS_LEN: usize = 14 + 20 + 8;
 const UDP: u8 = 17;

@@ -17,7 +17,6 @@
 
 mod bmc;
 mod cluster;
-mod compat;
 mod exclusivity;
 mod faults;
 mod host;
@@ -28,7 +27,6 @@ mod probe;
 mod process;
 mod shared;
 
-pub use crate::compat::root_aliases::*;
 pub use cluster::{BootstrapOptions, Cluster};
 pub use exclusivity::{ExclusivityMonitor, IsActiveFn};
 pub use faults::Link;

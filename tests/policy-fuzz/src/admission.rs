@@ -24,7 +24,6 @@ use crate::generate::NOW;
 
 /// The result of replaying one transition.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct AdmissionReport {
     /// The number of resource operations in the transition.
     pub operations: usize,

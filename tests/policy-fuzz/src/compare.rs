@@ -7,8 +7,6 @@ use anyhow::Context;
 
 use crate::invariants::Outcome;
 
-pub use crate::compat::compare_aliases::*;
-
 /// A report section that differs. The final status is shown but not compared, because it follows from the actions and
 /// its wording varies between versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -89,7 +89,6 @@ fn anonymous_primitive(action: &Element) -> Option<String> {
 
 /// How far two graphs agree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Agreement {
     /// Pacemaker's graph cannot complete, because it has a cycle or lacks an input.
     InvalidReference,
@@ -103,7 +102,6 @@ pub enum Agreement {
 
 /// The result of comparing two graphs.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct GraphComparison {
     /// How far the graphs agree.
     pub agreement: Agreement,

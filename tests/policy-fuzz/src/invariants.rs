@@ -13,8 +13,6 @@ use rota_transition::{FenceAction, Graph, Task};
 
 use crate::generate::NOW;
 
-pub use crate::compat::invariants_aliases::*;
-
 /// What is wrong with a document's plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InvariantViolation {

@@ -1,8 +1,6 @@
 //! Differences that are known, by seed and rule; each rule has its line in
 //! `docs/contributing/scheduler.md`.
 
-pub use crate::compat::known_differences_aliases::*;
-
 /// How many seeds the quick test compares.
 pub const SEEDS: u64 = 50;
 

@@ -16,6 +16,3 @@ pub mod reduce;
 pub mod reference;
 pub mod rng;
 pub mod xml;
-
-pub use crate::compat::root_aliases::*;
-mod compat;

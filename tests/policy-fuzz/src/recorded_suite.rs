@@ -10,8 +10,6 @@ use anyhow::Context;
 use crate::compare::{difference_kind, parse_report, side_by_side};
 use crate::invariants::simulate_once;
 
-pub use crate::compat::recorded_suite_aliases::*;
-
 /// The names of the cases that differ, by the kind of their difference.
 pub type CasesByDifference = BTreeMap<String, Vec<String>>;
 

@@ -1,9 +1,6 @@
 //! Test helpers for writing programs, running the daemon and capturing logs.
 
-mod compat;
-#[doc(hidden)]
-pub mod internal;
-mod loopback;
+pub mod loopback;
 pub mod skip;
 
 use std::io::Write;
@@ -12,8 +9,6 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
-
-pub use crate::compat::root_aliases::*;
 
 /// A log buffer that its clones share.
 #[derive(Clone, Default)]

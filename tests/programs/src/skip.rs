@@ -6,8 +6,6 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-pub use crate::compat::skip_aliases::*;
-
 /// Records that the test lacks something that `./check` provides when run as root: a tool, an
 /// agent, a built program, or root itself. The caller returns afterwards.
 ///

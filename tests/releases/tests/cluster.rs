@@ -13,7 +13,7 @@ use rota_cib::change::{Change, Configure, diff};
 use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
 use rota_store::{Key, Store};
-use rota_test_programs::internal::{self, Daemon, LoopbackHost};
+use rota_test_programs::loopback::{self, Daemon, LoopbackHost};
 use rota_test_programs::reserve_port;
 use rota_wire::admin::ChangeRequest;
 use rota_wire::admin::admin_client::AdminClient;
@@ -42,7 +42,7 @@ pub struct Cluster {
 #[track_caller]
 pub fn wait_until(description: &str, condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
-    internal::wait_until(description, deadline, Duration::from_millis(100), condition);
+    loopback::wait_until(description, deadline, Duration::from_millis(100), condition);
 }
 
 /// An edit that adds the items of a `<configuration>` element's content.

@@ -12,8 +12,6 @@ use crate::resources::{ResourceKind, ResourceSpec};
 use crate::setup::ClusterSetup;
 use crate::world::{SimEvent, World};
 
-pub use crate::compat::admin_aliases::*;
-
 /// An administrator's action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AdminAction {

@@ -15,8 +15,6 @@ use crate::clock::MS;
 use crate::injected_bugs::InjectedBug;
 use crate::world::{SimEvent, World};
 
-pub use crate::compat::agent_models_aliases::*;
-
 /// How an agent behaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AgentModel {

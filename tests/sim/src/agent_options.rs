@@ -10,8 +10,6 @@ use crate::segregation::MissingAgentBan;
 use crate::setup::ClusterSetup;
 use crate::world::World;
 
-pub use crate::compat::agent_options_aliases::*;
-
 /// Optional behaviours of an agent, which it gets as parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AgentOptions {

@@ -9,7 +9,6 @@ use rota_transition::ResourceOp;
 
 mod fault;
 
-pub use crate::compat::agents_aliases::*;
 pub use fault::AgentFault;
 
 use crate::agent_options::{meta_data, parameter};

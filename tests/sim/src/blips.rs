@@ -74,7 +74,6 @@ pub fn run_with_blips(options: &RunOptions, run: BlipRun) -> Outcome {
 
 impl World {
     /// Runs a blip and its aftermath, and records any harm as a violation.
-    #[doc(hidden)]
     pub fn ride_out(&mut self, blip: Blip, duration: Time) {
         self.log(format!("* {blip:?} for {:.3} s", seconds(duration)));
         let before = self.host_states();
@@ -97,7 +96,6 @@ impl World {
     }
 
     /// Adds an address that may move on suspicion.
-    #[doc(hidden)]
     pub fn add_movable_address(&mut self) {
         let id = MOVABLE_ADDRESS;
         let edits = edits_from_xml(&format!(

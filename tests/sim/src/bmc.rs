@@ -3,8 +3,6 @@
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
-pub use crate::compat::bmc_aliases::*;
-
 /// The behaviour of a BMC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BmcBehaviour {

@@ -5,8 +5,6 @@ use crate::clock::{MS, SECOND, Time};
 use crate::rng::Rng;
 use crate::world::{SimEvent, World};
 
-pub use crate::compat::chaos_aliases::*;
-
 mod agents;
 mod disks;
 mod hosts;

@@ -13,7 +13,6 @@ pub enum CheckerBug {
 
 impl World {
     /// Enables a bug.
-    #[doc(hidden)]
     pub const fn inject_checker_bug(&mut self, bug: CheckerBug) {
         self.checker_bug = Some(bug);
     }

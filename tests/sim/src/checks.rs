@@ -16,8 +16,6 @@ use crate::clock::{SECOND, Time};
 use crate::setup::ClusterSetup;
 use crate::world::{World, seconds};
 
-pub use crate::compat::checks_aliases::*;
-
 /// How long a host without a majority may keep its services: detection, lease, grace period, and slow sequential stops.
 const MINORITY_STOP_TIMEOUT: Time = 40 * SECOND;
 

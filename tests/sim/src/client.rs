@@ -6,15 +6,12 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
 use rota_ids::{NodeName, Text};
-use rota_node::internal::Input;
-use rota_node::{ClientReply, ClientRequest, RequestId, RunId};
+use rota_node::{ClientReply, ClientRequest, Input, RequestId, RunId};
 
 use crate::agent_writes::BlockedAgent;
 use crate::clock::{MS, SECOND, Time};
 use crate::injected_bugs::InjectedBug;
 use crate::world::{SimEvent, World};
-
-pub use crate::compat::client_aliases::*;
 
 /// Something that a client does.
 #[derive(Clone, Debug, PartialEq)]
@@ -116,13 +113,12 @@ impl World {
     }
 
     /// Submits a change as `rota` does: the agents validate its parameters first.
-    #[doc(hidden)]
     pub fn submit_validated_change(&mut self, change: Change) {
         let Some(host) = self.random_working_host() else { return };
         let Some(node) = self.hosts[host].daemon.as_ref().map(|it| &it.node) else { return };
         let now = crate::clock::wall_clock(self.now, 0);
         let calls =
-            rota_node::internal::required_validations(node.state(), &change, now, node.zone());
+            rota_node::planner::required_validations(node.state(), &change, now, node.zone());
         let request = Box::new(ClientRequest::Change(change).into());
         let request = rota_node::ExtendedRequest::Validated(calls, request);
         self.send_extended_request(host, ClientAction::Admin, request);

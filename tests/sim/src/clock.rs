@@ -3,8 +3,6 @@
 use rota_ids::Moment;
 use std::time::Duration;
 
-pub use crate::compat::clock_aliases::*;
-
 /// The world's time in nanoseconds since its beginning. No host ever sees it.
 pub type Time = u64;
 

@@ -7,11 +7,10 @@ use rota_membership::{
     Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks, Report,
 };
 use rota_node::entry::Entry;
-use rota_node::internal::Timers;
-use rota_node::internal::{Input, Output};
 use rota_node::message::Message;
 use rota_node::state::ClusterState;
-use rota_node::{Config, Node, Now, RunId};
+use rota_node::timers::Timers;
+use rota_node::{Config, Input, Node, Now, Output, RunId};
 use rota_replica::limits::TICK_MS;
 use rota_replica::{LogStore, Replica};
 
@@ -90,7 +89,6 @@ impl World {
                     member_wake: 0,
                     node_wake: None,
                     crash_after: None,
-                    inbox: std::collections::VecDeque::new(),
                     round_due: false,
                     links: std::collections::BTreeMap::new(),
                     checked: 0,

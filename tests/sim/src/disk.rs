@@ -10,8 +10,6 @@ use rota_replica::{
 
 use crate::clock::{MS, Time};
 
-pub use crate::compat::disk_aliases::*;
-
 /// What the operating system says of a full disk.
 pub const NO_SPACE_MESSAGE: &str = "no space left on device";
 
@@ -43,7 +41,6 @@ struct DiskState {
     /// Writes and syncs until the host loses power.
     calls_until_power_cut: u64,
     votes_given: u64,
-    syncs: u64,
 }
 
 /// How the device's copy of the file relates to the page cache.
@@ -102,7 +99,6 @@ impl DiskState {
 
     fn finish_write(&mut self, job: &WriteJob) -> Result<(), StoreError> {
         self.count_call()?;
-        self.syncs += 1;
         if self.syncs_fail {
             if job.new_store().is_none() && self.integrity == Integrity::Intact {
                 self.integrity = Integrity::PagesDropped;
@@ -143,7 +139,6 @@ impl SimDisk {
             sync_latency: 0,
             calls_until_power_cut: u64::MAX,
             votes_given: 0,
-            syncs: 0,
         })))
     }
 
@@ -217,11 +212,6 @@ impl SimDisk {
     /// How long a sync takes.
     pub fn sync_latency(&self) -> Time {
         self.0.borrow().sync_latency
-    }
-
-    /// How often the log was synced.
-    pub fn sync_count(&self) -> u64 {
-        self.0.borrow().syncs
     }
 
     /// Whether the disk is full, failing or slow.

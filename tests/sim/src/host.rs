@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use rota_ids::{BootId, Incarnation, NodeId, NodeName};
 use rota_membership::Membership;
+use rota_node::Node;
 use rota_node::entry::Member;
 use rota_node::keys::KeyRing;
-use rota_node::{Event, Node};
 
 use crate::agents::HostServices;
 use crate::bmc::BmcBehaviour;
@@ -14,8 +14,6 @@ use crate::clock::{Clock, SECOND, Time};
 use crate::daemon::watchdog::ArmedWatchdog;
 use crate::disk::SimDisk;
 use crate::world::SimEvent;
-
-pub use crate::compat::host_aliases::*;
 
 /// The simulated cluster's name, as encoded in a daemon's runtime state.
 pub(crate) const ENCODED_CLUSTER_NAME: &[u8] = b"\xa3sim";
@@ -113,8 +111,6 @@ pub struct Daemon {
     pub member_wake: u64,
     /// When the node will be woken for its monitors.
     pub node_wake: Option<Time>,
-    /// Released events, which the main loop takes before its other inputs.
-    pub inbox: std::collections::VecDeque<Event>,
     /// A round of its main loop is about to begin.
     pub round_due: bool,
     /// The daemon crashes after carrying out so many more effects.

@@ -8,8 +8,6 @@ use crate::agents::RunState;
 use crate::clock::{self, MS, SECOND, Time};
 use crate::world::{SimEvent, World};
 
-pub use crate::compat::injected_bugs_aliases::*;
-
 /// What is wrong with a world.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum InjectedBug {

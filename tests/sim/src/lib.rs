@@ -16,14 +16,11 @@ mod checker_bugs;
 pub mod checks;
 pub mod client;
 pub mod clock;
-mod compat;
 mod daemon;
 pub mod disk;
 pub mod firmware;
 pub mod host;
 pub mod injected_bugs;
-#[doc(hidden)]
-pub mod internal;
 pub mod invariants;
 mod main_loop;
 mod manual_actions;
@@ -42,4 +39,7 @@ mod setup_variants;
 mod table_check;
 pub mod world;
 
-pub use crate::compat::root_aliases::*;
+pub use blips::{Blip, BlipRun, MOVABLE_ADDRESS, run_with_blips};
+pub use checker_bugs::CheckerBug;
+pub use pairs::run_with_advice;
+pub use replicated_pair::{ReplicatedPair, run_with_database};

@@ -1,8 +1,7 @@
-//! Runs the daemon's real main loop ([`internal::run_iteration`]) in virtual time.
+//! Runs the daemon's real main loop ([`run_iteration`]) in virtual time.
 
-use rota_node::event_loop::BATCH_MAX;
-use rota_node::internal::{self, Driver, Input, Output};
-use rota_node::{Node, Now, SchedulerJob, SchedulerResult};
+use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
+use rota_node::{Input, Node, Now, Output, SchedulerJob, SchedulerResult};
 
 use crate::clock::{MS, SECOND, Time};
 use crate::disk::SimDisk;
@@ -32,10 +31,8 @@ impl Driver for SimDriver<'_> {
     }
 
     fn next_input(&mut self) -> Option<Input> {
-        let released = self.world.hosts[self.host_index].daemon.as_mut()?.inbox.pop_front();
-        released
-            .map(Input::from)
-            .or_else(|| self.world.inputs.get_mut(&self.host_index)?.pop_front())
+        self.world.hosts[self.host_index].daemon.as_ref()?;
+        self.world.inputs.get_mut(&self.host_index)?.pop_front()
     }
 
     fn execute(&mut self, output: Output) {
@@ -49,7 +46,6 @@ impl Driver for SimDriver<'_> {
 
 impl World {
     /// Queues an input for a host's next round.
-    #[doc(hidden)]
     pub fn push_input(&mut self, host_index: usize, input: Input) {
         if self.hosts[host_index].daemon.is_none() {
             return;
@@ -105,10 +101,8 @@ impl World {
         let Some(daemon) = self.hosts[host_index].daemon.as_mut() else { return };
         daemon.round_due = false;
         daemon.progress += u64::from(!daemon.node.is_watchdog_overdue(moment));
-        let is_more =
-            daemon.inbox.len() + self.inputs.get(&host_index).map_or(0, |it| it.len()) > BATCH_MAX;
-        if let Err(error) =
-            internal::run_iteration(&mut SimDriver { world: self, host_index, daemon_serial })
+        let is_more = self.inputs.get(&host_index).map_or(0, |it| it.len()) > BATCH_MAX;
+        if let Err(error) = run_iteration(&mut SimDriver { world: self, host_index, daemon_serial })
         {
             return self.on_node_error(host_index, &error);
         }

@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
-pub use crate::compat::net_aliases::*;
-
 /// A loss rate, per thousand, that must not cost a host its membership.
 const TOLERATED_LOSS_PERMILLE: u32 = 50;
 

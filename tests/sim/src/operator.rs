@@ -16,11 +16,11 @@ mod scenario;
 pub use actions::Action;
 pub use agent::{Agent, Validation};
 pub use config::Shape;
+pub use harm::Cause;
 pub use scenario::{Circumstance, Scenario};
 
 /// A deliberate bug in the handling of operator actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum OperatorBug {
     /// The rejection of a parameter is reported as a generic error.
     HidesRejection,

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use rota_ids::Text;
 use rota_node::ClientRequest;
-use rota_node::internal::{SUSPICION, full_status};
+use rota_node::level::SUSPICION;
+use rota_node::report::full_status;
 use rota_node::status_snapshot::StatusSnapshot;
 
 use crate::chaos::FaultEvent;
@@ -71,7 +72,6 @@ pub fn run_with_advice(options: &RunOptions, quorum: QuorumSetup) -> Outcome {
 
 impl World {
     /// Declares that an operator accepts the loss of one node's changes.
-    #[doc(hidden)]
     pub const fn accept_forks(&mut self) {
         self.pair.has_accepted_loss = true;
     }

@@ -13,7 +13,6 @@ use crate::world::{SimEvent, World};
 
 /// How a cluster's quorum is configured before the faults begin.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct QuorumSetup {
     /// Whether the two hosts have a tie-breaker.
     pub tie_breaker: bool,
@@ -151,7 +150,7 @@ impl World {
                 }
                 Stage::Reply(result) => self.deliver_input(
                     host,
-                    rota_node::internal::Input::TieBreakerReplied(exchange.device.key, result),
+                    rota_node::Input::TieBreakerReplied(exchange.device.key, result),
                 ),
             }
         }

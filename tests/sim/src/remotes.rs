@@ -12,9 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_executor::remote::{Gateway, RemoteNode, RemoteSavedState};
 use rota_fencing::{Action, Reply};
 use rota_ids::{BootId, MachineDigest, NodeName, Text};
-use rota_node::internal::Input;
 use rota_node::message::FenceDeviceRequest;
-use rota_node::{RunId, StreamId};
+use rota_node::{Input, RunId, StreamId};
 
 pub use self::chaos::run;
 pub use self::config::{FENCE_DEVICE_ID, RemoteFleet};
@@ -22,7 +21,6 @@ pub use self::procedures::MaintenanceScope;
 use self::streams::Stream;
 use crate::agents::HostServices;
 use crate::clock::{MS, SECOND, Time};
-pub use crate::compat::remotes_aliases::*;
 use crate::table_check::find_untracked_role;
 use crate::world::{SimEvent, World};
 

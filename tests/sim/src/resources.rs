@@ -6,8 +6,6 @@ use crate::agent_models::{AgentModel, PING_ATTRIBUTE};
 use crate::agent_options::AgentOptions;
 use crate::rng::Rng;
 
-pub use crate::compat::resources_aliases::*;
-
 /// The kind of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceKind {

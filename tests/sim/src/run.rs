@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_node::ClientRequest;
-use rota_node::internal::SUSPICION;
+use rota_node::level::SUSPICION;
 
 use crate::chaos::FaultProfile;
 use crate::checks::Violation;
@@ -13,8 +13,6 @@ use crate::injected_bugs::InjectedBug;
 use crate::quorum::QuorumSetup;
 use crate::setup::ClusterSetup;
 use crate::world::{World, seconds};
-
-pub use crate::compat::run_aliases::*;
 
 /// How long the cluster may take to be created and settle.
 pub(crate) const BOOTSTRAP_TIMEOUT: Time = 40 * SECOND;

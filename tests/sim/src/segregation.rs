@@ -9,8 +9,6 @@ use crate::resources::{ResourceSpec, Workload};
 use crate::rng::Rng;
 use crate::setup::ClusterSetup;
 
-pub use crate::compat::segregation_aliases::*;
-
 /// The ban of a service from a host that lacks its agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MissingAgentBan {

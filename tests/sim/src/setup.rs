@@ -7,8 +7,6 @@ use rota_ids::Text;
 use crate::resources::{Dependency, ResourceKind, ResourceSpec, Workload};
 use crate::rng::Rng;
 
-pub use crate::compat::setup_aliases::*;
-
 /// What a world is made of.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterSetup {

@@ -21,9 +21,6 @@ use crate::net::Net;
 use crate::rng::Rng;
 use crate::setup::ClusterSetup;
 
-pub use crate::compat::Bugs;
-pub use crate::compat::world_aliases::*;
-
 /// How many lines of the simulation log are kept.
 const LOG_LINES_MAX: usize = 20_000;
 
@@ -68,7 +65,7 @@ pub enum SimEvent {
     /// A fence agent reads the power state again.
     CardPolled(Box<crate::firmware::PowerPoll>),
     /// The daemon learns what a fence device's monitor has found.
-    CardMonitored(usize, u64, Box<rota_node::internal::MonitoredPower>),
+    CardMonitored(usize, u64, Box<rota_node::MonitoredPower>),
     /// A BMC's reply arrives.
     CardSaid(usize, u64, AttemptId, Reply),
     /// An ARP check finds a node cut off.
@@ -169,8 +166,7 @@ pub struct World {
     /// A deliberate bug.
     pub bug: Option<InjectedBug>,
     /// What each daemon has passed to its history since a test set this, by time and host.
-    #[doc(hidden)]
-    pub observed: Option<Vec<crate::internal::Observed>>,
+    pub observed: Option<Vec<crate::world::Observed>>,
     pub(crate) checker_bug: Option<crate::checker_bugs::CheckerBug>,
     /// How long after the last host was admitted the cluster is configured.
     pub settles: Time,
@@ -202,7 +198,7 @@ pub struct World {
     /// The provisional attribute writes on each host's disk.
     pub(crate) provisional_writes: BTreeMap<usize, Vec<u8>>,
     /// The inputs that wait for each host's main loop.
-    pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::internal::Input>>,
+    pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::Input>>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -645,3 +641,7 @@ fn new_host(rng: &mut Rng, host_index: usize) -> Host {
 pub fn seconds(time: Time) -> f64 {
     time as f64 / SECOND as f64
 }
+
+/// An event that a daemon has passed to its history, with the time and the host.
+pub type Observed =
+    (Time, usize, rota_node::ObserverEvent, Option<Box<rota_node::extension::Extension>>);

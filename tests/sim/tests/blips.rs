@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use rota_node::internal::SUSPICION;
+use rota_node::level::SUSPICION;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::{Blip, BlipRun, run_with_blips};
 use rota_sim::run::RunOptions;
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::World;
+use rota_sim::{Blip, BlipRun, run_with_blips};
 
 use crate::common::{assert_healthy, log_tail, settled_world, vip_setup};
 use crate::remotes::{cluster_with, two_hosts};

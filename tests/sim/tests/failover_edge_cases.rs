@@ -349,9 +349,12 @@ fn nodes_left_unfenced_after_a_failed_stop_are_notified_of_the_fenced_primary() 
     );
 
     let node = &world.hosts[(primary + 1) % 3].daemon.as_ref().expect("it is spared").node;
-    let status =
-        report::status(&StatusSnapshot::capture(node), &world.name(0), wall_clock(world.now, 0));
-    let troubles = report::problems::of(&status, &Default::default());
+    let status = report::full_status(
+        &StatusSnapshot::capture(node),
+        &world.name(0),
+        wall_clock(world.now, 0),
+    );
+    let troubles = status.problems(&Default::default());
     let says_so = |pattern: &str| {
         pattern.starts_with("cx is blocked") && pattern.contains("already caused a fencing")
     };

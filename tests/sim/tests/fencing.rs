@@ -2,7 +2,7 @@
 
 use rota_cib::change::{Change, Configure, Edit, InsertPosition, Item};
 use rota_ids::{Term, Text, ViewId};
-use rota_node::Event;
+use rota_node::Input;
 use rota_node::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
 use rota_node::message::Message;
 use rota_sim::admin::AdminAction;
@@ -244,7 +244,7 @@ fn a_witness_refuses_start_requests() {
         let order =
             ActionRequest { id, token, task: RequestedAction::Run(Box::new(op)), afterwards: None };
         let from = world.hosts[leader].id;
-        world.push_event(host, Event::Peer { from, message: Message::Order(Box::new(order)) });
+        world.push_input(host, Input::Peer { from, message: Message::Order(Box::new(order)) });
     }
     world.run_for(2 * SECOND);
     assert_eq!(world.active_hosts("stray"), [1], "{}", log_tail(&world));

@@ -1,10 +1,10 @@
 //! BMCs that report "off" early or wrongly, and watchdogs that fire late, at the default settings.
 
 use rota_node::level::{LATEST, RELEASE_0_5};
+use rota_sim::Blip;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::firmware::WATCHDOG_DRIVERS;
-use rota_sim::internal::Blip;
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::World;
 

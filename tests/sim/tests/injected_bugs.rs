@@ -552,7 +552,7 @@ fn a_false_stall_does_not_excuse_itself() {
     for has_bug in [false, true] {
         let mut world = calm_world();
         if has_bug {
-            world.inject_checker_bug(rota_sim::internal::CheckerBug::ReportsFalseStall);
+            world.inject_checker_bug(rota_sim::CheckerBug::ReportsFalseStall);
         }
         (0..5).for_each(|host| world.stall_disk(host));
         world
@@ -570,7 +570,7 @@ fn a_false_stall_does_not_excuse_itself() {
 #[test]
 fn a_lost_uncontended_request_is_caught_although_its_requester_fails_later() {
     let mut world = calm_world();
-    world.inject_checker_bug(rota_sim::internal::CheckerBug::LosesPowerOffRequest);
+    world.inject_checker_bug(rota_sim::CheckerBug::LosesPowerOffRequest);
     world.schedule(
         0,
         rota_sim::world::SimEvent::Client(rota_sim::client::ClientAction::SwitchOff(4)),

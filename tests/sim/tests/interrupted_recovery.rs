@@ -104,18 +104,18 @@ fn a_resource_gets_its_new_parameters_after_its_failed_stop_expires() {
 
 #[test]
 fn a_join_without_quorum_is_refused_at_once() {
-    use rota_node::{ClientReply, ClientRequest, Effect, Event, Now, RequestId};
+    use rota_node::{ClientRequest, Input, Now, Output, RequestId};
     let mut world = common::settled_world(rota_sim::setup::ClusterSetup::SMALL);
     let (digest, request) = ([2; 32], RequestId(u64::MAX));
     let ask = ClientRequest::Token { digest, expires: rota_ids::WallTime(i64::MAX / 2) };
-    world.push_event(0, Event::Asked { request, ask });
+    world.push_input(0, Input::Request { id: request, request: ask.into() });
     world.run_for(SECOND);
     (1..3).for_each(|other| world.power_off(other));
     world.run_for(5 * SECOND);
     let now = Now { moment: world.hosts[0].clock.to_local(world.now), ..Now::default() };
     let node = &mut world.hosts[0].daemon.as_mut().unwrap().node;
     let ask = ClientRequest::Admit { digest, name: "n4".into(), links: Vec::new(), witness: false };
-    node.step(now, Event::Asked { request, ask }).unwrap();
-    let is_refused = |effect: &Effect| matches!(effect, Effect::Tell { told: ClientReply::Refused(why), .. } if why.contains("no quorum"));
-    assert!(node.flush(now).unwrap().iter().any(is_refused));
+    node.handle(now, Input::Request { id: request, request: ask.into() }).unwrap();
+    let is_refused = |output: &Output| matches!(output, Output::Reply { reply: Err(refusal), .. } if refusal.message.contains("no quorum"));
+    assert!(node.take_outputs(now).unwrap().iter().any(is_refused));
 }

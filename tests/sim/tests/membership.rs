@@ -332,7 +332,7 @@ fn a_token_from_a_term_beyond_the_log_is_ignored() {
         let term = rota_ids::Term(1 << 60);
         let token = rota_node::action_request::FencingToken { term, ..Default::default() };
         let message = rota_node::message::Message::Sync { token };
-        world.push_event(host, rota_node::Event::Peer { from, message });
+        world.push_input(host, rota_node::Input::Peer { from, message });
     }
     // Move all resources to that host.
     let others = [(host + 1) % 3, (host + 2) % 3];

@@ -1,9 +1,9 @@
 //! An address with `move-on-suspicion`.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
+use rota_sim::MOVABLE_ADDRESS;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::MOVABLE_ADDRESS;
 use rota_sim::world::World;
 
 use crate::common::{

@@ -6,9 +6,9 @@ use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::internal::{ReplicatedPair, run_with_database};
 use rota_sim::run::RunOptions;
 use rota_sim::world::World;
+use rota_sim::{ReplicatedPair, run_with_database};
 
 use crate::common::{
     add_constraints, assert_healthy, assert_no_violation, log_tail, settled_world_at, shut_down,
@@ -63,7 +63,7 @@ fn confirm(world: &mut World, target: usize) {
 }
 
 fn is_held(world: &World, host: usize) -> bool {
-    status_of(world, host).0.warnings.iter().any(|it| it.contains("db may be promoted only on"))
+    status_of(world, host).warnings.iter().any(|it| it.contains("db may be promoted only on"))
 }
 
 fn has_logged(world: &World, text: &str) -> bool {

@@ -4,9 +4,8 @@ use rota_cib::change::{
     AttributeChange, Change, Configure, Edit, Item, Lifetime, NewValue, STALE_MESSAGE_PREFIX, diff,
 };
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_node::internal::Input;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, ExtendedRequest};
+use rota_node::{ClientRequest, ExtendedRequest, Input};
 use rota_sim::agent_models::AgentModel;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
@@ -25,7 +24,7 @@ fn is_quorate(world: &World, host: usize) -> bool {
 }
 
 fn has_warning(world: &World, host: usize, text: &str) -> bool {
-    status_of(world, host).0.warnings.iter().any(|it| it.contains(text))
+    status_of(world, host).warnings.iter().any(|it| it.contains(text))
 }
 
 #[track_caller]
@@ -134,7 +133,7 @@ fn a_primary_whose_monitor_writes_attributes_outlasts_the_loss_of_its_replica_an
         confirm(&mut world, primary);
         world.run_for(30 * SECOND);
         assert!(is_quorate(&world, primary), "{}", log_tail(&world));
-        let failures = status_of(&world, primary).0.failures;
+        let failures = status_of(&world, primary).failures;
         assert!(failures.iter().all(|it| it.resource != "db"), "{}", log_tail(&world));
         assert_not_logged(&world, since, &["db_stop_0", "db_demote_0"]);
     }
@@ -155,7 +154,7 @@ fn an_agents_write_is_accepted_after_the_peers_turn_and_committed_later() {
         world.crash(survivor, 100 * MS);
         world.run_for(5 * SECOND);
         assert_eq!(attribute_state(&world, survivor, "by-agent"), (true, false));
-        assert!(status_of(&world, survivor).0.nodes[survivor].state.is_member());
+        assert!(status_of(&world, survivor).nodes[survivor].state.is_member());
         confirm(&mut world, survivor);
         world.run_for(5 * SECOND);
         assert_eq!(
@@ -275,7 +274,7 @@ fn a_node_that_has_rebooted_alone_shows_no_resources_on_itself() {
     (0..2).for_each(|host| world.power_off(host));
     world.power_on(host, SECOND);
     world.run_for(10 * SECOND);
-    let status = status_of(&world, host).0;
+    let status = status_of(&world, host);
     assert!(status.resources.iter().all(|it| !it.nodes.contains(&world.name(host))), "{status:?}");
 }
 

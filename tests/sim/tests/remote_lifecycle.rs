@@ -41,7 +41,7 @@ fn dc_snapshot(world: &World) -> StatusSnapshot {
 #[track_caller]
 fn assert_warns(world: &World, text: &str) {
     let warnings =
-        rota_node::report::status(&dc_snapshot(world), &"n1".into(), wall_clock(world.now, 0))
+        rota_node::report::full_status(&dc_snapshot(world), &"n1".into(), wall_clock(world.now, 0))
             .warnings;
     assert!(warnings.iter().any(|it| it.contains(text)), "{warnings:?}");
 }
@@ -90,7 +90,7 @@ fn status_does_not_suggest_fencing_an_absent_node_in_maintenance() {
         world.shut_down_remote(0);
         world.run_for(40 * SECOND);
         let now = wall_clock(world.now, 0);
-        let report = rota_node::report::status(&dc_snapshot(&world), &"n1".into(), now);
+        let report = rota_node::report::full_status(&dc_snapshot(&world), &"n1".into(), now);
         let why = report
             .resources
             .iter()

@@ -3,7 +3,7 @@
 use rota_cib::change::{Change, Configure, Edit};
 use rota_fencing::FenceGoal;
 use rota_node::ClientRequest;
-use rota_node::report::{NodeCondition, NodeReport, status};
+use rota_node::report::{NodeCondition, NodeReport, full_status};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_replica::LogStore as _;
 use rota_sim::agents::AgentFault;
@@ -551,7 +551,7 @@ fn a_node_that_was_just_switched_on_does_not_call_itself_online() {
     let own = world.name(0);
     let node = &world.hosts[0].daemon.as_ref().expect("a running daemon").node;
     let now = clock::wall_clock(world.now, 0);
-    let report = status(&StatusSnapshot::capture(node), &own, now);
+    let report = full_status(&StatusSnapshot::capture(node), &own, now);
     let itself = report.nodes.iter().find(|found| found.name == own).expect("it knows itself");
     assert_eq!(itself.state, NodeCondition::Pending);
     // The two others have no power, whatever the log says of them.
@@ -563,7 +563,7 @@ fn a_node_that_was_just_switched_on_does_not_call_itself_online() {
     world.run_for(60 * SECOND);
     assert_healthy(&world);
     let node = &world.hosts[0].daemon.as_ref().expect("a running daemon").node;
-    let report = status(&StatusSnapshot::capture(node), &own, now);
+    let report = full_status(&StatusSnapshot::capture(node), &own, now);
     assert!(report.nodes.iter().all(|n| n.state == NodeCondition::Online));
 }
 

@@ -1,12 +1,12 @@
 //! What ends the wait for a suspect node, at the default settings.
 
-use rota_node::ClientRequest;
-use rota_node::ObservedPowerStatus;
-use rota_node::internal::{Input, SUSPICION, Timers};
+use rota_node::level::SUSPICION;
+use rota_node::timers::Timers;
+use rota_node::{ClientRequest, Input, ObservedPowerStatus};
+use rota_sim::Blip;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
-use rota_sim::internal::Blip;
 use rota_sim::remotes::FENCE_DEVICE_ID;
 use rota_sim::world::World;
 

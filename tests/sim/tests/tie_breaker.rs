@@ -69,11 +69,7 @@ fn an_outdated_node_that_boots_alone_waits_and_a_current_one_starts() {
     world.run_for(60 * SECOND);
     assert!(quorate_hosts(&world).is_empty(), "{}", log_tail(&world));
     assert!(
-        status_of(&world, 0)
-            .0
-            .warnings
-            .iter()
-            .any(|it| it.contains("the peer has continued alone"))
+        status_of(&world, 0).warnings.iter().any(|it| it.contains("the peer has continued alone"))
     );
     world.power_off(0);
     world.power_on(1, SECOND);
@@ -98,7 +94,7 @@ fn a_node_that_was_restored_from_an_old_disk_does_not_win() {
     world.power_on(0, SECOND);
     world.run_for(60 * SECOND);
     assert!(
-        status_of(&world, 0).0.warnings.iter().any(|it| it.contains("lacks committed changes")),
+        status_of(&world, 0).warnings.iter().any(|it| it.contains("lacks committed changes")),
         "{}",
         log_tail(&world)
     );
@@ -124,7 +120,6 @@ fn a_lost_or_wiped_tie_breaker_stops_nothing_and_grants_nothing() {
         assert_eq!(power_losses(&world, since), 0);
         assert_eq!(
             status_of(&world, 0)
-                .0
                 .warnings
                 .iter()
                 .filter(|it| it.contains("cannot use the tie-breaker"))

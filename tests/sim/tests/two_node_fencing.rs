@@ -2,7 +2,7 @@
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_ids::WallTime;
-use rota_node::report::status;
+use rota_node::report::full_status;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
@@ -238,7 +238,7 @@ fn a_manual_confirmation_lets_the_survivor_continue() {
     world.run_for(20 * SECOND);
     assert!(world.active_hosts("vip").is_empty());
     let node = &world.hosts[survivor].daemon.as_ref().expect("it runs").node;
-    let report = status(
+    let report = full_status(
         &StatusSnapshot::capture(node),
         &world.name(survivor),
         WallTime(world.now as i64 / 1_000_000_000),
@@ -349,7 +349,7 @@ fn without_fencing_an_unfinalized_pair_needs_a_confirmation() {
     let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
     let setup =
         ClusterSetup { hosts: 2, fences: false, ..ClusterSetup::from_resources(specs, Vec::new()) };
-    let mut world = crate::common::settled_world_at(rota_node::internal::SUSPICION - 1, setup);
+    let mut world = crate::common::settled_world_at(rota_node::level::SUSPICION - 1, setup);
     let survivor = 1 - sole_host(&world, "vip");
     world.power_off(1 - survivor);
     world.run_for(20 * SECOND);

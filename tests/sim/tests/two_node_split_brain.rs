@@ -101,7 +101,7 @@ fn a_restored_sole_voter_does_not_compete_with_its_running_peer() {
             assert_no_violation(&world);
             assert_eq!(world.active_hosts("vip"), [1], "{}", log_tail(&world));
         }
-        let report = rota_node::report::status(
+        let report = rota_node::report::full_status(
             &node_snapshot(&world, 0),
             &world.name(0),
             Default::default(),
@@ -171,13 +171,12 @@ fn a_restored_node_that_took_charge_after_a_false_confirmation_reports_a_fork() 
     world.hosts[0].disk.log = backup;
     world.power_on(0, SECOND);
     world.run_for(10 * SECOND);
-    let report =
-        rota_node::report::status(&node_snapshot(&world, 0), &world.name(0), Default::default());
-    assert!(
-        rota_node::report::awaits_powered_peer(&report, &world.name(1)),
-        "{:?}",
-        report.warnings
+    let report = rota_node::report::full_status(
+        &node_snapshot(&world, 0),
+        &world.name(0),
+        Default::default(),
     );
+    assert_eq!(report.powered_peer, Some(world.name(1)), "{:?}", report.warnings);
 
     world.send_request(
         0,

@@ -204,7 +204,7 @@ fn a_node_that_is_absent_after_a_full_stop_is_fenced_before_anything_starts() {
     (0..2).for_each(|host| world.start_daemon(host));
     world.run_for(15 * SECOND);
     assert_eq!(world.active_hosts("vip"), [2], "{}", log_tail(&world));
-    assert_eq!(status_of(&world, 0).1.awaited_nodes, [world.name(2)]);
+    assert_eq!(status_of(&world, 0).awaited_nodes, [world.name(2)]);
     assert_within(&mut world, 10 * SECOND, "n3 is not fenced", |w| w.hosts[2].boot.is_none());
     assert_within(&mut world, 5 * SECOND, "nothing starts", |w| w.active_hosts("vip").len() == 1);
     world.power_on(2, SECOND);

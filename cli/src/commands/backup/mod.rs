@@ -15,18 +15,13 @@ use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};
 use serde::{Deserialize, Serialize};
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::commands::cib;
 use crate::commands::cluster::{members, remote_nodes};
 use crate::error::Error;
-use crate::host::config_directory;
-use crate::host::input;
-use crate::host::secrets;
+use crate::host::{config_directory, input, secrets};
 use encryption::EncryptedBackup;
-
-pub use crate::compat::commands_backup_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

@@ -11,8 +11,7 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Config, xml};
 
 use crate::agents::HostAgents;
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
 use crate::commands::cib::staleness::Export;
@@ -24,8 +23,6 @@ use crate::host::files::write_private;
 use crate::host::input;
 use crate::transaction::merge::merge;
 use rota_xml::Element;
-
-pub use crate::compat::commands_cib_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::internal::is_agents_set;
 use rota_cib::node::Node;
-use rota_cib::nvset::NvSet;
+use rota_cib::nvset::{NvSet, is_agents_set};
 use rota_cib::{Cib, Config};
 use rota_status::history::ConfigChange;
 use rota_xml::Element;

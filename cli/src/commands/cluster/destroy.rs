@@ -9,10 +9,8 @@ use rota_runner::GuardStore;
 use rota_settings::{ConfigDir, Settings, supervisor};
 
 use super::{daemon, orphans, run_dir, ssh, start_stop, state_dir, systemd};
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::socket_path;
-use crate::compat::released_text;
 use crate::error::Error;
 use crate::host::config_directory;
 
@@ -123,7 +121,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         let remote_args = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
         let mut answers = ssh::run_on_nodes(&others, &remote_args);
         answers.retain(|answer| {
-            !answer.said.as_ref().is_err_and(|reason| released_text::is_already_destroyed(reason))
+            !answer.said.as_ref().is_err_and(|reason| is_already_destroyed(reason))
         });
         ssh::print_results(&answers, &remote_args)?;
     }
@@ -320,6 +318,11 @@ fn matches_file_name(path: &Path, name: &str) -> bool {
 
 fn file_error(path: &Path, error: &std::io::Error) -> Error {
     Error::File(format!("{}: {error}", path.display()))
+}
+
+/// Whether this is the error of `rota cluster destroy` on a host without a cluster.
+fn is_already_destroyed(error: &str) -> bool {
+    error.contains("holds no cluster")
 }
 
 #[cfg(test)]

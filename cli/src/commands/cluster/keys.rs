@@ -10,8 +10,6 @@ use crate::args::Command;
 use crate::client::Client;
 use crate::error::Error;
 
-pub use crate::compat::commands_cluster_keys_aliases::*;
-
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
     Command::new("cluster keys rotate", "", "Replace the keys of the running cluster", |_| {

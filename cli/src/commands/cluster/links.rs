@@ -9,13 +9,10 @@ use rota_status::LinkReport;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{LinkChange, LinkPriority};
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
 use crate::error::Error;
 use crate::host::config_directory;
-
-pub use crate::compat::commands_cluster_links_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

@@ -8,13 +8,10 @@ use rota_protocol::links::NO_LINK;
 use rota_settings::{Member, Roster};
 use rota_wire::admin::AgreedReply;
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
 use crate::error::Error;
 use crate::host::config_directory;
-
-pub use crate::compat::commands_cluster_members_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(

@@ -37,15 +37,12 @@ use rota_settings::{
     CertificateAuthority, ConfigDir, DEFAULT_PORT, LinkKey, Member, Roster, Settings, Timing,
 };
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, DEFAULT_TOKEN_LIFETIME};
 use crate::error::Error;
 use crate::host::system_or_local_path;
 use bind_check::PortRequirement;
 use daemon::start;
-
-pub use crate::compat::commands_cluster_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

@@ -7,8 +7,6 @@ use crate::args;
 use crate::args::CommandArgs;
 use crate::error::Error;
 
-pub use crate::compat::commands_cluster_raft_store_aliases::*;
-
 /// The commands of this module.
 pub const COMMANDS: &[args::Command] = &[
     args::Command::with_exit_code(

@@ -3,8 +3,7 @@
 use rota_cib::change::{Change, NodeUpdate};
 use rota_cib::{Cib, Config, Text, remote};
 use rota_protocol::level::REMOTE_LIFECYCLE;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, RemoteKind, RemoteReport};
+use rota_status::{NodeCondition, RemoteKind, RemoteReport, Status};
 
 use crate::client::Client;
 use crate::error::Error;

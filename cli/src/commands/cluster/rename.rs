@@ -9,21 +9,16 @@ mod references;
 use rota_cib::Config;
 use rota_cib::node::Node;
 use rota_ids::NodeName;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, removed_node_settings};
+use rota_status::{NodeCondition, Status, removed_node_settings};
 use rota_wire::admin::alter_request::What;
 
 use super::ssh::{self, SshHost};
 use super::{keys, members, setup, start_stop};
-use crate::args::Arguments;
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Arguments, Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::commands::cib;
 use crate::error::Error;
 use crate::host::config_directory;
-
-pub use crate::compat::commands_cluster_rename_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -118,19 +113,13 @@ pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
     check_remaining_references(args, &cib.config)?;
     let host = SshHost::from_roster(old);
-    let join_help = ssh::run_on_host(&host, &["cluster", "join", "--help"], "");
-    join_help
-        .and_then(|help| {
-            crate::compat::released_text::supports_rejoin(&help)
-                .then_some(())
-                .ok_or("the node runs an older release of Rota".into())
-        })
-        .map_err(|reason| {
-            Error::Refused(format!(
-                "the rename needs to run 'rota' on node {old} over ssh, which failed, so nothing \
+    // Any harmless command shows whether ssh works.
+    ssh::run_on_host(&host, &["cluster", "join", "--help"], "").map_err(|reason| {
+        Error::Refused(format!(
+            "the rename needs to run 'rota' on node {old} over ssh, which failed, so nothing \
                  was changed: {reason}"
-            ))
-        })?;
+        ))
+    })?;
     let join = join_args(old, new, is_witness)?;
 
     let node = Arguments { tail: vec![(*old).to_owned()], ..Arguments::default() };

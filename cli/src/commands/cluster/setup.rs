@@ -4,20 +4,16 @@
 use std::net::{IpAddr, SocketAddr};
 
 use rota_settings::DEFAULT_PORT;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, removed_node_settings, votes};
+use rota_status::{NodeCondition, Status, removed_node_settings, votes};
 
 use super::ssh::SshHost;
 use super::token_timeout::TokenTimeout;
 use super::{keys, ssh, start_stop, systemd};
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::commands::stonith::find_node_name;
 use crate::error::Error;
 use crate::host::config_directory;
-
-pub use crate::compat::commands_cluster_setup_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -302,7 +298,7 @@ fn join_over_ssh(host: &NewNode<'_>, is_witness: bool) -> Result<(), Error> {
         ))
     })?;
     // The hint about votes is printed once, after all hosts have joined.
-    let lines = output.lines().filter(|line| !crate::compat::released_text::is_vote_hint(line));
+    let lines = output.lines().filter(|line| !is_vote_hint(line));
     lines.for_each(|line| out!("{}: {line}", host.name));
     Ok(())
 }
@@ -394,6 +390,11 @@ pub(super) fn check_stoppable(report: &Status, targets: &[&str]) -> Result<(), E
         ))),
         None => Ok(()),
     }
+}
+
+/// Whether a line from `rota cluster join` is its advice on the number of votes.
+fn is_vote_hint(line: &str) -> bool {
+    line.contains("--witness")
 }
 
 #[cfg(test)]

@@ -5,8 +5,7 @@
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
-use rota_status::NodeReport;
-use rota_status::internal::Status;
+use rota_status::{NodeReport, Status};
 
 use super::start_stop;
 use crate::client::{Client, OpHistory};

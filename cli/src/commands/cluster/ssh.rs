@@ -9,8 +9,6 @@ use std::time::Duration;
 use crate::error::Error;
 use crate::host::config_directory;
 
-pub use crate::compat::commands_cluster_ssh_aliases::*;
-
 /// The environment variable that names a replacement for ssh, like `RSYNC_RSH`. It is split at whitespace.
 pub const RSH_ENV_VAR: &str = "ROTA_RSH";
 
@@ -181,9 +179,7 @@ fn capture(command: &mut Command, input: &str) -> Result<String, SshError> {
     }
     // Strip the remote prefix and error code, since the caller adds its own.
     let output = text(&finished.stderr);
-    Err(SshError::Failed {
-        stderr: crate::compat::released_text::strip_error_code(&output).to_owned(),
-    })
+    Err(SshError::Failed { stderr: strip_error_code(&output).to_owned() })
 }
 
 /// Prints each host's output.
@@ -246,4 +242,12 @@ impl HostShell {
         };
         status.map_err(|error| Error::File(format!("could not start a shell: {error}")))
     }
+}
+
+/// Removes `rota: [CODE] ` from another host's error.
+fn strip_error_code(stderr: &str) -> &str {
+    stderr
+        .strip_prefix("rota: [")
+        .and_then(|rest| rest.split_once("] "))
+        .map_or(stderr, |(_, message)| message)
 }

@@ -6,14 +6,13 @@ use std::time::{Duration, Instant};
 use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::status::NodeState;
-use rota_health::internal::{Evaluator, QuorumProblem, Votes};
+use rota_health::{Evaluator, QuorumProblem, Votes};
 use rota_ids::{NodeId, NodeName};
 use rota_settings::{ConfigDir, DaemonLiveness, Member};
 use rota_status::{NodeCondition, NodeReport};
 
 use super::{already_stopped, exit_wait, remote_nodes, shutdown_claim, ssh, unmanaged};
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
 use crate::edit::outage_warning;
 use crate::error::Error;
@@ -231,11 +230,7 @@ fn has_writable_majority(votes: &Votes<'_>) -> bool {
 }
 
 /// Names the services that no other node will take over.
-fn warn_about_outages(
-    cib: &Cib,
-    report: &rota_status::internal::Status,
-    is_leaving: impl Fn(&str) -> bool,
-) {
+fn warn_about_outages(cib: &Cib, report: &rota_status::Status, is_leaving: impl Fn(&str) -> bool) {
     let leaving =
         Vec::from_iter(report.nodes.iter().map(|it| it.name.as_str()).filter(|it| is_leaving(it)));
     let evaluator = Evaluator::new(
@@ -265,7 +260,7 @@ fn request_shutdown(client: &mut Client, node: &NodeReport) -> Result<(), Error>
 
 /// Names the resources that keep running. Remote hosts shut down with the last member.
 fn warn_about_remaining_resources(
-    report: &rota_status::internal::Status,
+    report: &rota_status::Status,
     is_leaving: impl Fn(&str) -> bool,
     can_commit: bool,
 ) {
@@ -281,10 +276,7 @@ fn warn_about_remaining_resources(
 }
 
 /// Fails if one of `others` has been fenced since `report`.
-fn check_none_fenced(
-    report: &rota_status::internal::Status,
-    others: &[String],
-) -> Result<(), Error> {
+fn check_none_fenced(report: &rota_status::Status, others: &[String]) -> Result<(), Error> {
     // A node that was fenced after a failed stop is also offline, but will reboot.
     let fencing = Client::connect()?.status()?.fencing_history.into_iter().find(|fencing| {
         let is_new = !report.fencing_history.contains(fencing);

@@ -12,8 +12,6 @@ use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::host::config_directory;
 
-pub use crate::compat::commands_cluster_systemd_aliases::*;
-
 /// The commands of this module.
 pub const COMMANDS: &[args::Command] = &[
     args::Command::new("cluster enable", "[NODE… | --all]", "Start rotad at boot", |args| {

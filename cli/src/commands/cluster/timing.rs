@@ -3,16 +3,13 @@
 mod describe;
 
 use rota_protocol::cluster_settings::LinkMode;
-use rota_status::internal::{DetectionTimeSource, FailureDetection, Status};
+use rota_status::{DetectionTimeSource, FailureDetection, Status};
 use rota_wire::admin::NewTiming;
 use rota_wire::admin::alter_request::What;
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
 use crate::error::Error;
-
-pub use crate::compat::commands_cluster_timing_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

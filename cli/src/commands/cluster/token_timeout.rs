@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 use rota_protocol::timing::LOST_AFTER_MAX;
 use rota_wire::admin::NewTiming;
 use rota_wire::admin::alter_request::What;

@@ -1,8 +1,7 @@
 //! Unmanaged resources that keep running when their node leaves.
 
 use rota_ids::NodeName;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, ResourceReport};
+use rota_status::{NodeCondition, ResourceReport, Status};
 
 /// Each unmanaged resource on a leaving node, with that node.
 pub(super) fn unmanaged_on_nodes(

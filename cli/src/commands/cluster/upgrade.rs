@@ -2,12 +2,11 @@
 
 mod changes;
 
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::error::Error;
 

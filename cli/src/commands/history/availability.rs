@@ -2,15 +2,14 @@
 
 use rota_cib::Text;
 use rota_ids::strip_instance_suffix;
+use rota_status::Status;
 use rota_status::history::Record;
 use rota_status::history::availability::{AvailabilityReport, Outage};
-use rota_status::internal::Status;
 use serde_json::json;
 
 use super::past_members::{PastMembers, Period};
 use super::{parse_since_ms, read_records, wants_json};
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::edit::expand_to_primitives;
 use crate::error::Error;

@@ -13,15 +13,11 @@ use rota_cib::change::{Edit, Item};
 use rota_status::history::{HistoryEvent, Record, RecordPosition};
 use serde_json::{Value, json};
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, HistoryRange, OpHistory};
 use crate::document::diff;
 use crate::error::Error;
-use crate::host::clock::format_millis;
-use crate::host::clock::parse_since_ms;
-
-pub use crate::compat::commands_history_aliases::*;
+use crate::host::clock::{format_millis, parse_since_ms};
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

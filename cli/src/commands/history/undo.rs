@@ -11,16 +11,13 @@ use rota_status::history::{ConfigChange, HistoryEvent, RecordPosition};
 
 use super::linked_commits::command_key;
 use super::{parse_entry_number, read_records};
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::check_fencing_preserved;
 use crate::document::diff;
 use crate::edit::preview_transition;
 use crate::error::Error;
 use crate::transaction::merge::{MergeError, merge};
-
-pub use crate::compat::commands_history_undo_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(

@@ -1,9 +1,7 @@
 //! State descriptions shared by `status` and `monitor`.
 
 use rota_ids::NodeName;
-use rota_status::internal::Status;
-use rota_status::problems;
-use rota_status::{NodeCondition, NodeReport, ResourceReport};
+use rota_status::{NodeCondition, NodeReport, ResourceReport, Status, problems};
 
 use crate::output::Colour;
 

@@ -2,8 +2,7 @@
 
 use rota_cib::suggest::closest_match;
 use rota_ids::strip_instance_suffix;
-use rota_status::ResourceReport;
-use rota_status::internal::Status;
+use rota_status::{ResourceReport, Status};
 
 use crate::commands::stonith::find_node_name;
 use crate::error::Error;
@@ -54,10 +53,7 @@ pub fn filter_report(report: &mut Status, name: &str) -> Result<(), Error> {
     } else {
         return Err(unknown_name_error(report, name));
     }
-    report.pending.retain(|action| {
-        name == FAILURES_KEYWORD
-            || crate::compat::released_text::pending_line_mentions(action, name)
-    });
+    report.pending.retain(|action| name == FAILURES_KEYWORD || action.contains(name));
     Ok(())
 }
 

@@ -8,12 +8,9 @@ mod watch;
 
 use std::fmt::Write;
 
-use rota_status::internal::Status;
 use rota_status::problems::StatusProblem;
-use rota_status::{ResourceReport, TicketCondition, TicketReport};
+use rota_status::{ResourceReport, Status, TicketCondition, TicketReport};
 
-pub use crate::compat::commands_status_aliases::*;
-pub use crate::compat::plain_status::*;
 pub use describe::{describe_node, describe_resource};
 pub(crate) use describe::{describe_resource_with, format_totals, render_headline};
 pub(crate) use remote_nodes::describe_member_or_remote;
@@ -247,7 +244,7 @@ fn write_tickets(out: &mut StyledText, tickets: &[TicketReport]) -> std::fmt::Re
             TicketCondition::Granted => "granted",
             TicketCondition::Standby => "granted, in standby",
             TicketCondition::Elsewhere => "not granted here",
-            _ => "revoked",
+            TicketCondition::Revoked => "revoked",
         };
         let owner = ticket.owner.as_ref().map(|it| format!(", owner {it}")).unwrap_or_default();
         let expiry =

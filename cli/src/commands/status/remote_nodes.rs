@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use rota_ids::{Text, strip_instance_suffix};
-use rota_status::internal::Status;
-use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport};
+use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, Status};
 
 use super::describe::{node_colour, resource_colour};
 use super::describe_node;
@@ -123,7 +122,7 @@ mod tests {
             "resources": Vec::from_iter((0..1_000).map(instance)),
             "failures": [], "fencing_history": [], "fencing_now": [], "pending": [], "warnings": []
         });
-        let text = super::super::text(&serde_json::from_value(report).unwrap());
+        let text = super::super::render_report(&serde_json::from_value(report).unwrap());
         assert!(text.lines().count() < 16, "{text}");
         for part in [
             "999 of 1000 remote nodes online",

@@ -6,8 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use rota_fencing::coverage::{CoverageReport, DeviceCheck};
-use rota_status::NodeCondition;
-use rota_status::internal::{FenceRaceTiming, Status};
+use rota_status::{FenceRaceTiming, NodeCondition, Status};
 use serde::Serialize;
 
 use crate::args::CommandArgs;

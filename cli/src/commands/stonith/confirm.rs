@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_fencing::Reply;
 use rota_fencing::coverage::DeviceCheck;
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport, Status};
 
 use super::{DEFAULT_FENCE_TIMEOUT, single_node_arg};
 use crate::args::CommandArgs;

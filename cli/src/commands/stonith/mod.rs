@@ -7,13 +7,10 @@ pub mod watchdog;
 
 use std::time::Duration;
 
-pub use crate::compat::commands_stonith_aliases::*;
-pub use crate::compat::status_report::resolve_node_name;
 pub use check::check_fence_devices;
 pub use confirm::confirm_fencing;
 
-use crate::args::Command;
-use crate::args::CommandArgs;
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
 use crate::error::Error;
 
@@ -50,10 +47,7 @@ pub const COMMANDS: &[Command] = &[
 pub(super) const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
-pub(crate) fn find_node_name<'a>(
-    report: &'a rota_status::internal::Status,
-    name: &str,
-) -> Option<&'a str> {
+pub(crate) fn find_node_name<'a>(report: &'a rota_status::Status, name: &str) -> Option<&'a str> {
     rota_ids::NodeName::resolve(name, report.all_nodes().map(|node| node.name.as_str()))
 }
 

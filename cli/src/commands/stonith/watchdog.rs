@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use rota_settings::{Settings, markers};
-use rota_status::internal::Status;
+use rota_status::Status;
 
 use crate::args::{Command, CommandArgs};
 use crate::client::Client;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use rota_topology::check::HostInspector as _;
-use rota_topology::internal::{MaskChange, maskable_units};
+use rota_topology::{MaskChange, maskable_units};
 
 use super::SpecFile;
 use super::check::LocalSystem;

@@ -1,6 +1,6 @@
 //! `corosync-cmapctl` and a matching `corosync.conf`: the cluster's name and nodes.
 
-use rota_status::internal::Status;
+use rota_status::Status;
 
 use super::super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::super::crm_node::is_member;

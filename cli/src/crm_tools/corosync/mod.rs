@@ -6,15 +6,13 @@ mod dlm_conf;
 pub use cmap::{CMAPCTL_OPTIONS, cmapctl, print_corosync_conf};
 pub use dlm_conf::print_dlm_conf;
 
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport, Status};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;
 use super::crm_node::is_member;
 use super::failure::{EXIT_ERROR, EXIT_USAGE, Failure, ToolResult};
-use crate::host::clock::ctime;
-use crate::host::clock::now;
+use crate::host::clock::{ctime, now};
 
 /// The options of `corosync-quorumtool`.
 pub const QUORUMTOOL_OPTIONS: &[FlagSpec] = &[

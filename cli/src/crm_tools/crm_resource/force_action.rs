@@ -228,7 +228,7 @@ fn execute_agent(
         params,
         meta: BTreeMap::new(),
     };
-    let secrets = rota_runner::internal::resolve_secrets(&mut request)
+    let secrets = rota_runner::resolve_secrets(&mut request)
         .map_err(|error| Failure::new(EXIT_USAGE, format!("{TOOL_NAME}: {error}")))?;
     let config = daemon_runner_config(settings.as_ref());
     let path = config.ocf_root.join("resource.d").join(&target.provider).join(&target.agent);

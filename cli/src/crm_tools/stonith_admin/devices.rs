@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use rota_cib::internal::Secrets;
 use rota_cib::node::Node;
+use rota_cib::secret::Secrets;
 use rota_cib::{Cib, Text};
 use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::metadata::render_xml;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::NodeName;
-use rota_runner::internal::SecretStore;
+use rota_runner::SecretStore;
 use tokio::runtime::LocalRuntime;
 
 use super::super::args::Args;

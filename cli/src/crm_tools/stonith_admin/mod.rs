@@ -5,8 +5,7 @@ pub mod devices;
 use std::time::Duration;
 
 use rota_ids::WallTime;
-use rota_status::FencingReport;
-use rota_status::internal::Status;
+use rota_status::{FencingReport, Status};
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,

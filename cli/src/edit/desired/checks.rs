@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::acl::are_enforced;
-use rota_cib::constraint::Constraint;
-use rota_cib::internal::bans_promotion_elsewhere;
+use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::value::parse_bool;

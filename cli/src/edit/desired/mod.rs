@@ -20,7 +20,7 @@ use rota_cib::node::Node;
 use rota_cib::resource::Resource;
 use rota_cib::validate::ids::all_in_use;
 use rota_cib::{Config, Text, remote, zone};
-use rota_protocol::internal::rolling::ROLLING_ATTRIBUTE;
+use rota_protocol::rolling::ROLLING_ATTRIBUTE;
 
 use super::goal::{Goal, Intended};
 use super::nvsets::first_value;

@@ -5,8 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::constraint::Constraint;
-use rota_cib::internal::bans_promotion_elsewhere;
+use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
 use rota_cib::{Config, Text};
 use rota_xml::Element;
 

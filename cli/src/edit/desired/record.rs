@@ -8,8 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ring::digest::{SHA256, digest};
 use rota_cib::change::xml_id;
 use rota_cib::id_generator::IdGenerator;
-use rota_cib::internal::{OWNERS_SET, is_owners_set};
-use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::nvset::{NvPair, NvSet, OWNERS_SET, is_owners_set};
 use rota_cib::{Config, Text};
 
 const FILE_PREFIX: &str = "rota-file-";

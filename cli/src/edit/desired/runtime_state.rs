@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use rota_cib::internal::is_agents_set;
 use rota_cib::node::WITNESS_SET_PREFIX;
+use rota_cib::nvset::is_agents_set;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::value::parse_bool;
-use rota_protocol::internal::rolling::ROLLING_ATTRIBUTE;
+use rota_protocol::rolling::ROLLING_ATTRIBUTE;
 use rota_xml::Element;
 
 use super::DRBD_FENCE_PREFIX;

@@ -2,8 +2,7 @@
 
 use rota_cib::Config;
 use rota_cib::fencing::Level;
-use rota_cib::internal::is_owners_set;
-use rota_cib::nvset::NvSet;
+use rota_cib::nvset::{NvSet, is_owners_set};
 
 use super::super::desired::remove_rolling_state;
 use super::super::stonith::format_target;

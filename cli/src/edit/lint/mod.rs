@@ -18,8 +18,6 @@ use rota_cib::{Config, date, zone};
 use super::ignored_options::{has_watchdog, ignored_reason, is_ignored_by_agent};
 use super::nvsets::first_value;
 
-pub use crate::compat::edit_lint_aliases::*;
-
 /// Meta attributes that apply to a clone and not to its child.
 const CLONE_ONLY_META: [&str; 8] = [
     "clone-max",

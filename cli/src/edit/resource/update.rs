@@ -1,7 +1,6 @@
 //! `rota resource update`
 
 use rota_cib::Text;
-use rota_cib::internal::is_obsolete_spelling;
 use rota_cib::options::{META, find as find_option, suggest};
 use rota_cib::resource::Primitive;
 
@@ -173,7 +172,7 @@ pub(in super::super) fn check_meta(
     for (name, value) in values {
         match find_option(META, name) {
             _ if value.is_empty() => {}
-            Some(known) if is_obsolete_spelling(known, name) => session.add_message(format!(
+            Some(known) if known.is_obsolete_spelling(name) => session.add_message(format!(
                 "warning: the meta attribute '{name}' has no effect (did you mean '{}'?)",
                 known.name
             )),

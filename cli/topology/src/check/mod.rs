@@ -16,8 +16,6 @@ use crate::placement::{Placement, ServiceTier, Topology};
 use crate::site::{Host, Site};
 use crate::spec::{DatabaseKind, Role, SstMethod};
 
-pub use crate::compat::check_aliases::*;
-
 /// Read access to the host that is being checked. Errors are messages for the operator.
 pub trait HostInspector {
     /// A file's text; `None` if it does not exist.
@@ -36,7 +34,6 @@ pub trait HostInspector {
     fn unit(&self, name: &str) -> Result<UnitFileState, String>;
 
     /// Whether a systemd unit is running or starting.
-    #[doc(hidden)]
     fn is_unit_active(&self, _name: &str) -> bool {
         false
     }

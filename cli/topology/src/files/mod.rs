@@ -11,7 +11,6 @@ mod neutron;
 mod openstack;
 mod rabbitmq;
 
-use crate::compat::is_from_earlier_release;
 use crate::error::{SpannedError, SpecError};
 use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
@@ -185,4 +184,9 @@ fn add_memcached(files: &mut HostFiles<'_>) {
             ),
         ),
     }
+}
+
+/// Whether a file begins with the header that earlier releases wrote.
+pub(crate) fn is_from_earlier_release(text: &str) -> bool {
+    text.starts_with("# Made by 'rota topology generate'.\n")
 }

@@ -151,13 +151,11 @@ impl Item {
     }
 
     /// Appends the item to its section, whatever ids that has.
-    #[doc(hidden)]
     pub fn add_to(self, config: &mut Config) {
         with_list_of!(config, self, |list: &mut Vec<_>, item| list.push(item));
     }
 
     /// All items of a configuration.
-    #[doc(hidden)]
     pub fn all(config: &Config) -> Vec<Self> {
         let sets = |sets: &[NvSet], item: fn(NvSet) -> Self| {
             Vec::from_iter(sets.iter().cloned().map(item))

@@ -10,7 +10,6 @@ use crate::validate::{Finding, errors, frozen, unsupported::unsupported_features
 /// [`Rules::File`] and [`Rules::Live`] judge new changes and may differ between releases. The
 /// others replay committed Raft log entries, so their results must never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Rules {
     /// A new change to a file.
     File,

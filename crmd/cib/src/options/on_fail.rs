@@ -2,7 +2,6 @@
 
 /// The configured response to a failed operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FailurePolicy {
     /// Treat the operation as successful.
     Ignore,

@@ -6,8 +6,6 @@
 use super::{Findings, Problem};
 use crate::Config;
 
-pub use crate::compat::validate_corosync_aliases::*;
-
 /// Describes an agent's dependency on Corosync and its consequences, if it has one.
 pub fn dependency_warning(provider: Option<&str>, agent: &str) -> Option<&'static str> {
     match (provider, agent) {

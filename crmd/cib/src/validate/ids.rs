@@ -10,8 +10,6 @@ use crate::resource::Resource;
 use crate::rule::{Condition, Rule};
 use crate::{Config, Text};
 
-pub use crate::compat::validate_ids_aliases::*;
-
 /// Calls a function for each id in the configuration elements that it visits.
 struct IdVisitor<'v, 'a> {
     visit: &'v mut dyn FnMut(&'a str),

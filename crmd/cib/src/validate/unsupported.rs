@@ -13,8 +13,6 @@ use crate::value::{lenient_integer, parse_duration};
 use crate::walk::SetKind;
 use crate::{Config, Text, remote, zone};
 
-pub use crate::compat::validate_unsupported_aliases::*;
-
 /// Returns a warning for each unsupported feature that `config` uses.
 pub fn unsupported_features(config: &Config) -> Vec<Finding> {
     let mut findings = Findings::default();

@@ -7,7 +7,6 @@ mod read;
 mod upgrade;
 mod write;
 
-pub use crate::compat::xml_aliases::*;
 pub use error::{Error, Problem};
 pub use read::{read, read_allowing_duplicate_ids};
 pub use write::{

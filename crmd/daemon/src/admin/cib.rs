@@ -36,7 +36,7 @@ pub fn encode_reply(
     let mut visible = Arc::unwrap_or_clone(access.readable_cib(Arc::new(cib))?);
     if detail == Detail::Brief {
         (visible.config.resources, visible.config.constraints) = Default::default();
-        visible.config.properties.retain(|set| !rota_cib::internal::is_owners_set(set));
+        visible.config.properties.retain(|set| !rota_cib::nvset::is_owners_set(set));
     }
     names.apply(&mut visible);
     let element_ids: Vec<_> = request.about.iter().map(Into::into).collect();

@@ -11,7 +11,7 @@ use rota_node::level::{KEY_ROTATION, LATEST};
 use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, Node};
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 use rota_store::BackgroundLog;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_cib::change::Change;
 use rota_host::clock::now;
-use rota_node::internal::{may_change_parameters, required_validations};
+use rota_node::planner::{may_change_parameters, required_validations};
 use rota_node::{ClientReply, ExtendedRequest, Node};
 use rota_protocol::refusal::RefusalKind;
 use rota_settings::AWAIT_FENCING_KEY;
@@ -38,43 +38,23 @@ impl CommitWait {
     }
 }
 
-/// How a reply tells the client which kind of refusal occurred.
-#[derive(Clone, Copy)]
-pub enum ReplyFormat {
-    /// The refusal kind is sent in the gRPC metadata.
-    Typed,
-    /// The client matches fixed phrases in the message text, as clients of earlier releases do.
-    TextOnly,
-}
-
-impl ReplyFormat {
-    /// The format that the client announced.
-    pub fn for_request<T>(request: &Request<T>) -> Self {
-        let is_typed = request.metadata().contains_key(RefusalKind::METADATA_KEY);
-        if is_typed { Self::Typed } else { Self::TextOnly }
-    }
-
-    /// The gRPC reply to a change.
-    pub fn encode(self, reply: NodeReply) -> Response<ChangeReply> {
-        let mut response = Response::new(ChangeReply::default());
-        let body = response.get_mut();
-        match reply {
-            Ok(ClientReply::Done(version)) => {
-                (body.admin_epoch, body.epoch, body.num_updates) =
-                    (version.admin_epoch, version.epoch, version.num_updates);
-            }
-            Ok(_) => {}
-            Err(refusal) => {
-                body.refused = match self {
-                    Self::Typed => refusal.to_string(),
-                    Self::TextOnly => refusal.text_for_released_clients(),
-                };
-                let kind = MetadataValue::from_static(refusal.kind.name());
-                response.metadata_mut().insert(RefusalKind::METADATA_KEY, kind);
-            }
+/// The gRPC reply to a change.
+pub fn encode_reply(reply: NodeReply) -> Response<ChangeReply> {
+    let mut response = Response::new(ChangeReply::default());
+    let body = response.get_mut();
+    match reply {
+        Ok(ClientReply::Done(version)) => {
+            (body.admin_epoch, body.epoch, body.num_updates) =
+                (version.admin_epoch, version.epoch, version.num_updates);
         }
-        response
+        Ok(_) => {}
+        Err(refusal) => {
+            body.refused = refusal.to_string();
+            let kind = MetadataValue::from_static(refusal.kind.name());
+            response.metadata_mut().insert(RefusalKind::METADATA_KEY, kind);
+        }
     }
+    response
 }
 
 /// Builds the request for a change, which the agents validate first if it edits the parameters of running instances.

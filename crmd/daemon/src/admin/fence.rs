@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, TimestampedEntry};
 use rota_ids::{NodeName, Text};
-use rota_node::internal::{Input, full_status};
-use rota_node::report::FencingReport;
+use rota_node::Input;
+use rota_node::report::{FencingReport, full_status};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::Status as ClusterStatus;
+use rota_status::Status as ClusterStatus;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 

@@ -3,8 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rota_access::internal::redact_json;
-use rota_access::redaction;
+use rota_access::{redact_json, redaction};
 use rota_events::history::{HistoryEvent, Record, RecordPosition};
 use rota_monitoring::{HistoryQuery, HistoryStore};
 use rota_wire::admin::{HistoryRecord, HistoryRequest};

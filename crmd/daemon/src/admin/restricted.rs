@@ -8,14 +8,13 @@ use std::time::Duration;
 
 use rota_cib::change::{Change, NewValue};
 use rota_host::clock::now;
-use rota_node::ClientRequest;
 use rota_node::entry::DampenedWrite;
-use rota_node::internal::full_status;
-use rota_node::report;
+use rota_node::report::full_status;
 use rota_node::state::{ClusterState, RemoteNode};
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_node::{ClientRequest, report};
 use rota_protocol::entry::decode_change;
-use rota_status::internal::Status as ClusterStatus;
+use rota_status::Status as ClusterStatus;
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::Admin;
 use tokio::sync::Semaphore;
@@ -23,7 +22,7 @@ use tonic::{Extensions, Request, Response, Status};
 
 use self::permissions::{Denial, Permissions};
 use self::scope::readable_cib;
-use super::commit::{self, CommitWait, ReplyFormat};
+use super::commit::{self, CommitWait};
 use super::server::decode_error;
 use super::{attributes, cib, history, node_ids, status};
 use crate::access::UserAccess;
@@ -70,14 +69,12 @@ impl RestrictedAdmin {
         Ok((caller, snapshot, request))
     }
 
-    async fn submit(
-        &self,
-        format: ReplyFormat,
-        request: ClientRequest,
-    ) -> Reply<wire::ChangeReply> {
+    async fn submit(&self, request: ClientRequest) -> Reply<wire::ChangeReply> {
         let _permit = self.write_permits.acquire().await.map_err(|_| shutting_down_error())?;
         let _no_reload = self.gate.begin_write()?;
-        Ok(format.encode(commit::submit(&self.inputs, request.into(), CommitWait::Limited).await?))
+        Ok(commit::encode_reply(
+            commit::submit(&self.inputs, request.into(), CommitWait::Limited).await?,
+        ))
     }
 
     /// Refuses a request, and records that for the cluster status.
@@ -87,8 +84,7 @@ impl RestrictedAdmin {
             tracing::warn!(%node, denials = %value, "denied a request of a remote node");
             let (name, value) = (report::DENIALS_ATTRIBUTE.into(), NewValue::Set(value));
             // The request is denied even if the record cannot be committed.
-            let _ =
-                self.submit(ReplyFormat::Typed, ClientRequest::Private { node, name, value }).await;
+            let _ = self.submit(ClientRequest::Private { node, name, value }).await;
         }
         Err(Status::permission_denied(format!("not allowed to {denial}: {RESTRICTION}")))
     }
@@ -139,7 +135,6 @@ impl Admin for RestrictedAdmin {
     }
 
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
-        let format = ReplyFormat::for_request(&request);
         let (caller, snapshot, request) = self.authorize(request).await?;
         let mut change = decode_change(&request.change).map_err(decode_error)?;
         let state = &snapshot.state;
@@ -154,14 +149,13 @@ impl Admin for RestrictedAdmin {
             request.author.origin = caller.node.name.0;
         }
         UserAccess::ANONYMOUS.authorize_change(&self.inputs, &mut change).await?;
-        self.submit(format, ClientRequest::Change(change)).await
+        self.submit(ClientRequest::Change(change)).await
     }
 
     async fn set_private(
         &self,
         request: Request<wire::SetPrivateRequest>,
     ) -> Reply<wire::ChangeReply> {
-        let format = ReplyFormat::for_request(&request);
         let (caller, snapshot, wire::SetPrivateRequest { node, name, value }) =
             self.authorize(request).await?;
         let (node, value) = (node.as_str().into(), NewValue::decode(&value).map_err(decode_error)?);
@@ -170,14 +164,13 @@ impl Admin for RestrictedAdmin {
         {
             return self.deny(&caller, &snapshot.state, denial).await;
         }
-        self.submit(format, ClientRequest::Private { node, name: name.into(), value }).await
+        self.submit(ClientRequest::Private { node, name: name.into(), value }).await
     }
 
     async fn set_delayed(
         &self,
         request: Request<wire::SetDelayedRequest>,
     ) -> Reply<wire::ChangeReply> {
-        let format = ReplyFormat::for_request(&request);
         let (caller, snapshot, request) = self.authorize(request).await?;
         let (node, delay) = (request.node.as_str().into(), Duration::from_millis(request.delay_ms));
         let delays_promotions = request.name.starts_with("master-") && !delay.is_zero();
@@ -193,15 +186,12 @@ impl Admin for RestrictedAdmin {
             return self.deny(&caller, state, denial).await;
         }
         let write = Some((node, NewValue::decode(&request.value).map_err(decode_error)?));
-        self.submit(
-            format,
-            ClientRequest::Dampened(DampenedWrite {
-                name: request.name.into(),
-                delay,
-                sets_delay: request.sets_delay,
-                write,
-            }),
-        )
+        self.submit(ClientRequest::Dampened(DampenedWrite {
+            name: request.name.into(),
+            delay,
+            sets_delay: request.sets_delay,
+            write,
+        }))
         .await
     }
 

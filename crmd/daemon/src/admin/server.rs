@@ -47,7 +47,7 @@ use tonic::{Request, Response, Status};
 
 use crate::access::user::{self, ADMIN_GROUP, User};
 use crate::access::{RequiredPermission, UserAccess};
-use crate::admin::commit::{self, CommitWait, ReplyFormat};
+use crate::admin::commit::{self, CommitWait};
 use crate::admin::fence::{self, FenceWaiter};
 use crate::admin::restore::RestoreService;
 use crate::admin::status::{self, StatusReporter};
@@ -238,10 +238,9 @@ impl Admin for AdminService {
         &self,
         request: Request<ChangeRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
-        let format = ReplyFormat::for_request(&request);
         let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
         let wait = CommitWait::from_request(&request);
-        let is_tool = request.metadata().contains_key(rota_protocol::internal::TOOL_KEY);
+        let is_tool = request.metadata().contains_key(rota_protocol::command::TOOL_KEY);
         let mut change = decode_change(&request.into_inner().change).map_err(decode_error)?;
         user.set_change_author(&mut change, &self.settings.node);
         let translated = self.inputs().query(move |node| {
@@ -256,27 +255,25 @@ impl Admin for AdminService {
             true => ExtendedRequest::FromTool(Box::new(attribute(change))),
             false => commit::with_validation(self.inputs(), change, attribute).await?,
         };
-        Ok(format.encode(self.submit(request, wait).await?))
+        Ok(commit::encode_reply(self.submit(request, wait).await?))
     }
 
     async fn set_private(
         &self,
         request: Request<SetPrivateRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
-        let format = ReplyFormat::for_request(&request);
         self.authorize(&request, RequiredPermission::Administer).await?;
         let SetPrivateRequest { node, name, value } = request.into_inner();
         let value = NewValue::decode(&value).map_err(decode_error)?;
         let node = NodeName::from(node.as_str());
         let client_request = ClientRequest::Private { node, name: name.into(), value };
-        Ok(format.encode(self.submit_with_timeout(client_request).await?))
+        Ok(commit::encode_reply(self.submit_with_timeout(client_request).await?))
     }
 
     async fn set_delayed(
         &self,
         request: Request<SetDelayedRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
-        let format = ReplyFormat::for_request(&request);
         let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let request = request.into_inner();
         let write = match request.node.as_str() {
@@ -289,7 +286,7 @@ impl Admin for AdminService {
             sets_delay: request.sets_delay,
             write,
         });
-        Ok(format.encode(self.submit_with_timeout(user.request(client_request)).await?))
+        Ok(commit::encode_reply(self.submit_with_timeout(user.request(client_request)).await?))
     }
 
     async fn private(

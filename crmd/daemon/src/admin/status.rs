@@ -10,13 +10,12 @@ use rota_ids::{NodeId, Term, Text, WallTime};
 use rota_membership_net::Handle;
 use rota_monitoring::HistoryStore;
 use rota_node::SchedulerJob;
-use rota_node::internal::{StatusBuilder, membership_status};
 use rota_node::planner::{SchedulerHistory, SchedulerRunId};
+use rota_node::report::{StatusBuilder, membership_status};
 use rota_node::state::ClusterState;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_settings::{ConfigDir, Settings};
-use rota_status::internal::{DetectionTimeSource, Status as ClusterStatus};
-use rota_status::{ResourceReport, SchedulerContext};
+use rota_status::{DetectionTimeSource, ResourceReport, SchedulerContext, Status as ClusterStatus};
 use rota_wire::admin::StatusReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status};
@@ -191,11 +190,10 @@ impl StatusReporter {
     }
 }
 
-/// The gRPC reply: the status as JSON. Clients up to release 0.3.0 read part of it from the metadata.
+/// The gRPC reply: the status as JSON.
 pub fn encode_reply(status: &ClusterStatus) -> serde_json::Result<Response<StatusReply>> {
     let mut reply = Response::new(StatusReply { json: serde_json::to_string(status)? });
-    let released = MetadataValue::from_bytes(&serde_json::to_vec(&status.released_conditions())?);
-    reply.metadata_mut().insert_bin(rota_status::Conditions::METADATA_KEY, released);
+    // Without this key, the programs of release 0.4.0 discard some of the fields.
     reply.metadata_mut().insert(ClusterStatus::COMPLETE_KEY, MetadataValue::from_static("1"));
     Ok(reply)
 }
@@ -278,24 +276,14 @@ mod tests {
           </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
     #[test]
-    fn released_clients_get_the_released_body_and_metadata() {
+    fn the_reply_is_the_whole_status() {
         let mut status = status_report("n1", "Started");
         status.unknown_resources.insert("vip".into());
         status.tie_breaker = Some(Default::default());
-        let (report, conditions) = status.clone().into_released();
-        let released = serde_json::to_string(&conditions.extend_report(&report)).unwrap();
-        assert_eq!(encode_reply(&status).unwrap().get_ref().json, released);
-
         status.maintenance_mode = true;
         status.warned_nodes = ["n1".into(), "remote1".into()].into();
         let reply = encode_reply(&status).unwrap();
-        let metadata = reply.metadata().get_bin("rota-conditions-bin").unwrap().to_bytes().unwrap();
-        let expected = concat!(
-            r#"{"maintenance_mode":true,"lacks_fence_device":false,"powered_peer":null,"#,
-            r#""tie_breaker":{"store":"","nodes":{}},"warned_nodes":["n1"],"#,
-            r#""failed_fencing_indices":[],"fencing_limited":[]}"#
-        );
-        assert_eq!(String::from_utf8_lossy(&metadata), expected);
+        assert!(reply.metadata().contains_key("rota-complete-status"));
         assert_eq!(serde_json::from_str::<ClusterStatus>(&reply.get_ref().json).unwrap(), status);
     }
 

@@ -13,15 +13,14 @@ use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, getho
 use rota_health::HealthReport;
 use rota_host::clock::now;
 use rota_monitoring::HistoryStore;
-use rota_monitoring::internal::{metrics_document, status_document};
-use rota_monitoring::metrics::Counters;
+use rota_monitoring::metrics::{Counters, metrics_document};
 use rota_monitoring::web::commands::CliRunner;
 use rota_monitoring::web::{
     self, AccessPolicy, Backend, BackendReply, Caller, Document, DocumentError, DocumentSource,
-    FqdnPolicy, Restriction, SessionStore, SessionUser,
+    FqdnPolicy, Restriction, SessionStore, SessionUser, status_document,
 };
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_protocol::internal::API_TOKEN_VARIABLE;
+use rota_protocol::command::API_TOKEN_VARIABLE;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::WebLinkReply;
 use sha2::{Digest, Sha256};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use rota_membership::{Options, Timing};
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 
 /// The longest local heartbeat interval. Local timing is bounded so that differing nodes stay compatible.
 const INTERVAL_MAX: Duration = Duration::from_millis(100);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rota_fencing::{AttemptId, Reply};
 use rota_fencing_devices::{DeviceCall, Registry};
-use rota_node::internal::Input;
+use rota_node::Input;
 use rota_node::message::FenceDeviceRequest;
 use tokio::task::AbortHandle;
 

@@ -4,11 +4,9 @@
 use std::time::Duration;
 
 use rota_fencing::{Action, Device, Reply, Targets};
-use rota_fencing_devices::internal::MonitorResult;
-use rota_fencing_devices::{DeviceCall, Registry};
+use rota_fencing_devices::{DeviceCall, MonitorResult, Registry};
 use rota_ids::{NodeName, Text};
-use rota_node::internal::{LOGIN_REJECTED, MonitoredPower};
-use rota_node::{AgentOutcome, ExecStatus};
+use rota_node::{AgentOutcome, ExecStatus, LOGIN_REJECTED, MonitoredPower};
 use rota_transition::ResourceOp;
 
 use rota_host::clock::now;

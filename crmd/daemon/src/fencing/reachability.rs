@@ -13,9 +13,8 @@ use rota_fencing::coverage::{self, CoverageInputs, DeviceCheck, DueChecks, next_
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
-use rota_node::internal::{Input, recorded_rejection};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, ObservedPowerStatus, fences};
+use rota_node::{ClientRequest, Input, ObservedPowerStatus, fences, recorded_rejection};
 use rota_wire::admin::{TryDevicesReply, TryDevicesRequest};
 use rota_wire::peer::{Looks, NeighbourReply, NeighbourRequest, TryDevicesRequest as PeerRequest};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -230,13 +229,7 @@ impl DeviceChecker {
         };
         let results = timeout(NODE_TIMEOUT, request).await;
         let results =
-            results.map_err(|_| Status::deadline_exceeded("the device check timed out"))?;
-        let results = results.map_err(|status| match status.code() {
-            tonic::Code::Unimplemented => {
-                Status::unimplemented("the node runs an older Rota without this check")
-            }
-            _ => status,
-        })?;
+            results.map_err(|_| Status::deadline_exceeded("the device check timed out"))??;
         for DeviceCheck { device, concerns, .. } in
             results.iter().filter(|check| !check.concerns.is_empty())
         {

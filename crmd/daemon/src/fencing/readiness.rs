@@ -10,7 +10,7 @@ use rota_fencing::{DeviceId, Executor, Reply};
 use rota_health::FencingAbility;
 use rota_ids::{NodeName, WallTime};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::Status;
+use rota_status::Status;
 
 use super::reachability::FencingSetup;
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use rota_cib::internal::{SecretReference, Secrets};
+use rota_cib::secret::{SecretReference, Secrets};
 use rota_fencing::Reply;
 use rota_fencing_devices::Params;
 use rota_ids::Text;
-use rota_runner::internal::SecretStore;
+use rota_runner::SecretStore;
 
 /// A stalled disk must not keep the fencer from trying another node or device.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);

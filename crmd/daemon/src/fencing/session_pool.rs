@@ -3,9 +3,8 @@
 use rota_fencing::{Device, should_keep_session};
 use rota_fencing_devices::{Params, ipmi};
 use rota_ids::NodeId;
-use rota_node::fences;
-use rota_node::internal::recorded_rejection;
 use rota_node::status_snapshot::StatusSnapshot;
+use rota_node::{fences, recorded_rejection};
 
 use crate::inputs::InputSender;
 use rota_host::clock::now;

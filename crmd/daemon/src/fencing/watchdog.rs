@@ -11,8 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rota_ids::{Moment, Text};
-use rota_node::HostAcknowledgement;
-use rota_node::internal::Input;
+use rota_node::{HostAcknowledgement, Input};
 use rota_protocol::watchdog::ArmedDevice;
 use rota_settings::Settings;
 

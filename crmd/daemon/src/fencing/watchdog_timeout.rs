@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use rota_protocol::internal::Timers;
-use rota_status::internal::Status;
+use rota_protocol::timers::Timers;
+use rota_status::Status;
 
 use crate::warning::HostWarning;
 

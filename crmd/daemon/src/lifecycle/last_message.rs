@@ -35,13 +35,12 @@ pub fn send(config_dir: &Path) -> Result<()> {
     if settings.run_dir.join(SHUTDOWN_MARKER).exists() {
         return Ok(());
     }
-    let Some(dead) = rota_host::internal::last_incarnation(&settings.state_dir)? else {
+    let Some(dead) = rota_host::incarnation::read_last(&settings.state_dir)? else {
         return Ok(());
     };
     let keys = keys::read_heartbeat_keys(&directory, &settings)?;
     let config = heartbeat::config(&directory.roster()?, &settings, dead, keys)?;
-    rota_membership_net::internal::send_last_message(&config)
-        .context("could not send the last message")?;
+    rota_membership_net::send_last_message(&config).context("could not send the last message")?;
     tracing::info!(incarnation = %dead, "sent the last message: rotad is dead and will not be restarted");
     Ok(())
 }

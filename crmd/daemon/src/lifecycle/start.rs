@@ -2,22 +2,19 @@
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
 use rota_monitoring::metrics::Counters;
-use rota_node::internal::Input;
 use rota_node::level::LATEST;
-use rota_node::{Config, Node};
+use rota_node::{Config, Input, Node};
 use rota_replica::Replica;
 use rota_settings::{ConfigDir, Settings, permissions};
 use rota_store::BackgroundLog;
 
-use crate::config;
 use crate::effects::EffectDispatcher;
 use crate::event_loop::EventLoop;
 use crate::exit_codes::NEEDS_OPERATOR;
@@ -25,12 +22,11 @@ use crate::file_queue::FileQueue;
 use crate::inputs::InputSender;
 use crate::lifecycle::signals::{self, Signals};
 use crate::lifecycle::{backoff, components};
-use crate::peer::exclusion;
-use crate::peer::heartbeat;
 use crate::peer::keys::KeyManager;
-use crate::priority;
+use crate::peer::{exclusion, heartbeat};
 use crate::storage::health::DiskHealth;
 use crate::storage::{consistency, store, versions};
+use crate::{config, priority};
 use rota_host::clock::now;
 use rota_host::{incarnation, runtime, systemd};
 

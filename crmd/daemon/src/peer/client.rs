@@ -133,7 +133,7 @@ mod tests {
             credentials.connect(
                 NodeId(2),
                 route,
-                PeerTimeouts::new(rota_protocol::internal::Timers::SHORT)
+                PeerTimeouts::new(rota_protocol::timers::Timers::SHORT)
             ),
             impostor
         );

@@ -15,7 +15,7 @@ use rota_node::cluster_settings::LinkMode;
 use rota_node::entry::Member;
 use rota_node::links::address_on_link;
 use rota_node::message::Message;
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 use rota_settings::{ConfigDir, Settings};
 use rota_wire::peer::Envelope;
 use rota_wire::peer::envelope::Body;

@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, NodeName};
-use rota_node::internal::Input;
+use rota_node::Input;
 use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
-use rota_status::internal::Status;
+use rota_status::Status;
 use tonic::metadata::MetadataMap;
 
 use crate::inputs::{InputSender, LoopInput};

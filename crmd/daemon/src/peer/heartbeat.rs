@@ -5,11 +5,12 @@ use std::sync::Weak;
 
 use anyhow::{Context, Result};
 use rota_ids::{Incarnation, LinkId, NodeId};
-use rota_membership_net::internal::start_with_last_messages;
-use rota_membership_net::{Config, Handle, Keys, NetStatus, PeerAddresses, PrivilegeOutcome};
-use rota_node::internal::Input;
+use rota_membership_net::{
+    Config, Handle, Keys, NetStatus, PeerAddresses, PrivilegeOutcome, start_with_last_messages,
+};
+use rota_node::Input;
 use rota_node::links::address_on_link;
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 use rota_settings::{Roster, Settings};
 
 use crate::config::timing;

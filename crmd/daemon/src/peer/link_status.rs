@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use rota_ids::{NodeId, NodeName};
 use rota_membership::{LinkState, LinkStatus, LostReason, PeerLiveness, PeerStatus};
-use rota_membership_net::NetStatus;
-use rota_membership_net::internal::SendFailure;
+use rota_membership_net::{NetStatus, SendFailure};
 use rota_node::report::{DatagramReport, LinkReport};
 use rota_node::state::ClusterState;
-use rota_status::internal::Status;
+use rota_status::Status;
 use rota_wire::peer::LinksRequest;
 
 use crate::peer::connections::PeerConnections;

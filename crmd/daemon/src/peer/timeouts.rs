@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_protocol::internal::Timers;
+use rota_protocol::timers::Timers;
 
 /// The timeouts of peer connections, derived from the failure detection time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_host::network_check;
-use rota_node::CheckTarget;
-use rota_node::internal::Input;
+use rota_node::{CheckTarget, Input};
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc;
 

@@ -6,8 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::NodeId;
-use rota_node::internal::Input;
-use rota_node::{StreamEvent, StreamId};
+use rota_node::{Input, StreamEvent, StreamId};
 use rota_wire::remote::Frame;
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;

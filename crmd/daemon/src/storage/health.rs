@@ -50,7 +50,6 @@ impl DiskHealth {
                 counters.count_log_error();
                 health.record_failure(error.to_string().into());
             }
-            _ => {}
         })?;
         let scrubber = log.scrubber();
         let scrub = move || {

@@ -5,8 +5,8 @@ use rota_cib::date::format_iso8601;
 use rota_ids::{NodeId, Text};
 use rota_node::entry::Entry;
 use rota_node::extension::{ApiTokenChange, Extension};
-use rota_node::internal::rolling::RollingUpdate;
 use rota_node::remotes::RemoteEvent;
+use rota_node::rolling::RollingUpdate;
 use rota_node::state::ClusterState;
 
 use super::HistoryEvent;
@@ -40,7 +40,7 @@ pub(super) fn audit_event(
 ) -> Option<HistoryEvent> {
     let user = requester(extension).filter(|_| applied.is_done)?;
     let action = match extension {
-        Some(Extension::ApiToken(change, _)) => describe_token_change(change),
+        Some(Extension::ApiToken(change, _)) => Some(describe_token_change(change)),
         Some(Extension::Rolling(update, _)) => describe_rolling_update(update),
         _ => describe_entry(&applied.proposal.entry, state)
             .or_else(|| applied.attributes.iter().find_map(|it| describe_attribute(it, user))),
@@ -61,8 +61,8 @@ fn describe_rolling_update(update: &RollingUpdate) -> Option<String> {
     })
 }
 
-fn describe_token_change(change: &ApiTokenChange) -> Option<String> {
-    Some(match change {
+fn describe_token_change(change: &ApiTokenChange) -> String {
+    match change {
         ApiTokenChange::Create(token) => format!(
             "created the {}API token {} for {}, valid until {}",
             if token.read_only { "read-only " } else { "" },
@@ -71,8 +71,7 @@ fn describe_token_change(change: &ApiTokenChange) -> Option<String> {
             format_iso8601(token.expires.0).unwrap_or_default()
         ),
         ApiTokenChange::Revoke(name) => format!("revoked the API token {name}"),
-        _ => return None,
-    })
+    }
 }
 
 fn describe_entry(entry: &Entry, state: &ClusterState) -> Option<String> {

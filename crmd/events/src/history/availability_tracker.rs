@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::status::{CANCELLED, DONE, NodeState, normalize_degraded_rc};
 use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_policy::internal::{Demand, Demands};
+use rota_policy::services::{Demand, Demands};
 use rota_status::history::Operation;
 
 /// Tracks the role of each active instance, keyed by resource and then by instance and node.

@@ -6,7 +6,6 @@ mod recorder;
 mod services;
 mod tickets;
 
-pub use crate::compat::history_aliases::*;
 pub use recorder::{HistoryRecorder, RecordTimes};
 pub use rota_status::history::{
     ConfigChange, HistoryEvent, NodeChange, Record, RecordPosition, TransitionId, availability,

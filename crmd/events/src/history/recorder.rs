@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, diff};
-use rota_cib::internal::is_sensitive;
 use rota_cib::resource::AgentClass;
-use rota_cib::secret::REDACTED;
+use rota_cib::secret::{REDACTED, is_sensitive};
 use rota_cib::status::CANCELLED;
 use rota_cib::zone::Zone;
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
@@ -63,7 +62,6 @@ impl HistoryRecorder {
     }
 
     /// Sets the time zone for the dates in rules.
-    #[doc(hidden)]
     #[must_use]
     pub fn in_zone(mut self, zone: Zone) -> Self {
         self.services.zone = zone;
@@ -71,13 +69,11 @@ impl HistoryRecorder {
     }
 
     /// When [`Self::records_at`] is due if no update comes first, in milliseconds since 1970.
-    #[doc(hidden)]
     pub fn deadline_ms(&self, state: &ClusterState) -> Option<i64> {
         self.services.deadline_ms(&state.cib)
     }
 
     /// The records that follow from the time alone.
-    #[doc(hidden)]
     pub fn records_at(&mut self, state: &ClusterState, now_ms: i64) -> Vec<Record> {
         let events = self.services.update_demands(&state.cib, now_ms).into_iter();
         let mut records =

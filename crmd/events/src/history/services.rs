@@ -7,7 +7,7 @@ use rota_cib::zone::Zone;
 use rota_ids::{Text, WallTime, strip_instance_suffix};
 use rota_node::state::ClusterState;
 use rota_policy::Options;
-use rota_policy::internal::{Demand, DemandTracker, Demands, is_held_elsewhere, services};
+use rota_policy::services::{Demand, DemandTracker, Demands, is_held_elsewhere, services};
 use rota_status::SchedulerContext;
 
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};

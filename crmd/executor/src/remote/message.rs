@@ -99,7 +99,6 @@ impl DownstreamMessage {
 
 /// The extensible successor of [`DownstreamMessage`]. Release 0.2.0 skips these messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum GatewayNotice {
     /// The resources that the node must leave running if it shuts down without the cluster. A session starts with none.
     Unmanaged(UnmanagedResources),
@@ -107,7 +106,6 @@ pub enum GatewayNotice {
     TicketDeadlines(Vec<TicketDeadline>),
     /// The order in which the node stops resources without the cluster: the stage of each primitive that has to wait
     /// for those of lower stages. Other primitives have stage 0. A session starts with none.
-    #[doc(hidden)]
     StopStages(BTreeMap<Text, u32>),
     /// The primitives that the node must stop now, because their ticket is lost and the DC cannot act. A session starts
     /// with none.
@@ -118,7 +116,6 @@ pub enum GatewayNotice {
 
 /// The time until which a ticket lets a resource run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TicketDeadline {
     /// The primitive's ID.
     pub resource: Text,
@@ -137,7 +134,6 @@ impl TicketDeadline {
 
 /// The resources on a remote node that the cluster does not manage.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum UnmanagedResources {
     /// All resources are managed.
     #[default]

@@ -3,7 +3,7 @@
 use prometheus_client::encoding::text::{encode_eof, encode_registry};
 use rota_health::HealthReport;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::Status;
+use rota_status::Status;
 
 use super::{Counters, gauges};
 

@@ -12,8 +12,9 @@ use rota_health::{HealthReport, NodeLoss};
 use rota_ids::{NodeName, strip_instance_suffix};
 use rota_node::consistency::ReplicaStatus;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_status::internal::{FailureDetection, ServiceReport, Status};
-use rota_status::{LinkReport, NodeCondition, NodeReport, ResourceReport};
+use rota_status::{
+    FailureDetection, LinkReport, NodeCondition, NodeReport, ResourceReport, ServiceReport, Status,
+};
 
 use super::Labels;
 

@@ -5,9 +5,8 @@ mod counters;
 pub(crate) mod document;
 mod gauges;
 
-pub use crate::compat::metrics_aliases::*;
-pub use crate::compat::{render_metrics, render_with_health, render_with_replicas};
 pub use counters::Counters;
+pub use document::metrics_document;
 
 /// Names and values of a metric's labels.
 type Labels = Vec<(&'static str, String)>;

@@ -24,7 +24,6 @@ pub trait Backend: Send + Sync {
 }
 
 /// The authenticated sender of one request.
-#[non_exhaustive]
 pub struct Caller {
     /// The user, whose ACLs apply to documents and commands.
     pub user: Arc<SessionUser>,
@@ -45,7 +44,6 @@ impl Caller {
 
 /// Why a token cannot be used for changes or previews.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Restriction {
     /// The token was created read-only.
     ReadOnly,

@@ -14,8 +14,6 @@ use tokio::process::Command;
 use super::error::RequestError;
 use crate::limits::{COMMAND_TIMEOUT, NAME_BYTES_MAX, OUTPUT_BYTES_MAX};
 
-pub use crate::compat::web_commands_aliases::*;
-
 /// A command that the web UI may run.
 struct AllowedCommand {
     name: &'static str,

@@ -7,8 +7,6 @@ use serde::Deserialize;
 
 use super::commands::is_valid_name;
 
-pub use crate::compat::web_edits_aliases::*;
-
 /// The `rota` argument template of each edit. `{}` stands for the next name, and `…` for the `NAME=VALUE` pairs.
 const TEMPLATES: &[(&str, &str)] = &[
     ("resource create", "resource create {} {} …"),

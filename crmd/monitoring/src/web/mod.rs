@@ -23,12 +23,11 @@ use std::sync::Arc;
 use rota_events::history::{HistoryEvent, NodeChange, Record};
 use serde_json::{Value, json};
 
-pub use crate::compat::web_aliases::*;
-pub use crate::compat::{render_status, status_json};
 pub use backend::{Backend, BackendReply, Caller, Restriction};
 pub use routes::{AccessPolicy, FqdnPolicy};
 pub use serve::{serve, serve_with_backend, tls_acceptor};
 pub use sessions::{SessionStore, SessionUser};
+pub use status::status_document;
 pub use tokens::TokenSecret;
 
 use crate::history_store::{HistoryQuery, HistoryStore};

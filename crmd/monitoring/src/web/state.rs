@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
-use rota_protocol::internal::HTTP_CLIENT_VARIABLE;
+use rota_protocol::command::HTTP_CLIENT_VARIABLE;
 use tokio::sync::Semaphore;
 
 use super::commands::CommandOutput;

@@ -2,8 +2,7 @@
 
 use rota_ids::NodeName;
 use rota_status::impact::FailureImpact;
-use rota_status::internal::Status;
-use rota_status::{Health, Severity};
+use rota_status::{Health, Severity, Status};
 use serde::Serialize;
 
 #[derive(Serialize)]

@@ -65,14 +65,14 @@ impl FencingTargets {
             Some(FenceTrigger::Failure(resource)) => FenceCause::FailedAction(resource.clone()),
             Some(FenceTrigger::Ticket(ticket)) => FenceCause::TicketLost(ticket.clone()),
             Some(FenceTrigger::Attribute) => FenceCause::Attribute,
-            _ if state
+            None if state
                 .node_named(target)
                 .is_some_and(|it| state.is_lost(it.id) && !state.is_absent(it.id)) =>
             {
                 // A DC that is fenced for a failed stop is lost before it can record that.
                 failed_stop_on(target, state).map_or(FenceCause::NodeLost, FenceCause::FailedAction)
             }
-            _ => FenceCause::UnknownState,
+            None => FenceCause::UnknownState,
         }
     }
 

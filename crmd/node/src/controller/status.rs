@@ -16,7 +16,7 @@ use crate::protocol::message::Message;
 use crate::protocol::pending_actions::{PendingActionRequest, PendingActions};
 use crate::state::ClusterState;
 
-/// What the DC is waiting for. It is sent as text, for compatibility with released peers and status clients.
+/// What the DC is waiting for. It is sent as text, which peers and the status report pass on unchanged.
 #[derive(Debug, thiserror::Error)]
 enum PendingWork {
     #[error("waiting for {node} to report its in-flight actions")]

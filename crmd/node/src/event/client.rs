@@ -97,7 +97,6 @@ pub enum ClientRequest {
 
 /// The extensible successor of [`ClientRequest`], for [`crate::Node::submit`].
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum ExtendedRequest {
     /// A request that release 0.2.0 has.
     Base(Box<ClientRequest>),
@@ -112,17 +111,13 @@ pub enum ExtendedRequest {
     /// Adds the tie-breaker of a pair, or removes it. The text names the user.
     QuorumDevice(Option<Box<QuorumDevice>>, Text),
     /// A change to the job of a rolling maintenance, and the user who makes it.
-    #[doc(hidden)]
-    Rolling(Box<crate::protocol::internal::rolling::RollingUpdate>, Text),
+    Rolling(Box<crate::protocol::rolling::RollingUpdate>, Text),
     /// A request of one of the tools that agents call, whose attribute writes may be accepted provisionally.
-    #[doc(hidden)]
     FromTool(Box<Self>),
     /// A change that is refused if one of these calls of `validate-all` rejects its parameters.
-    #[doc(hidden)]
-    Validated(rota_policy::internal::ValidationCalls, Box<Self>),
+    Validated(rota_policy::ValidationCalls, Box<Self>),
     /// Records a command in the history. The reply does not wait for the commit.
-    #[doc(hidden)]
-    RecordCommand(Box<crate::protocol::internal::CommandRecord>),
+    RecordCommand(Box<crate::protocol::command::CommandRecord>),
 }
 
 impl From<ClientRequest> for ExtendedRequest {

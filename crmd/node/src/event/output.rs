@@ -14,13 +14,13 @@ use crate::peers::Suspicion;
 use crate::planner::SchedulerJob;
 use crate::protocol::entry::Member;
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::Timers;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use crate::protocol::quorum_device::Exchange;
 use crate::protocol::refusal::Refusal;
 use crate::protocol::stream::{CheckTarget, StreamId};
+use crate::protocol::timers::Timers;
 use crate::state::DigestJob;
 
 /// An output of a node. Outputs are executed in order.

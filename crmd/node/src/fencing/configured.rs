@@ -12,8 +12,6 @@ use rota_ids::{NodeName, WallTime};
 use rota_transition::FenceAction;
 
 use super::node_names;
-pub use crate::compat::fences::*;
-pub use crate::compat::fencing_configured_aliases::*;
 use crate::protocol::level::RELEASE_0_5;
 use crate::state::ClusterState;
 

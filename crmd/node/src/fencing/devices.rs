@@ -20,7 +20,7 @@ use crate::context::Context;
 use crate::event::Now;
 use crate::log_event::LogEvent;
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::SUSPICION;
+use crate::protocol::level::SUSPICION;
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use crate::replica_health::ReplicaHealth;
 use crate::state::ClusterState;

@@ -16,7 +16,8 @@ use super::wrong_target::device_fingerprint;
 use crate::context::Context;
 use crate::event::{MonitoredPower, ObservedPowerStatus};
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::{PowerReading, SUSPICION};
+use crate::protocol::level::SUSPICION;
+use crate::protocol::observations::PowerReading;
 use crate::remote::Remotes;
 
 /// How long a status query may take before its device counts as having been unreachable. Agents retry without saying

@@ -15,7 +15,7 @@ use rota_fencing::{
     Proof, Reply, Verdict, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
-use rota_membership::internal::{Means, PowerStep};
+use rota_membership::survival::{Means, PowerStep};
 use rota_replica::LogStore;
 use rota_status::PendingFencing;
 

@@ -11,7 +11,6 @@ use rota_transition::{Graph, ResourceOp};
 
 use super::local::{Local, Memory, Taken};
 use super::node::Reprobe;
-use crate::compat::events::with_effects;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{AgentOutcome, Output, RunId};
@@ -46,19 +45,12 @@ impl Execution {
         (Self::new(saved.memory, cx), power_ons)
     }
 
-    /// An executor that has nothing to run.
-    pub fn retired(token: FencingToken, cx: &Context<impl LogStore>) -> Local {
-        let mut local = Self::new(Some(Memory::default()), cx).local;
-        local.see(token);
-        local
-    }
-
     /// Hands over to the table's executor, once every action has ended and its result is committed.
     pub fn retire(
         &mut self,
         outputs: &mut Vec<Output>,
     ) -> Option<(rota_executor::PersistentState, RunId, Option<ProbeCause>)> {
-        let (memory, last_run) = with_effects(outputs, |effects| self.local.retire(effects))?;
+        let (memory, last_run) = self.local.retire(outputs)?;
         let after_shutdown = (self.reprobe != Reprobe::Done).then_some(ProbeCause::Refresh);
         Some((
             memory,
@@ -112,18 +104,14 @@ impl Execution {
     pub fn take(&mut self, request: ActionRequest, cx: &mut Context<impl LogStore>) -> bool {
         let mut entries = Vec::new();
         self.local.awaits(cx.state.arrivals_on(&cx.config.name));
-        let taken = with_effects(&mut cx.outputs, |effects| {
-            self.local.take(cx.now, request, &mut entries, effects)
-        });
+        let taken = self.local.take(cx.now, request, &mut entries, &mut cx.outputs);
         cx.propose_all(entries);
         taken == Taken::Yes
     }
 
     pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &mut Context<impl LogStore>) {
         let mut entries = Vec::new();
-        with_effects(&mut cx.outputs, |effects| {
-            self.local.resume(journaled, &mut entries, effects)
-        });
+        self.local.resume(journaled, &mut entries, &mut cx.outputs);
         cx.propose_all(entries);
     }
 
@@ -134,9 +122,7 @@ impl Execution {
         cx: &mut Context<impl LogStore>,
     ) {
         let mut entries = Vec::new();
-        with_effects(&mut cx.outputs, |effects| {
-            self.local.ended(cx.now, run, outcome, &mut entries, effects)
-        });
+        self.local.ended(cx.now, run, outcome, &mut entries, &mut cx.outputs);
         cx.propose_all(entries);
     }
 
@@ -146,9 +132,7 @@ impl Execution {
         cx: &mut Context<impl LogStore>,
     ) -> Option<RunId> {
         let mut entries = Vec::new();
-        let run = with_effects(&mut cx.outputs, |effects| {
-            self.local.take_alone(cx.now, op, &mut entries, effects)
-        });
+        let run = self.local.take_alone(cx.now, op, &mut entries, &mut cx.outputs);
         cx.propose_all(entries);
         run
     }
@@ -164,11 +148,11 @@ impl Execution {
     }
 
     pub fn monitor_now(&mut self, instance: &Text, cx: &mut Context<impl LogStore>) {
-        with_effects(&mut cx.outputs, |effects| self.local.look_now(cx.now, instance, effects));
+        self.local.look_now(cx.now, instance, &mut cx.outputs);
     }
 
     pub fn wake(&mut self, cx: &mut Context<impl LogStore>) {
-        with_effects(&mut cx.outputs, |effects| self.local.wake(cx.now, effects));
+        self.local.wake(cx.now, &mut cx.outputs);
     }
 
     pub fn close(&mut self, id: ActionRequestId) {

@@ -18,8 +18,7 @@ mod recurring;
 mod running;
 mod watch;
 
-use crate::compat::events::Effect;
-use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
+use crate::event::{AgentOutcome, ExecStatus, Now, Output, RunId};
 use crate::legacy::book;
 use crate::limits::REMEMBERED_REQUESTS;
 use crate::protocol::entry::{Entry, OperationResult};
@@ -162,12 +161,12 @@ impl Local {
         &mut self,
         known: &BTreeSet<RunId>,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         entries.extend(self.untold.values().cloned().map(Box::new).map(Entry::Result));
         for (run, what) in &self.runs {
             if !known.contains(run) {
-                todo.push(Effect::RunAgent { run: *run, op: Box::new(what.op.clone()) });
+                todo.push(Output::RunAgent { run: *run, op: Box::new(what.op.clone()) });
             }
         }
     }
@@ -204,7 +203,7 @@ impl Local {
         now: Now,
         order: ActionRequest,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) -> Taken {
         if self.open_orders.contains_key(&order.id) || self.closed_orders.contains(&order.id) {
             return Taken::Yes;
@@ -282,7 +281,7 @@ impl Local {
         id: RunId,
         mut outcome: AgentOutcome,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         if self.runs.get(&id).is_some_and(|run| self.has_told_end_of(run)) {
             return;
@@ -302,7 +301,7 @@ impl Local {
             run.ended = true;
             self.runs.insert(id, run.clone());
         } else {
-            todo.push(Effect::ForgetRun(id));
+            todo.push(Output::ForgetRun(id));
         }
         self.miss_what_came_before(id, &run.op, &outcome, todo);
         if outcome.status == ExecStatus::Lost {
@@ -344,7 +343,7 @@ impl Local {
         op: ResourceOp,
         order: Option<ActionRequest>,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) -> Option<RunId> {
         if op.class == "stonith" && op.operation == "stop" && self.is_being_tried(&op.resource) {
             self.device_stops.push((op, order));
@@ -364,7 +363,7 @@ impl Local {
         }
         let id = self.new_run();
         self.runs.insert(id, Run { order, op: op.clone(), looks_for: None, ended: false });
-        todo.push(Effect::RunAgent { run: id, op: Box::new(op) });
+        todo.push(Output::RunAgent { run: id, op: Box::new(op) });
         Some(id)
     }
 

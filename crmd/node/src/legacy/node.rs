@@ -7,10 +7,8 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_ids::{NodeId, Text};
 use rota_replica::LogStore;
 
-use crate::compat::events::with_effects;
 use crate::context::Context;
-use crate::legacy::Execution;
-use crate::legacy::book;
+use crate::legacy::{Execution, book};
 use crate::protocol::entry::{Entry, Proposal};
 pub(super) use reprobe::Reprobe;
 
@@ -36,9 +34,7 @@ impl Execution {
         let Entry::Change(Change::ForgetOperations { node, .. }) = entry else { return };
         let is_here = node.as_ref().is_none_or(|node| *node == book::node_uuid(cx.config.me));
         if is_here && cx.state.is_member(cx.config.me, cx.config.life) {
-            with_effects(&mut cx.outputs, |effects| {
-                self.local.history_forgotten(cx.now, &cx.state.cib, effects)
-            });
+            self.local.history_forgotten(cx.now, &cx.state.cib, &mut cx.outputs);
         }
     }
 

@@ -21,8 +21,6 @@ use crate::limits::{
 use crate::protocol::message::Message;
 use rota_executor::action_request::{ActionRequestId, RequestedAction};
 
-pub use crate::compat::membership_follower_progress_aliases::*;
-
 /// A message that requires an immediate answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum AwaitedReply {

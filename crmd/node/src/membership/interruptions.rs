@@ -8,7 +8,8 @@ use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::{Interruption, SUSPICION};
+use crate::protocol::level::SUSPICION;
+use crate::protocol::observations::Interruption;
 use crate::retries::Retry;
 
 /// How long an interruption waits for a DC to be known. Later, another node's view of it may be in the log.

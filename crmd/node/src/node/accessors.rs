@@ -73,13 +73,11 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The timeouts that follow from the failure detection time.
-    #[doc(hidden)]
-    pub fn timers(&self) -> crate::protocol::internal::Timers {
+    pub fn timers(&self) -> crate::protocol::timers::Timers {
         self.cx.timers()
     }
 
     /// The members that are silent, but not lost yet.
-    #[doc(hidden)]
     pub fn suspects(&self) -> BTreeSet<NodeId> {
         self.cx.peers.suspect_members(&self.cx.state)
     }
@@ -100,7 +98,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Records that the previous daemon of this boot shut down cleanly, which releases before 0.2 did not save in
-    /// [`crate::Effect::Remember`].
+    /// [`crate::Output::SaveRuntimeState`].
     pub fn started_after_shutdown(&mut self) {
         self.execution.started_after_shutdown();
     }
@@ -182,7 +180,6 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The time zone for rules.
-    #[doc(hidden)]
     pub fn zone(&self) -> &Zone {
         &self.cx.zone
     }
@@ -207,7 +204,7 @@ impl<S: LogStore> Node<S> {
         upgrade::check_finalize(level, &self.cx, &self.health).err().map(|it| it.to_string().into())
     }
 
-    /// Sets whether this replica is diverged. At start, pass the last [`crate::Effect::Diverged`].
+    /// Sets whether this replica is diverged. At start, pass the last [`crate::Output::RecordDivergence`].
     pub fn set_diverged(&mut self, diverged: bool) {
         self.health.set_diverged(diverged, &mut self.cx);
     }
@@ -255,13 +252,11 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Whether this node keeps its resources without quorum, because its only peer would have to fence it first.
-    #[doc(hidden)]
     pub fn serves_without_peer(&self) -> bool {
         self.voting.wait().is_some_and(|it| it.keeps_resources)
     }
 
     /// The state that local clients see: the committed one, with the provisional attribute writes.
-    #[doc(hidden)]
     pub fn readable_state(&self) -> ClusterState {
         self.provisional.overlay(&self.cx)
     }

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_membership::internal::{LossCosts, select_with_costs};
-use rota_membership::{ProposedMembers, Reachability, View};
+use rota_membership::{LossCosts, ProposedMembers, Reachability, View, select_with_costs};
 use rota_replica::Members;
 
 use super::{Peers, is_being_fenced};

@@ -10,7 +10,7 @@ use std::time::Duration;
 use rota_ids::{BootId, Incarnation, Moment, NodeId};
 
 use super::{PeerStatus, Peers};
-use crate::protocol::internal::Timers;
+use crate::protocol::timers::Timers;
 use crate::state::ClusterState;
 
 /// How long a peer that was lost for its silence has to rejoin once it is reachable again. It covers a probation and

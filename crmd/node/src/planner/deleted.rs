@@ -1,7 +1,7 @@
 //! Adds the deleted resources that may still be active to the scheduler's input.
 
 use rota_cib::Config;
-use rota_policy::internal::{RetainedOrdering, deletion_marker};
+use rota_policy::{RetainedOrdering, deletion_marker};
 
 use crate::state::deletions::{Deletions, StopOrdering};
 use crate::table::InstanceTable;

@@ -34,7 +34,7 @@ impl DisplacedAddresses {
         let may_have = |node: NodeId, address: &Text| {
             table.rows_of(address).any(|(key, row)| key.node == node && row.may_be_active())
         };
-        let mut addresses = rota_cib::internal::movable_addresses(&state.cib.config);
+        let mut addresses = rota_cib::validate::movable_addresses(&state.cib.config);
         // Nothing could stop the duplicate on a node in maintenance.
         let is_in_maintenance = |node: NodeId| {
             state

@@ -93,8 +93,8 @@ fn definitions_in_use(
 ) -> Definitions {
     let names: BTreeMap<NodeId, &Text> = ids.iter().map(|(name, id)| (*id, name)).collect();
     let name_of = |node| names.get(&node).map(|name| Text::clone(name));
-    let mut definitions = Definitions::default();
-    definitions.validations = Some(committed.validations(name_of));
+    let validations = Some(committed.validations(name_of));
+    let mut definitions = Definitions { validations, ..Definitions::default() };
     let kept = forecast.rows_with_records().map(|row| (row, false));
     let replaced = committed.rows_modified_in(forecast).map(|row| (row, true));
     for (row, is_being_released) in kept.chain(replaced) {
@@ -102,14 +102,15 @@ fn definitions_in_use(
         claimed
             .retain(|it| !is_being_released || !forecast.claimed_definitions(row.key).contains(it));
         for it in claimed {
-            let mut active = ActiveDefinition::default();
-            active.instance = row.key.name.clone();
-            active.node = name_of(row.key.node).unwrap_or_default();
-            active.agent = (it.class.clone(), it.provider.clone(), it.agent.clone());
-            (active.params, active.digest) = (it.params.clone(), it.digest.clone());
-            active.may_be_promoted = row.instance.possible_roles().contains(Role::Promoted);
-            active.is_being_released = is_being_released;
-            definitions.active.push(active);
+            definitions.active.push(ActiveDefinition {
+                instance: row.key.name.clone(),
+                node: name_of(row.key.node).unwrap_or_default(),
+                agent: (it.class.clone(), it.provider.clone(), it.agent.clone()),
+                params: it.params.clone(),
+                digest: it.digest.clone(),
+                may_be_promoted: row.instance.possible_roles().contains(Role::Promoted),
+                is_being_released,
+            });
         }
     }
     definitions

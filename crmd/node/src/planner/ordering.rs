@@ -11,7 +11,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Bundle, Primitive, Resource};
 use rota_cib::{Cib, Config, remote, zone};
 use rota_ids::{NodeName, OpKind, Text, WallTime, strip_instance_suffix};
-use rota_policy::internal::RetainedOrdering;
+use rota_policy::RetainedOrdering;
 use rota_transition::ResourceOp;
 
 /// A running or intended operation on a node.

@@ -8,10 +8,10 @@ use rota_cib::resource::{Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
 use rota_ids::{Text, WallTime};
-use rota_policy::internal::ValidationCalls;
+use rota_policy::ValidationCalls;
 use rota_status::SchedulerContext;
 
-use crate::protocol::internal::VALIDATION_BEFORE_COMMIT;
+use crate::protocol::level::VALIDATION_BEFORE_COMMIT;
 use crate::state::ClusterState;
 
 /// Whether [`required_validations`] can find any for a change. This is cheap.
@@ -81,7 +81,7 @@ pub fn required_validations(
         return Ok(Vec::new());
     }
     let options = SchedulerContext::default().into_options(zone.clone());
-    rota_policy::internal::validation_calls(&cib, now, &options, &changed)
+    rota_policy::validation_calls(&cib, now, &options, &changed)
 }
 
 /// What determines the agent and the parameters of a primitive.

@@ -1,8 +1,7 @@
 //! Which writes may be accepted provisionally, and what each one changes.
 
 use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
-use rota_cib::constraint::Constraint;
-use rota_cib::internal::bans_promotion_elsewhere;
+use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
 use rota_ids::Text;
 use rota_replica::LogStore;
 

@@ -14,8 +14,8 @@ use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
 use super::maintenance::Maintenance;
 use super::stop_order::StopOrder;
 use crate::cib;
-use crate::protocol::internal::Timers;
 use crate::protocol::level::{REMOTES, TICKET_LIFECYCLE};
+use crate::protocol::timers::Timers;
 use crate::state::{ClusterState, RemoteNode};
 
 /// The shortest default of `remote-timeout`, in which a node can notice the loss of its gateway and reach another.

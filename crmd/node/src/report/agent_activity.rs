@@ -8,7 +8,6 @@ use crate::state::ClusterState;
 
 /// What the cluster knows about an agent's instances on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum AgentActivity {
     /// None is active: a stop, a probe, a reboot or fencing has shown that.
     Inactive,

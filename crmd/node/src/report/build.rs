@@ -6,7 +6,7 @@ use rota_cib::Cib;
 use rota_cib::constraint::Role;
 use rota_fencing::{DeviceProof, FenceGoal, HistoryEntry, Outcome, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
-use rota_policy::internal::{NotWanted, instances_and_services};
+use rota_policy::services::{NotWanted, instances_and_services};
 use rota_status::split_remedy;
 
 use super::failure_detection::failure_detection;
@@ -19,7 +19,7 @@ use super::{
 use crate::cib;
 use crate::state::ClusterState;
 use crate::status_snapshot::StatusSnapshot;
-use rota_status::internal::{ServiceReport, Status};
+use rota_status::{ServiceReport, Status};
 
 /// Builds the status from a snapshot of a node's state.
 pub fn full_status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Status {
@@ -407,7 +407,6 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
 
 impl ClusterState {
     /// Describes the end of a job without a result of its own, after the first `earlier` entries of the history.
-    #[doc(hidden)]
     pub fn describe_withdrawal(&self, job: &HistoryEntry, earlier: usize) -> &'static str {
         let is_fenced = self.fencing.iter().take(earlier).any(|it| {
             matches!(it.entry.outcome, Outcome::Proven(_))

@@ -6,7 +6,7 @@ use rota_cib::resource::Primitive;
 use rota_cib::status::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use rota_ids::{Text, WallTime, strip_instance_suffix};
 use rota_policy::definitions::current_rejections;
-use rota_policy::internal::missing_services;
+use rota_policy::missing_services;
 
 use super::ResourceReport;
 use super::warning::Warning;
@@ -30,7 +30,7 @@ pub(super) fn alert_warnings(state: &ClusterState) -> Vec<Warning> {
                 node.clone(),
                 attributes
                     .get(&name)
-                    .filter(|outcome| crate::compat::is_outcome_of_agent(outcome, &alert.path))?,
+                    .filter(|outcome| is_outcome_of_agent(outcome, &alert.path))?,
             ))
         });
         let (nodes, outcomes): (Vec<_>, Vec<&Text>) = failed.unzip();
@@ -121,4 +121,9 @@ pub(super) fn degraded_warnings(cib: &Cib, resources: &[ResourceReport]) -> Vec<
 
 fn latest_operation(history: &ResourceHistory) -> Option<&OperationRecord> {
     history.operations.iter().filter(|op| op.operation != "notify").max_by_key(|op| op.call_id)
+}
+
+/// The stored format of an alert's failure is `PATH: MESSAGE`.
+fn is_outcome_of_agent(outcome: &str, agent_path: &str) -> bool {
+    outcome.starts_with(&format!("{agent_path}:"))
 }

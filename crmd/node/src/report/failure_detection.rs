@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_cib::query::property_by_aliases;
 use rota_ids::WallTime;
-use rota_status::internal::{
+use rota_status::{
     DetectionTimeSource, FailureDetection, FenceRaceTiming, Interruptions, RecordedInterruption,
     WatchdogTiming,
 };

@@ -8,7 +8,7 @@ use super::warning::{FencingProgress, Warning};
 use crate::status_snapshot::StatusSnapshot;
 
 use super::{NodeCondition, votes};
-use rota_status::internal::Status;
+use rota_status::Status;
 
 fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
     if let Some(obstacle) = &snapshot.obstacle {

@@ -3,7 +3,7 @@
 use rota_ids::WallTime;
 
 use super::warning::Warning;
-use crate::protocol::internal::rolling::{ROLLING_ATTRIBUTE, RollingResult};
+use crate::protocol::rolling::{ROLLING_ATTRIBUTE, RollingResult};
 use crate::state::ClusterState;
 
 pub(super) fn warning(state: &ClusterState, now: WallTime) -> Option<Warning> {

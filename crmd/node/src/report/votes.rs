@@ -1,6 +1,5 @@
 //! Warnings about the number of votes, offline witnesses and the tie-breaker.
 
-pub use crate::compat::report_votes_aliases::*;
 pub use rota_status::votes::*;
 
 use super::warning::Warning;
@@ -17,10 +16,10 @@ pub(super) fn tie_breaker_report(snapshot: &StatusSnapshot) -> Option<TieBreaker
             snapshot.replicas.get(&node)?.quorum_device.clone()?,
         ))
     };
-    let mut report = TieBreakerReport::default();
-    (report.store, report.nodes) =
-        (device.store.to_string().into(), device.nodes.into_iter().filter_map(health).collect());
-    Some(report)
+    Some(TieBreakerReport {
+        store: device.store.to_string().into(),
+        nodes: device.nodes.into_iter().filter_map(health).collect(),
+    })
 }
 
 pub(super) fn tie_breaker_warnings(report: &TieBreakerReport) -> impl Iterator<Item = Warning> {

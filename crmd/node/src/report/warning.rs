@@ -3,11 +3,10 @@
 use rota_cib::validate::Finding;
 use rota_fencing::DeviceId;
 use rota_ids::{NodeName, Text};
-use rota_status::NO_FENCE_DEVICE_WARNING;
-use rota_status::internal::Status;
+use rota_status::{NO_FENCE_DEVICE_WARNING, Status};
 
 use super::DENIALS_ATTRIBUTE;
-use rota_membership::internal::{Finding as PeerFinding, Reason};
+use rota_membership::survival::{Finding as PeerFinding, Reason};
 
 use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::log_event::NodeList;
@@ -391,7 +390,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn warning_texts_that_released_clients_match_are_unchanged() {
+    fn warnings_name_their_cause_and_remedy() {
         assert!(Warning::MaintenanceMode.to_string().starts_with("maintenance mode:"));
         assert_eq!(
             Warning::NoFenceDevice.to_string(),

@@ -38,7 +38,6 @@ impl ApiTokens {
             ApiTokenChange::Revoke(name) => {
                 tokens.remove(name).map(drop).ok_or(ApplyError::NoSuchApiToken(name.clone()))
             }
-            _ => Err(ApplyError::UnsupportedEntry),
         }
     }
 }

@@ -47,7 +47,7 @@ pub(crate) enum ApplyError {
     #[error("{}", NO_SUCH_TOKEN)]
     InvalidToken,
     #[error(transparent)]
-    Rolling(#[from] crate::protocol::internal::rolling::RollingConflict),
+    Rolling(#[from] crate::protocol::rolling::RollingConflict),
     #[error("an API token named {0} exists; revoke it, or choose another name")]
     ApiTokenExists(Text),
     #[error("there is no API token named {0:?}; 'rota api token list' shows them")]

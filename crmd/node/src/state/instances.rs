@@ -17,8 +17,9 @@ use rota_transition::{OpKey, ResourceOp};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::protocol::entry::{DispatchRequest, Member};
-use crate::protocol::internal::{MIGRATION_ACROSS_BOOTS, validates_after_commit};
-use crate::protocol::level::{DEFINITION_LIFECYCLE, STRICT_MIGRATION_PROBES};
+use crate::protocol::level::{
+    DEFINITION_LIFECYCLE, MIGRATION_ACROSS_BOOTS, STRICT_MIGRATION_PROBES, validates_after_commit,
+};
 use crate::table::{Event, InstanceTable, Key, Role};
 
 pub(crate) use reader::InstanceReader;

@@ -10,7 +10,7 @@ use rota_ids::{NodeId, NodeName, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::ClusterState;
-use crate::protocol::internal::{Interruption, PowerReading};
+use crate::protocol::observations::{Interruption, PowerReading};
 
 /// For how many seconds an interruption counts as recent: a week, which covers weekly maintenance. Changing it changes
 /// the effect of log entries, and so needs a feature level.
@@ -92,7 +92,6 @@ impl ClusterState {
     }
 
     /// The members that have been silent without being lost.
-    #[doc(hidden)]
     pub fn interruptions(&self) -> impl Iterator<Item = (&NodeName, &InterruptionRecord)> {
         self.observations
             .interruptions
@@ -115,7 +114,6 @@ impl ClusterState {
     }
 
     /// Whether any device last reported the node as on.
-    #[doc(hidden)]
     pub fn has_power_reading(&self, target: &NodeName) -> bool {
         self.observations.reported_on.contains_key(target)
     }

@@ -6,7 +6,7 @@ use rota_cib::remote::Kind;
 use rota_fencing::HistoryEntry;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeState, PowerState};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text};
-use rota_membership::internal::LossCosts;
+use rota_membership::LossCosts;
 use rota_transition::AbortReason;
 
 use super::fencing_cost::failed_to_stop;

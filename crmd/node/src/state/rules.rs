@@ -168,6 +168,6 @@ pub(crate) fn apply_extension(
             Ok(())
         }
         Extension::Command(_) => Ok(()),
-        _ => Err(ApplyError::UnsupportedEntry),
+        Extension::RequestedBy(_) | Extension::Validation(_) => Err(ApplyError::UnsupportedEntry),
     }
 }

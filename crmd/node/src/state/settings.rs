@@ -8,7 +8,7 @@ use rota_ids::{NodeName, Text};
 
 use super::{ApplyError, ClusterState};
 use crate::protocol::cluster_settings::LinkMode;
-use crate::protocol::internal::SUSPICION;
+use crate::protocol::level::SUSPICION;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
 /// The property by which rules and agents know the cluster's name.

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use rota_fencing::two_node::GRACE;
 use rota_ids::{Moment, NodeId};
-use rota_membership::internal::{Facts, Logged, Means, Peer, Waited};
+use rota_membership::survival::{Facts, Logged, Means, Peer, Waited};
 use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::execution::SavedTakeover;
 use crate::fencing::Fencing;
-use crate::protocol::internal::Timers;
+use crate::protocol::timers::Timers;
 
 /// How long a new daemon listens for its peer. It is less than the wait before `no-quorum-policy` applies.
 const STARTUP_WAIT: Duration = Duration::from_secs(1);

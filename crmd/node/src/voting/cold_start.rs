@@ -18,8 +18,8 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::fencing::PowerStatus;
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::Timers;
 use crate::protocol::level::DYNAMIC_VOTES;
+use crate::protocol::timers::Timers;
 use crate::protocol::watchdog;
 use crate::state::unseen_incarnation;
 

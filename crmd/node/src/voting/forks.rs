@@ -1,13 +1,13 @@
 //! Merges the histories of two nodes without fencing that have both continued alone, by [`History::meets`].
 
 use rota_ids::NodeId;
-use rota_membership::internal::{History, Merge};
+use rota_membership::survival::{History, Merge};
 use rota_replica::LogStore;
 
 use super::old_image::HistoryCheck;
 use crate::context::Context;
 use crate::event::Output;
-use crate::protocol::internal::SUSPICION;
+use crate::protocol::level::SUSPICION;
 use crate::replica_health::ReplicaHealth;
 
 /// Begins a recovery generation after this one. The two nodes use alternate numbers.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use rota_ids::{NodeName, Text};
-use rota_membership::internal::{Claim, Finding, Reason};
+use rota_membership::survival::{Claim, Finding, Reason};
 
 use crate::log_event::{LogEvent, NodeList};
 
@@ -65,7 +65,6 @@ impl Obstacle {
             Reason::Found(Finding::NewerLog) => {
                 "the peer has a newer Raft log, or is already the DC"
             }
-            // Released clients match this text.
             Reason::Found(Finding::On) => "the peer is powered on, but does not respond",
             Reason::Found(_) => match error {
                 Some(error) => return format!("the peer's power status is unknown: {error}"),

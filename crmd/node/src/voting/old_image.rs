@@ -5,7 +5,7 @@
 //! refuses. It becomes a sole voter in a later generation, whose first Raft message makes the other set its log aside.
 
 use rota_ids::NodeId;
-use rota_membership::internal::History;
+use rota_membership::survival::History;
 use rota_replica::LogStore;
 
 use super::forks;

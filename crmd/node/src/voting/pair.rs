@@ -6,7 +6,7 @@ use std::time::Duration;
 use rota_fencing::lifecycle::NodeState;
 use rota_fencing::two_node::{LogState, is_own_latest_log};
 use rota_ids::{Incarnation, Moment, NodeId};
-use rota_membership::internal::{
+use rota_membership::survival::{
     Condition, Decision, Facts, Finding, Logged, Means, Peer, Standing, Wait, Waited,
 };
 use rota_replica::{LogStore, StoreId};
@@ -22,8 +22,7 @@ use crate::limits::RESEND_RAFT_JOIN;
 use crate::log_event::LogEvent;
 use crate::peers::Evidence;
 use crate::protocol::entry::{Entry, Proposal};
-use crate::protocol::internal::SUSPICION;
-use crate::protocol::level::INSTANCE_TABLE;
+use crate::protocol::level::{INSTANCE_TABLE, SUSPICION};
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 

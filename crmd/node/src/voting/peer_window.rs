@@ -11,9 +11,9 @@ use rota_replica::LogStore;
 use crate::context::Context;
 use crate::fencing::Fencing;
 use crate::protocol::extension::Extension;
-use crate::protocol::internal::Timers;
 use crate::protocol::level::RELEASE_0_5;
 use crate::protocol::promotion_hold::HoldUpdate;
+use crate::protocol::timers::Timers;
 
 /// How long contact must last for the peer to have committed its writes. Heartbeats that were queued during a pause of
 /// this node arrive at once, and so prove nothing.

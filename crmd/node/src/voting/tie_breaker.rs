@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_ids::{Moment, Text};
-use rota_membership::internal::{Claim as ClaimState, ClaimStep};
+use rota_membership::survival::{Claim as ClaimState, ClaimStep};
 use rota_membership::tie_breaker::{Claim, ClaimOutcome, Claimant, Demand, LogPosition};
 use rota_replica::{LogStore, Position};
 
@@ -77,7 +77,7 @@ impl TieBreaker {
             _ if session.error.is_some() => ClaimState::Failed,
             ClaimOutcome::HeldByPeer => ClaimState::HeldByPeer,
             ClaimOutcome::Outdated => ClaimState::Outdated,
-            _ => ClaimState::Open,
+            ClaimOutcome::Undecided => ClaimState::Open,
         })
     }
 

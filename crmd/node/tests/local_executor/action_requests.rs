@@ -4,7 +4,7 @@ use rota_ids::{BootId, Incarnation, NodeName, StartId, Term};
 use rota_node::action_request::ActionRequestId;
 use rota_node::entry::Entry;
 use rota_node::local::{Local, Taken};
-use rota_node::{AgentOutcome, Effect, ExecStatus};
+use rota_node::{AgentOutcome, ExecStatus, Output};
 use rota_transition::ResourceOp;
 
 use super::fixture::{
@@ -257,10 +257,10 @@ fn an_operation_result_is_kept_until_it_is_committed() {
     host.submit_request(at_millis(0), action_request(1, token(5, 1), resource_op("start", 0)));
     let run = host.take_started_runs()[0].0;
     host.finish_run(at_millis(10), run, agent_outcome(0, ExecStatus::Done));
-    assert!(!host.effects.contains(&Effect::ForgetRun(run)), "the journal is the only witness");
+    assert!(!host.effects.contains(&Output::ForgetRun(run)), "the journal is the only witness");
     host.executor.close(ActionRequestId { term: Term(5), number: 1 });
     host.executor.wake(at_millis(20), &mut host.effects);
-    assert!(host.effects.contains(&Effect::ForgetRun(run)));
+    assert!(host.effects.contains(&Output::ForgetRun(run)));
 }
 
 #[test]

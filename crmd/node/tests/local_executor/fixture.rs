@@ -4,7 +4,7 @@ use rota_ids::{BootId, Incarnation, Moment, NodeName, StartId, Term, ViewId, Wal
 use rota_node::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
 use rota_node::entry::Entry;
 use rota_node::local::{Local, Taken};
-use rota_node::{AgentOutcome, Effect, ExecStatus, Now, RunId};
+use rota_node::{AgentOutcome, ExecStatus, Now, Output, RunId};
 use rota_transition::{OpKey, ResourceOp};
 
 pub fn at_millis(millis: u64) -> Now {
@@ -51,7 +51,7 @@ pub fn agent_outcome(rc: i32, status: ExecStatus) -> AgentOutcome {
 pub struct ExecutorFixture {
     pub executor: Local,
     pub entries: Vec<Entry>,
-    pub effects: Vec<Effect>,
+    pub effects: Vec<Output>,
 }
 
 impl ExecutorFixture {
@@ -74,7 +74,7 @@ impl ExecutorFixture {
         std::mem::take(&mut self.effects)
             .into_iter()
             .filter_map(|effect| match effect {
-                Effect::RunAgent { run, op } => Some((run, op.operation.to_string())),
+                Output::RunAgent { run, op } => Some((run, op.operation.to_string())),
                 _ => None,
             })
             .collect()

@@ -4,7 +4,7 @@ use rota_ids::{BootId, Incarnation, NodeName, StartId, Term};
 use rota_node::action_request::{ActionRequest, ActionRequestId};
 use rota_node::entry::Entry;
 use rota_node::local::Local;
-use rota_node::{Effect, ExecStatus, Now, RunId};
+use rota_node::{ExecStatus, Now, Output, RunId};
 use rota_transition::{OpKey, ResourceOp};
 
 use super::fixture::{
@@ -32,7 +32,7 @@ impl ExecutorFixture {
         self.executor.wake(now, &mut self.effects);
         let effects = std::mem::take(&mut self.effects);
         let intervals = effects.into_iter().filter_map(|effect| match effect {
-            Effect::RunAgent { op, .. } => Some(op.interval),
+            Output::RunAgent { op, .. } => Some(op.interval),
             _ => None,
         });
         intervals.collect()
@@ -53,7 +53,7 @@ fn monitors_pause_during_another_operation_of_their_resource() {
             at_millis(1100),
             action_request(2, token(1, 2), resource_op(action, 0)),
         );
-        let cancelled = host.effects.iter().any(|effect| matches!(effect, Effect::CancelAgent(_)));
+        let cancelled = host.effects.iter().any(|effect| matches!(effect, Output::CancelAgent(_)));
         assert!(cancelled, "{action}");
         host.take_started_runs();
         assert_eq!(

@@ -3,7 +3,7 @@
 use rota_ids::{BootId, Incarnation, NodeName, StartId};
 use rota_node::entry::Entry;
 use rota_node::local::Local;
-use rota_node::{Effect, ExecStatus, RunId};
+use rota_node::{ExecStatus, Output, RunId};
 use rota_transition::{Digests, ResourceOp};
 
 use super::fixture::{
@@ -20,7 +20,7 @@ impl ExecutorFixture {
         let started: Vec<_> = std::mem::take(&mut self.effects)
             .into_iter()
             .filter_map(|effect| match effect {
-                Effect::RunAgent { run, op } => Some((run, op.params[0].1.to_string())),
+                Output::RunAgent { run, op } => Some((run, op.params[0].1.to_string())),
                 _ => None,
             })
             .collect();
@@ -76,7 +76,7 @@ fn an_orphaned_clone_instance_is_stopped_with_its_original_meta_attributes() {
     host.complete_operation(1, ResourceOp { meta: meta.clone(), ..op_with_ip("start", "a") });
     host.submit_request(at_millis(1), action_request(2, token(1, 1), op_with_ip("stop", "a")));
     let run = host.effects.iter().find_map(|effect| match effect {
-        Effect::RunAgent { op, .. } => Some(&op.meta),
+        Output::RunAgent { op, .. } => Some(&op.meta),
         _ => None,
     });
     assert_eq!(run, Some(&meta));
@@ -112,7 +112,7 @@ fn a_probe_falls_back_to_the_new_agent_if_the_old_one_is_missing() {
     host.finish_run(at_millis(2), run, agent_outcome(5, ExecStatus::NotInstalled));
     assert_eq!(host.take_reported_codes(), Vec::<i32>::new());
     let asked = host.effects.iter().find_map(|effect| match effect {
-        Effect::RunAgent { op, .. } => Some(op.agent.as_str()),
+        Output::RunAgent { op, .. } => Some(op.agent.as_str()),
         _ => None,
     });
     assert_eq!(asked, Some("Other"));

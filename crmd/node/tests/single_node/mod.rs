@@ -3,7 +3,7 @@
 use rota_ids::{BootId, Incarnation, Moment, NodeId, StartId, WallTime};
 use rota_node::entry::{Entry, Member};
 use rota_node::state::ClusterState;
-use rota_node::{ClientRequest, Config, Effect, Event, Node, Now, RequestId};
+use rota_node::{ClientRequest, Config, Input, Node, Now, Output, RequestId};
 use rota_replica::{MemStore, Replica, StoreId};
 
 pub const NOW: WallTime = WallTime(1_000_000);
@@ -37,21 +37,21 @@ impl SingleNodeCluster {
         let node = Node::new(config, replica, Now { moment: Moment::from_millis(0), wall: NOW });
         let mut alone = Self { node, now_ms: 0 };
         for _ in 0..200 {
-            alone.step(Event::Tick);
+            alone.step(Input::Tick);
         }
         assert!(alone.node.is_quorate(), "one of one leads");
         alone
     }
 
-    pub fn step(&mut self, event: Event) -> Vec<Effect> {
+    pub fn step(&mut self, input: Input) -> Vec<Output> {
         self.now_ms += 50;
         let now = Now { moment: Moment::from_millis(self.now_ms), wall: NOW };
-        self.node.step(now, event).expect("it goes on");
-        let mut effects = self.node.flush(now).expect("it goes on");
+        self.node.handle(now, input).expect("it goes on");
+        let mut outputs = self.node.take_outputs(now).expect("it goes on");
         while self.node.has_more_effects() {
-            effects.extend(self.node.flush(now).expect("it goes on"));
+            outputs.extend(self.node.take_outputs(now).expect("it goes on"));
         }
-        effects
+        outputs
     }
 
     pub fn last_log_index(&self) -> u64 {
@@ -68,9 +68,9 @@ impl SingleNodeCluster {
             ClientRequest::Admit { digest, name: "n2".into(), links, witness: false },
         ] {
             let request = RequestId(self.now_ms);
-            self.step(Event::Asked { request, ask });
+            self.step(Input::Request { id: request, request: ask.into() });
         }
-        self.step(Event::Tick);
+        self.step(Input::Tick);
         assert!(self.node.member(NodeId(2)).is_some(), "it is admitted");
     }
 }

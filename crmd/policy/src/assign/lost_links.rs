@@ -5,7 +5,8 @@
 
 use std::net::IpAddr;
 
-use rota_cib::internal::{LOST_LINKS_ATTRIBUTE, LostLink, MOVE_ON_LINK_LOSS};
+use rota_cib::options::MOVE_ON_LINK_LOSS;
+use rota_cib::{LOST_LINKS_ATTRIBUTE, LostLink};
 
 use super::address_preference::related_resources;
 use super::initial_scores::apply_scores;

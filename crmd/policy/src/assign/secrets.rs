@@ -2,8 +2,8 @@
 //!
 //! A probe carries the parameters too, so the effect is that of a ban with `resource-discovery=never`.
 
-use rota_cib::internal::is_sensitive;
 use rota_cib::options::REMOTE_TRUSTED;
+use rota_cib::secret::is_sensitive;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::initial_scores::apply_scores;

@@ -1,8 +1,8 @@
 //! Describes definition changes. The history holds only digests, so old values come from the previous configuration and
 //! are used only if they match the recorded digest.
 
-use rota_cib::internal::is_sensitive;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
+use rota_cib::secret::is_sensitive;
 use rota_cib::status::OperationRecord;
 use rota_cib::{Config, Text};
 use rota_ids::OpKind;

@@ -1,5 +1,5 @@
-//! Two text fields of [`super::Reason`] encode several cases. Their type and format are part of the Rust and JSON
-//! interfaces, so they are encoded here, and decoded in `compat`.
+//! Two text fields of [`super::Reason`] encode several cases. Their format is part of the JSON interface, so
+//! they are encoded and decoded here.
 
 use rota_cib::Text;
 use smol_str::format_smolstr;
@@ -13,7 +13,16 @@ pub(crate) enum UnmanagedBy<'a> {
     Resource(&'a str),
 }
 
-impl UnmanagedBy<'_> {
+impl<'a> UnmanagedBy<'a> {
+    pub fn decode(field: &'a str) -> Self {
+        match field.split_once(' ') {
+            Some(("node", node)) => Self::NodeMaintenance(node),
+            Some(("unreachable", node)) => Self::UnreachableNode(node),
+            _ if field == "maintenance-mode" => Self::ClusterMaintenance,
+            _ => Self::Resource(field),
+        }
+    }
+
     pub fn encode(self) -> Text {
         match self {
             Self::ClusterMaintenance => "maintenance-mode".into(),
@@ -31,7 +40,11 @@ pub(crate) enum ColocationSource<'a> {
     Constraint(&'a str),
 }
 
-impl ColocationSource<'_> {
+impl<'a> ColocationSource<'a> {
+    pub fn decode(field: &'a str) -> Self {
+        field.strip_prefix("group ").map_or(Self::Constraint(field), Self::Group)
+    }
+
     pub fn encode(self) -> Text {
         match self {
             Self::Group(id) => format_smolstr!("group {id}"),

@@ -28,7 +28,6 @@ mod resource_wide;
 mod target;
 mod unassigned;
 
-pub use crate::compat::explain_aliases::*;
 pub use failure::Failure;
 pub use placement::{
     Error, NodeExplanation, PlacementExplanation, PlacementVerdict, PromotionExplanation,

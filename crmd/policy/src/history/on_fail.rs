@@ -61,7 +61,7 @@ fn was_not_executed(op: &OperationRecord) -> bool {
     // "Not installed" also covers a package that was removed while its service was running.
     op.op_status == status::NOT_INSTALLED
         || op.op_status == status::ERROR
-            && op.exit_reason.as_deref().is_some_and(crate::compat::reports_exec_failure)
+            && op.exit_reason.as_deref().is_some_and(reports_exec_failure)
 }
 
 /// The configured `on-fail` of an operation, or its default.
@@ -82,7 +82,7 @@ fn configured_on_fail(world: &WorkingSet<'_>, rid: ResourceIdx, op: &OperationRe
         Some(FailurePolicy::Ban) => OnFail::Ban,
         Some(FailurePolicy::RestartContainer) => OnFail::RestartContainer,
         Some(FailurePolicy::Demote) => OnFail::Demote,
-        Some(_) | None => default_on_fail(world, rid, op),
+        None => default_on_fail(world, rid, op),
     }
 }
 
@@ -230,4 +230,12 @@ pub(super) fn reconnect_interval_s(world: &WorkingSet<'_>, rid: ResourceIdx) -> 
         .conf(rid)
         .and_then(|c| c.params.iter().flatten().find_map(|s| s.get("reconnect_interval")));
     text.and_then(|t| crate::nvset_resolver::parse_millis(t)).map_or(0, |ms| (ms / 1000) as i64)
+}
+
+/// Whether an exit reason that an earlier release stored says that the agent could not be executed.
+fn reports_exec_failure(exit_reason: &str) -> bool {
+    // ENOENT, E2BIG, EAGAIN, ENOMEM, EACCES, ENFILE, EMFILE, ETXTBSY
+    [2, 7, 11, 12, 13, 23, 24, 26]
+        .iter()
+        .any(|errno| exit_reason.ends_with(&format!("(os error {errno})")))
 }

@@ -7,7 +7,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Operation;
-use rota_instance::internal::observer;
+use rota_instance::observer;
 
 use crate::nvset_resolver::NvPairs;
 

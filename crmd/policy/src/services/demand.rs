@@ -86,7 +86,7 @@ impl DemandTracker {
 /// What the demands depend on, unless a ticket, a reference or a rule can relate one resource to anything else.
 fn independent_inputs(cib: &Cib, now: WallTime) -> Option<(Config, Status)> {
     if cib.status.tickets.iter().any(|it| is_held_elsewhere(it, now))
-        || rota_cib::internal::may_contain_references(&cib.config)
+        || rota_cib::may_contain_references(&cib.config)
     {
         return None;
     }

@@ -11,12 +11,12 @@ use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
 use rota_ids::{OpKind, WallTime};
 
-use self::demand::{Demands, NotWanted};
 use self::dependencies::{Dependencies, Dependency};
 use crate::current_state::{InstanceStatus, statuses_of};
 use crate::input::unpack_state;
 use crate::model::{NodeIdx, NodeType, Rsc, WorkingSet};
 use crate::options::Options;
+pub use demand::{Demand, DemandTracker, Demands, NotWanted, demands, is_held_elsewhere};
 
 /// The services by resource ID. All instances of a clone or bundle are one service.
 pub type Services = BTreeMap<Text, Service>;

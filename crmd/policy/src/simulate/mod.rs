@@ -7,7 +7,6 @@ mod render;
 use rota_cib::{Cib, Text};
 use rota_ids::WallTime;
 
-pub use crate::compat::simulate_aliases::*;
 pub use crate::date::date_text;
 pub use execute::{InjectedFailures, execute};
 pub use modify::{InjectError, forget_node, inject, set_node, set_ticket};

@@ -56,7 +56,6 @@ pub fn set_ticket(cib: &mut Cib, name: &str, granted: Option<bool>, standby: Opt
 
 /// Why an operation could not be injected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum InjectError {
     /// The key is not `resource_operation_interval`.
     #[error(

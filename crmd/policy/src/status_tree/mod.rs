@@ -6,7 +6,6 @@ pub mod text;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-pub use crate::compat::status_tree_aliases::*;
 pub use build::from_cib;
 pub(crate) use build::from_working_set;
 

@@ -9,8 +9,6 @@ use super::{
 };
 use crate::unpack::nodes::compare_names;
 
-pub use crate::compat::status_tree_text_aliases::*;
-
 /// Selects what the text status includes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DisplayOptions {

@@ -27,21 +27,18 @@ impl<S: LogStore> Replica<S> {
     }
 
     /// The recovery generation of the current term.
-    #[doc(hidden)]
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.raw_node.raft.term / GENERATION_TERMS
     }
 
     /// Like [`Self::begin_generation`], with a chosen later generation.
-    #[doc(hidden)]
     pub fn enter_generation(&mut self, generation: u64) {
         debug_assert!(generation > self.generation());
         self.raw_node.raft.become_follower(generation * GENERATION_TERMS, raft::INVALID_ID);
     }
 
     /// Sets whether a sole voter drops the messages of a later generation, in place of giving up its log.
-    #[doc(hidden)]
     pub const fn ignore_later_generations(&mut self, is_ignoring: bool) {
         self.ignores_later_generations = is_ignoring;
     }

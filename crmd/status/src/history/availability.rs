@@ -4,8 +4,6 @@ use rota_ids::Text;
 
 use super::record::{HistoryEvent, NodeChange, Record};
 
-pub use crate::compat::history_availability_aliases::*;
-
 /// A period of unavailability.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outage {
@@ -230,6 +228,19 @@ fn subtract_outages(outage: &Outage, others: &[Outage]) -> Vec<Outage> {
         parts.push(Outage { from_ms, ..outage.clone() });
     }
     parts
+}
+
+/// The reason of the outage that covers the time before a resource was first enabled.
+const INITIAL_OUTAGE: &str = "before";
+
+impl Outage {
+    pub(crate) fn initial(from_ms: i64, to_ms: i64) -> Self {
+        Self { from_ms, to_ms: Some(to_ms), why: INITIAL_OUTAGE.into(), wanted: true }
+    }
+
+    pub(crate) fn is_initial(&self) -> bool {
+        self.wanted && self.why == INITIAL_OUTAGE
+    }
 }
 
 #[cfg(test)]

@@ -5,14 +5,13 @@ use std::fmt;
 use std::time::Duration;
 
 use rota_cib::change::{ConfigSection, Edit, Item};
-use rota_cib::internal::is_sensitive;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
-use rota_cib::secret::REDACTED;
+use rota_cib::secret::{REDACTED, is_sensitive};
 use rota_ids::{NodeName, Text};
 
 use rota_protocol::cluster_settings::ClusterSetting;
-use rota_protocol::internal::{CommandRecord, CommandResult};
+use rota_protocol::command::{CommandRecord, CommandResult};
 
 use super::record::{ConfigChange, HistoryEvent, NodeChange};
 
@@ -184,7 +183,7 @@ fn describe_edit(edit: &Edit, inverse_edits: &[Edit]) -> String {
                 _ => None,
             });
             match (&**item, old) {
-                (Item::Properties(new), _) if rota_cib::internal::is_owners_set(new) => {
+                (Item::Properties(new), _) if rota_cib::nvset::is_owners_set(new) => {
                     "the owners of elements changed".to_owned()
                 }
                 (Item::Properties(new), Some(Item::Properties(old))) => {

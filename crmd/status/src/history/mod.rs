@@ -1,5 +1,6 @@
 //! Event history records, their display text, and the availability statistics derived from them.
 
+mod attribute_records;
 pub mod availability;
 mod display;
 mod operation;

@@ -30,12 +30,9 @@ use std::time::Duration;
 use rota_fencing::{Action, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 
-pub use crate::compat::ipmi_aliases::*;
-pub use crate::compat::ipmi_metadata as metadata;
 pub use crypto::CipherSuite;
-pub(crate) use options::DEFAULT_LOGIN_TIMEOUT;
 pub use options::NAME;
-pub(crate) use options::agent_metadata;
+pub(crate) use options::{DEFAULT_LOGIN_TIMEOUT, agent_metadata};
 pub use persistent_sessions::{SESSION_REFRESH_INTERVAL, keeps_session, refresh_sessions};
 pub(crate) use preflight::accepts_cipher_zero;
 pub use preflight::preflight;

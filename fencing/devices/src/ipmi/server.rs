@@ -14,7 +14,6 @@ use tokio::net::UdpSocket;
 
 use super::crypto::{CipherSuite, random_bytes};
 use super::packet::RMCP;
-pub use crate::compat::ipmi_server_aliases::*;
 use crate::simulated_bmc::PowerSwitch;
 pub use crate::simulated_bmc::{Account, PowerBackend};
 use handler::SessionHandler;

@@ -35,8 +35,6 @@ use rota_ids::{NodeName, Text};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout_at};
 
-pub use crate::compat::redfish_aliases::*;
-pub use crate::compat::redfish_metadata as metadata;
 pub use agent_metadata::NAME;
 pub(crate) use agent_metadata::agent_metadata;
 pub(crate) use options::DEFAULT_LOGIN_TIMEOUT;

@@ -21,7 +21,6 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-pub use crate::compat::redfish_server_aliases::*;
 pub use crate::simulated_bmc::{Account, PowerBackend};
 
 use crate::simulated_bmc::PowerSwitch;

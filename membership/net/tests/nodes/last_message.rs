@@ -3,8 +3,7 @@
 use std::sync::mpsc;
 
 use rota_ids::NodeId;
-use rota_membership_net::Config;
-use rota_membership_net::internal::{send_last_message, start_with_last_messages};
+use rota_membership_net::{Config, send_last_message, start_with_last_messages};
 
 use super::support::{Node, WAIT_TIMEOUT, config, key, make_incarnation, start_node};
 

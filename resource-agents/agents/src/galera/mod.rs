@@ -19,10 +19,10 @@ mod status;
 
 use std::time::Duration;
 
-pub use crate::compat::galera_aliases::*;
 use crate::node_attributes;
 use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
 use node::Node;
+pub use recovery::GaleraRecovery;
 use state_attribute::PublishedState;
 use status::Status;
 pub use status::parse_progress;

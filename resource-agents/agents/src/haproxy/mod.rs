@@ -46,7 +46,7 @@ impl Agent for Haproxy {
     fn validate(&self, call: &AgentCall) -> Result<(), Failure> {
         let checked = run_haproxy(haproxy_command(call)?.arg("-c"), call.time_left());
         // Report a node-specific error, because the configuration file may be valid on another node.
-        checked.map_err(|failure| match failure.ocf_code() {
+        checked.map_err(|failure| match failure.code {
             OcfCode::Error => Failure::new(OcfCode::InvalidParameter, failure.reason),
             _ => failure,
         })

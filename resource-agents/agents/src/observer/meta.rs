@@ -1,6 +1,6 @@
 //! The metadata of `ocf:rota:observer`.
 
-use rota_instance::internal::observer;
+use rota_instance::observer;
 
 use crate::ocf::{Action, AgentMetadata, Parameter};
 

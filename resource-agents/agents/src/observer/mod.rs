@@ -7,7 +7,7 @@ mod meta;
 use std::process::Command;
 use std::time::Duration;
 
-use rota_instance::internal::observer;
+use rota_instance::observer;
 
 use crate::node_attributes::log_and_ignore;
 use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
@@ -120,7 +120,7 @@ fn container_state(engine: &str, container: &str, timeout: Duration) -> ServiceS
 }
 
 fn unanswered(program: &str, failure: Failure) -> ServiceState {
-    match failure.ocf_code() {
+    match failure.code {
         OcfCode::NotInstalled => ServiceState::NotRunning(format!("{program} is not installed")),
         _ => ServiceState::Unknown(failure),
     }

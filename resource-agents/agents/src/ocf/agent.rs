@@ -101,7 +101,7 @@ pub fn run(agent: &dyn Agent, action: Option<&str>) -> ExitCode {
     };
     exit_status(done.unwrap_or_else(|failure| {
         eprintln!("ocf-exit-reason:{failure}");
-        failure.ocf_code()
+        failure.code
     }))
 }
 

@@ -14,21 +14,16 @@ pub fn exit_status(code: OcfCode) -> ExitCode {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Failure {
-    /// The exit code, in a type kept for API compatibility. Read it with [`Self::ocf_code`].
-    pub code: super::Code,
+    /// The exit code.
+    pub code: OcfCode,
     /// The one-line exit reason.
     pub reason: String,
 }
 
 impl Failure {
     /// A failure with this code and reason.
-    pub fn new(code: impl Into<super::Code>, reason: impl Into<String>) -> Self {
-        Self { code: code.into(), reason: reason.into() }
-    }
-
-    /// The exit code.
-    pub fn ocf_code(&self) -> OcfCode {
-        self.code.into()
+    pub fn new(code: OcfCode, reason: impl Into<String>) -> Self {
+        Self { code, reason: reason.into() }
     }
 
     /// A failure with [`OcfCode::Error`].

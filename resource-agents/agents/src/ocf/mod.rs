@@ -6,8 +6,6 @@ mod call;
 mod code;
 mod meta;
 
-pub use crate::compat::Code;
-pub use crate::compat::ocf_aliases::*;
 pub use agent::{Agent, ResourceState, run};
 pub use call::AgentCall;
 pub use code::{Failure, exit_status};

@@ -13,8 +13,6 @@ mod status;
 use crate::rng::Rng;
 use crate::xml::Element;
 
-pub use crate::compat::generate_aliases::*;
-
 /// The execution date of all documents, in seconds since 1970.
 pub const NOW: i64 = 1_700_000_000;
 

@@ -7,13 +7,12 @@ use clap::Parser;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
 use rota_sim::injected_bugs::InjectedBug;
-use rota_sim::internal::{
-    BlipRun, ReplicatedPair, run_with_advice, run_with_blips, run_with_database,
-};
 use rota_sim::quorum::QuorumSetup;
 use rota_sim::run::{RunOptions, run_with_quorum};
 use rota_sim::setup::ClusterSetup;
-use rota_sim::{operator, remotes};
+use rota_sim::{
+    BlipRun, ReplicatedPair, operator, remotes, run_with_advice, run_with_blips, run_with_database,
+};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -235,8 +234,8 @@ fn main() -> ExitCode {
         return measure_fleets(&args);
     }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
-    let mut quorum = QuorumSetup::default();
-    (quorum.tie_breaker, quorum.last_man_standing) = (args.tie_breaker, args.last_man_standing);
+    let quorum =
+        QuorumSetup { tie_breaker: args.tie_breaker, last_man_standing: args.last_man_standing };
     let run_seed = |options: &RunOptions| match (args.remotes, args.operator) {
         _ if args.blips => run_with_blips(options, BlipRun { quorum, has_remotes: args.remotes }),
         _ if args.advice => run_with_advice(options, quorum),

@@ -1,8 +1,7 @@
 //! Starts, cancels and completes agent runs.
 
 use rota_ids::BootId;
-use rota_node::internal::Input;
-use rota_node::{AgentOutcome, RunId};
+use rota_node::{AgentOutcome, Input, RunId};
 use rota_transition::ResourceOp;
 
 use crate::agents::{RunState, StartedRun};

@@ -3,9 +3,8 @@
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::NodeId;
-use rota_node::internal::{Input, MonitoredPower};
 use rota_node::message::FenceDeviceRequest;
-use rota_node::{AgentOutcome, RunId};
+use rota_node::{AgentOutcome, Input, MonitoredPower, RunId};
 use rota_transition::ResourceOp;
 
 use crate::bmc::BmcBehaviour;

@@ -12,8 +12,6 @@ use crate::clock::{SECOND, Time};
 use crate::setup::ClusterSetup;
 use crate::world::World;
 
-pub use crate::compat::invariants_aliases::*;
-
 mod convergence;
 mod fail_counts;
 mod fence_requests;
@@ -183,7 +181,6 @@ impl World {
     }
 
     /// The running operations on all hosts.
-    #[doc(hidden)]
     pub fn running_operations(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
         self.hosts.iter().enumerate().flat_map(|(host_index, host)| {
             let runs = host.run.services.runs.values();

@@ -102,7 +102,7 @@ impl World {
         let Some(daemon) = &self.hosts[dc].daemon else { return BTreeMap::new() };
         let sight = rota_node::status_snapshot::StatusSnapshot::capture(&daemon.node);
         let now = self.local_now(dc).wall;
-        let report = rota_node::report::status(&sight, &self.hosts[dc].name, now);
+        let report = rota_node::report::full_status(&sight, &self.hosts[dc].name, now);
         let Some(specs) = &self.setup.pieces else { return BTreeMap::new() };
         let mut reported: BTreeMap<Text, BTreeSet<usize>> = BTreeMap::new();
         let mut excluded = BTreeSet::new();

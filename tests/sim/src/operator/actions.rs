@@ -10,7 +10,6 @@ use crate::rng::Rng;
 
 /// What happens to a resource, or to a host that runs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Action {
     /// A parameter gets another valid value.
     Update,

@@ -19,7 +19,6 @@ const UNIMPLEMENTED: i32 = 3;
 
 /// How an agent answers `validate-all`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Validation {
     /// It rejects what its other actions reject.
     Accurate,
@@ -33,7 +32,6 @@ pub enum Validation {
 
 /// The behaviour of the agent that all resources use.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Agent {
     /// Its answer to `validate-all`.
     pub validation: Validation,

@@ -12,7 +12,6 @@ const UNIQUE_INSTANCES: usize = 2;
 
 /// How a primitive is configured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Shape {
     /// On its own.
     Primitive,

@@ -60,7 +60,6 @@ pub enum Cause {
 
 impl World {
     /// Justifies stops or a fencing until [`Self::forget_causes`].
-    #[doc(hidden)]
     pub fn record_cause(&mut self, cause: Cause) {
         let Some(state) = &mut self.operator else { return };
         match cause {
@@ -74,13 +73,11 @@ impl World {
     }
 
     /// Ends the justifications, once the cluster has settled.
-    #[doc(hidden)]
     pub fn forget_causes(&mut self) {
         self.operator.iter_mut().for_each(|state| state.harm = HarmChecker::default());
     }
 
     /// When an agent last ended an operation other than a recurring monitor.
-    #[doc(hidden)]
     pub fn last_operation_at(&self) -> Time {
         self.operator.as_ref().map_or(0, |state| state.harm.last_operation_at)
     }

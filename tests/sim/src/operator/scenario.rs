@@ -25,7 +25,6 @@ const QUIET_PERIOD: Time = 5 * SECOND;
 
 /// What else happens during an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Circumstance {
     /// Nothing.
     Idle,

@@ -15,7 +15,6 @@ use crate::world::World;
 
 /// The setting that puts a remote or guest node in maintenance.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum MaintenanceScope {
     /// The `maintenance-mode` property.
     Cluster,
@@ -175,7 +174,6 @@ impl World {
     }
 
     /// Powers off the only member, and boots it with an earlier log.
-    #[doc(hidden)]
     pub fn restore_sole_member(&mut self, log: crate::disk::SimDisk) {
         self.log("* administrator: the member is restored from a disk image".into());
         self.power_off(0);
@@ -187,7 +185,6 @@ impl World {
     }
 
     /// Adds the contents of a `configuration` element.
-    #[doc(hidden)]
     pub fn configure_xml(&mut self, xml: &str) {
         let edits = edits_from_xml(&format!("<cib><configuration>{xml}</configuration></cib>"));
         self.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));

@@ -7,8 +7,6 @@ use crate::resources::{ResourceKind, ResourceSpec};
 use crate::setup::ClusterSetup;
 use crate::world::World;
 
-pub use crate::compat::remotes_scale_aliases::*;
-
 /// What was observed.
 #[derive(Debug, Default)]
 pub struct ScaleMetrics {

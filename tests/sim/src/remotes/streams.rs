@@ -7,8 +7,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
 use rota_ids::{BootId, NodeId};
-use rota_node::internal::Input;
-use rota_node::{CheckTarget, StreamEvent, StreamId};
+use rota_node::{CheckTarget, Input, StreamEvent, StreamId};
 
 use super::RemoteEvent;
 use crate::clock::{MS, Time};

@@ -2,7 +2,7 @@
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_node::ClientRequest;
-use rota_node::report::{StatusDraft, StatusReport};
+use rota_node::report::{Status, full_status};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
@@ -105,15 +105,15 @@ pub fn shut_down(world: &mut World, host: usize) {
 }
 
 /// The status that a host reports.
-pub fn status_of(world: &World, host: usize) -> (StatusReport, rota_status::Conditions) {
+pub fn status_of(world: &World, host: usize) -> Status {
     let snapshot =
         StatusSnapshot::capture(&world.hosts[host].daemon.as_ref().expect("a daemon").node);
-    StatusDraft::new(&snapshot, &world.name(host), Default::default()).render()
+    full_status(&snapshot, &world.name(host), Default::default())
 }
 
 /// Does what `rota quorum unblock --force` does on a host. Returns whether the host was waiting for a node.
 pub fn unblock(world: &mut World, host: usize) -> bool {
-    let awaited = status_of(world, host).1.awaited_nodes;
+    let awaited = status_of(world, host).awaited_nodes;
     for target in awaited.iter().cloned() {
         world.send_request(
             host,

@@ -7,8 +7,7 @@ use rota_sim::disk::SimDisk;
 use rota_sim::world::World;
 
 use super::*;
-use crate::common::GRACE;
-use crate::common::SIGN_OF_LIFE_EXTENSION;
+use crate::common::{GRACE, SIGN_OF_LIFE_EXTENSION};
 
 type Fault = fn(&mut World, usize);
 
@@ -347,10 +346,13 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
         s.move_resource("db", N3)?;
         let saved = s.node(N1).state().without_status();
         let at = s.node(N1).replica().last_position();
+        let now_on = |s: &Scenario, host: usize| Now {
+            moment: s.hosts[host].clock.to_local(s.now),
+            wall: rota_sim::clock::wall_clock(s.now, 0),
+        };
         let restore = |s: &mut Scenario, host: usize| {
-            let (moment, wall) =
-                (s.hosts[host].clock.to_local(s.now), rota_sim::clock::wall_clock(s.now, 0));
-            s.node(host).restore_configuration(Now { moment, wall }, saved.clone(), at)
+            let now = now_on(s, host);
+            s.node(host).restore_configuration(now, saved.clone(), at)
         };
         assert!(matches!(restore(s, N1), Err(RestoreError::HasLog(_))));
         let boots: Vec<_> = s.hosts.iter().map(|host| host.boot).collect();
@@ -361,9 +363,10 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
         for host in [N1, N2, N3] {
             s.start_daemon(host);
             let copy = SavedConfiguration::new(at.index.0 - u64::from(host == N1), "cib".into());
-            let mut report = DiskReport::default();
-            report.lost_log = Some(LostLog::new(s.name(host).0, Some(copy)));
-            s.node(host).set_disk_report(report);
+            let lost_log = Some(LostLog::new(s.name(host).0, Some(copy)));
+            let report = DiskReport { lost_log, ..DiskReport::default() };
+            let now = now_on(s, host);
+            s.node(host).handle(now, rota_node::Input::Disk(report)).unwrap();
             s.run_for(2 * SECOND);
             assert!(host == N3 || matches!(restore(s, host), Err(RestoreError::Unreachable(_))));
         }

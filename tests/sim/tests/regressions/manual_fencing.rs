@@ -1,9 +1,8 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
 use rota_cib::change::NewValue;
-use rota_node::ClientRequest;
 use rota_node::extension::FenceCause;
-use rota_node::internal::Input;
+use rota_node::{ClientRequest, Input};
 
 use super::*;
 use crate::common::log_tail;

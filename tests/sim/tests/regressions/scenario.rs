@@ -156,9 +156,8 @@ impl Scenario {
 
     /// For a scenario in which a node has to be lost while one of its agents runs.
     pub fn shorten_detection_time(&mut self) {
-        let request = rota_node::ClientRequest::LostAfter(Some(
-            rota_node::internal::Timers::SHORT.detection(),
-        ));
+        let request =
+            rota_node::ClientRequest::LostAfter(Some(rota_node::timers::Timers::SHORT.detection()));
         self.send_request(N1, rota_sim::client::ClientAction::Change, request);
         self.run_for(SECOND);
     }

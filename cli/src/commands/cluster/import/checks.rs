@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_cib::{Cib, Config};
-use rota_health::internal::Evaluator;
+use rota_health::Evaluator;
 use rota_ids::strip_instance_suffix;
 use rota_policy::InstanceStatus;
 use rota_status::SchedulerContext;

@@ -11,8 +11,6 @@ use crate::error::Error;
 use crate::host::input;
 use crate::output::quote;
 
-pub use crate::compat::commands_cluster_import_corosync_aliases::*;
-
 const ONE_VOTE_ADVICE: &str = "each node has one vote";
 
 /// Options that are not imported: the path, the value that needs no warning, and advice.

@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use rota_health::internal::Votes;
-use rota_health::{HealthReport, NodeLoss};
+use rota_health::{HealthReport, NodeLoss, Votes};
 use rota_ids::{NodeId, Text, strip_instance_suffix};
-use rota_status::internal::Status;
-use rota_status::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport, Status};
 
 use super::lease::Lease;
 use super::progress::InstanceCounts;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rota_ids::NodeName;
-use rota_protocol::internal::rolling::{
+use rota_protocol::rolling::{
     RollingCheckpoint, RollingConflict, RollingJob, RollingResult, RollingUpdate, Runner,
 };
 
@@ -32,7 +32,6 @@ struct Holder {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Standing {
-    Unclaimed,
     Owner,
     Superseded,
     Ended,
@@ -70,8 +69,8 @@ impl Lease {
     pub fn claim(node: NodeName) -> Result<Self, Error> {
         wait_until_vacant()?;
         let mut holder =
-            Holder { runner: runner(node), standing: Standing::Unclaimed, checkpoint: None };
-        holder.claim()?;
+            Holder { runner: runner(node), standing: Standing::Owner, checkpoint: None };
+        holder.submit(&RollingUpdate::Claim(holder.runner.clone()))?;
         holder.checkpoint = current_job()?.and_then(|job| job.checkpoint);
         let (holder, (renewals, ended)) = (Arc::new(Mutex::new(holder)), channel());
         let shared = Arc::clone(&holder);
@@ -128,28 +127,18 @@ impl Holder {
     fn check(&self) -> Result<(), Error> {
         match self.standing {
             Standing::Superseded => Err(Error::Stale(RollingConflict::Superseded.to_string())),
-            Standing::Unclaimed | Standing::Owner | Standing::Ended => Ok(()),
+            Standing::Owner | Standing::Ended => Ok(()),
         }
-    }
-
-    fn claim(&mut self) -> Result<(), Error> {
-        if self.submit(&RollingUpdate::Claim(self.runner.clone()))? {
-            self.standing = Standing::Owner;
-        }
-        Ok(())
     }
 
     fn renew(&mut self) -> Result<(), Error> {
-        if self.standing == Standing::Unclaimed {
-            self.claim()?;
-        }
         if self.standing == Standing::Owner {
             self.submit(&RollingUpdate::Renew(self.runner.clone(), self.checkpoint.clone()))?;
         }
         self.check()
     }
 
-    fn submit(&mut self, update: &RollingUpdate) -> Result<bool, Error> {
+    fn submit(&mut self, update: &RollingUpdate) -> Result<(), Error> {
         Client::connect()?.update_rolling_job(update).inspect_err(|error| {
             if matches!(error, Error::Stale(_)) {
                 self.standing = Standing::Superseded;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use rota_cib::change::sanitize_exit_reason;
 use rota_cib::value::parse_duration;
-use rota_protocol::internal::rolling::{RollingCheckpoint, RollingResult};
-use rota_status::internal::Status;
+use rota_protocol::rolling::{RollingCheckpoint, RollingResult};
+use rota_status::Status;
 
 use super::super::ssh::HostShell;
 use super::gates::{Gates, boot_id, not_installed};

@@ -8,7 +8,7 @@ mod progress;
 
 use std::process::ExitCode;
 
-use rota_protocol::internal::rolling::RollingUpdate;
+use rota_protocol::rolling::RollingUpdate;
 
 use super::start_stop::TargetHosts;
 use crate::args::{Command, CommandArgs};

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, diff};
 use rota_cib::constraint::Role;
-use rota_protocol::internal::rolling::{ROLLING_ATTRIBUTE, RollingConflict};
-use rota_status::internal::Status;
+use rota_protocol::rolling::{ROLLING_ATTRIBUTE, RollingConflict};
+use rota_status::Status;
 
 use crate::agents::HostAgents;
 use crate::client::{Client, OpHistory};

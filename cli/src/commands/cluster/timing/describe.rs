@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use rota_status::LinkReport;
-use rota_status::internal::{DetectionTimeSource, FailureDetection, Margin};
+use rota_status::{DetectionTimeSource, FailureDetection, LinkReport, Margin};
 
 use crate::host::clock::ctime;
 

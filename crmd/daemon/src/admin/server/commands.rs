@@ -1,9 +1,9 @@
 //! Records administrators' commands in the history and in the daemon log.
 
-use rota_access::internal::RedactedCommand;
+use rota_access::RedactedCommand;
 use rota_ids::Text;
 use rota_node::ExtendedRequest;
-use rota_protocol::internal::{CommandRecord, CommandResult};
+use rota_protocol::command::{CommandRecord, CommandResult};
 use rota_wire::admin::commands_server::Commands;
 use rota_wire::admin::{RecordCommandReply, RecordCommandRequest};
 use tonic::{Request, Response, Status};

@@ -18,7 +18,7 @@ use tonic::{Request, Response, Status};
 
 use super::AdminService;
 use crate::access::RequiredPermission;
-use crate::admin::commit::ReplyFormat;
+use crate::admin::commit;
 use crate::admin::fence::resolve_node_name;
 use crate::rpc::{run_blocking, shutting_down_error};
 
@@ -33,7 +33,7 @@ impl Instances for AdminService {
         let node = resolve_node_name(self.inputs(), node).await?;
         let confirmation = ConfirmStopped::new(resource.into(), node, user.author());
         let reply = self.submit_with_timeout(ExtendedRequest::ConfirmStopped(confirmation)).await?;
-        Ok(ReplyFormat::Typed.encode(reply))
+        Ok(commit::encode_reply(reply))
     }
 
     async fn agent_nodes(
@@ -49,7 +49,7 @@ impl Instances for AdminService {
                     AgentActivity::Starting => Activity::Starting,
                     AgentActivity::Active => Activity::Active,
                     AgentActivity::Unclean => Activity::Unclean,
-                    _ => Activity::Unknown,
+                    AgentActivity::Unknown => Activity::Unknown,
                 };
                 let name = node.state().name_of(id)?.to_string();
                 Some(agent_nodes_reply::Node { id: id.0, name, activity: activity.into() })

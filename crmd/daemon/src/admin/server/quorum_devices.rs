@@ -14,7 +14,7 @@ use tonic::{Request, Response, Status};
 
 use super::AdminService;
 use crate::access::RequiredPermission;
-use crate::admin::commit::{self, CommitWait, ReplyFormat};
+use crate::admin::commit::{self, CommitWait};
 use crate::inputs::InputSender;
 use crate::rpc::shutting_down_error;
 use crate::tie_breaker::disk::SharedDisk;
@@ -62,7 +62,7 @@ impl QuorumDevices for AdminService {
                 tokio::spawn(remove_unless_usable(self.inputs().clone(), nodes, user.author()));
             test.await.map_err(|_| shutting_down_error())??;
         }
-        Ok(ReplyFormat::Typed.encode(reply))
+        Ok(commit::encode_reply(reply))
     }
 
     async fn remove(
@@ -72,7 +72,7 @@ impl QuorumDevices for AdminService {
         let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let reply =
             self.submit_with_timeout(ExtendedRequest::QuorumDevice(None, user.author())).await?;
-        Ok(ReplyFormat::Typed.encode(reply))
+        Ok(commit::encode_reply(reply))
     }
 }
 

@@ -1,15 +1,15 @@
 //! Changes the job of a rolling maintenance.
 
-use rota_cib::internal::redact_text;
+use rota_cib::secret::redact_text;
 use rota_node::ExtendedRequest;
-use rota_node::internal::rolling::{ROLLING_JOBS, RollingResult, RollingUpdate};
+use rota_node::rolling::{ROLLING_JOBS, RollingResult, RollingUpdate};
 use rota_wire::admin::rolling_server::Rolling;
 use rota_wire::admin::{ChangeReply, RollingUpdateRequest};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;
 use crate::access::RequiredPermission;
-use crate::admin::commit::{CommitWait, ReplyFormat};
+use crate::admin::commit::{self, CommitWait};
 use crate::rpc::shutting_down_error;
 
 #[tonic::async_trait]
@@ -30,6 +30,6 @@ impl Rolling for AdminService {
             *reason = redact_text(reason).into();
         }
         let request = ExtendedRequest::Rolling(Box::new(update), user.author());
-        Ok(ReplyFormat::Typed.encode(self.submit(request, wait).await?))
+        Ok(commit::encode_reply(self.submit(request, wait).await?))
     }
 }

@@ -10,7 +10,7 @@ use tonic::{Request, Response, Status};
 
 use super::{AdminService, decode_error};
 use crate::access::RequiredPermission;
-use crate::admin::commit::{CommitWait, ReplyFormat};
+use crate::admin::commit::{self, CommitWait};
 use crate::rpc::shutting_down_error;
 
 #[tonic::async_trait]
@@ -40,7 +40,8 @@ impl Tickets for AdminService {
                 )
                 .await?;
         }
-        Ok(ReplyFormat::Typed
-            .encode(self.submit(ExtendedRequest::Ticket(update, user.author()), wait).await?))
+        Ok(commit::encode_reply(
+            self.submit(ExtendedRequest::Ticket(update, user.author()), wait).await?,
+        ))
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rota_settings::ConfigDir;
@@ -118,7 +118,7 @@ async fn wait_for_file(path: &Path) -> String {
 async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
     let poll = async {
         loop {
-            let reply = query_settings(socket).await.transpose()?;
+            let reply = query_settings(socket).await;
             // Check the pid after the query: the reply may come from a daemon that the supervisor restarted.
             ensure!(kill(pid, None).is_ok(), "rotad exited; see its log ('journalctl -u rotad')");
             match reply {
@@ -132,15 +132,7 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
 }
 
 /// Queries the cluster settings. A reply proves that the daemon's event loop is running.
-async fn query_settings(socket: &Path) -> Option<Result<AgreedReply>> {
-    match AdminClient::new(connect_local(socket).await?).agreed(AgreedRequest {}).await {
-        Ok(reply) => Some(Ok(reply.into_inner())),
-        // The first release does not have this call, and SIGHUP would kill it.
-        Err(status) => (status.code() == tonic::Code::Unimplemented).then(|| {
-            Err(anyhow!(
-                "the running release of rotad does not support reloading; see upgrade.md in \
-                 the manual"
-            ))
-        }),
-    }
+async fn query_settings(socket: &Path) -> Option<AgreedReply> {
+    let reply = AdminClient::new(connect_local(socket).await?).agreed(AgreedRequest {}).await;
+    reply.ok().map(tonic::Response::into_inner)
 }

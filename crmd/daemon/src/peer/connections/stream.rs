@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use rota_ids::NodeId;
-use rota_node::internal::Input;
+use rota_node::Input;
 use rota_settings::ConfigDir;
 use rota_wire::peer::Envelope;
 use rota_wire::peer::peer_client::PeerClient;
@@ -19,6 +19,7 @@ use crate::inputs::{InputSender, LoopInput};
 use crate::peer::client::{Credentials, Route};
 use crate::peer::exclusion::{self, ExclusionTracker};
 use crate::peer::keys::KeyManager;
+use crate::peer::removed_node::is_removed_node_error;
 use crate::peer::timeouts::PeerTimeouts;
 use crate::peer::tls_errors::{self, WrongClock};
 
@@ -197,7 +198,7 @@ impl Connector {
 
     fn on_refused(&self, status: &Status) {
         tracing::debug!(peer = %self.peer, ?status, "refused");
-        if crate::compat::is_removed_node_error(status) {
+        if is_removed_node_error(status) {
             self.exclusion.record_rejection(self.peer, &self.directory, &self.inputs);
         }
         self.record_tls_failure(status);

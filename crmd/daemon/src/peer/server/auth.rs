@@ -10,6 +10,7 @@ use tonic::transport::server::TlsConnectInfo;
 use tonic::{Request, Status};
 
 use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::removed_node::removed_node_error;
 use crate::peer::server::admission::ConnectionHandle;
 
 /// Rejects requests from anything but a current node.
@@ -24,7 +25,7 @@ impl Interceptor for MemberInterceptor {
         let (from, _) = identify_caller(&request)?;
         if self.removed_nodes.borrow().contains(&from) {
             self.exclusion.record_removed_caller(from, request.metadata());
-            return Err(crate::compat::removed_node_error());
+            return Err(removed_node_error());
         }
         Ok(request)
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rota_ids::NodeId;
-use rota_node::internal::Input;
+use rota_node::Input;
 use rota_node::message::Message;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_server::Peer;
@@ -18,6 +18,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::auth::identify_caller;
 use super::dedup::Dedup;
+use crate::peer::removed_node::removed_node_error;
 use crate::peer::server::admission::ConnectionHandle;
 use crate::peer::{heartbeat, link_status};
 use crate::rpc::{run_blocking, shutting_down_error};
@@ -55,7 +56,7 @@ impl PeerService {
             Some(true) => Ok((from, ticket)),
             Some(false) => {
                 self.handlers.exclusion.record_removed_caller(from, request.metadata());
-                Err(crate::compat::removed_node_error())
+                Err(removed_node_error())
             }
             None => Err(shutting_down_error()),
         }
@@ -88,7 +89,7 @@ impl Peer for PeerService {
                 _ = &mut outdated => {
                     return Err(Status::unauthenticated("the cluster keys were rotated; reconnect with the new certificate"));
                 }
-                _ = &mut removed => return Err(crate::compat::removed_node_error()),
+                _ = &mut removed => return Err(removed_node_error()),
                 envelope = stream.next() => match envelope {
                     Some(envelope) => envelope?,
                     None => break,

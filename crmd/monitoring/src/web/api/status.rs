@@ -1,8 +1,7 @@
 //! `GET /api/v1/status`
 
 use rota_ids::{NodeName, Text};
-use rota_status::internal::Status;
-use rota_status::{Health, NodeCondition, NodeReport};
+use rota_status::{Health, NodeCondition, NodeReport, Status};
 use schemars::JsonSchema;
 use serde::Serialize;
 

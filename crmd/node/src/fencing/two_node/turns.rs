@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_cib::internal::{FENCING_TURN, FENCING_TURN_MAX};
+use rota_cib::options::{FENCING_TURN, FENCING_TURN_MAX};
 use rota_cib::zone::Zone;
 use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
 use rota_fencing::{AttemptId, Device, RandomFraction, arp_check};
@@ -13,8 +13,7 @@ use crate::cib;
 use crate::context::Context;
 use crate::event::Output;
 use crate::fencing::configured;
-use crate::protocol::internal::SUSPICION;
-use crate::protocol::level::INSTANCE_TABLE;
+use crate::protocol::level::{INSTANCE_TABLE, SUSPICION};
 use crate::state::ClusterState;
 
 /// The turns in which the two nodes may fence each other.

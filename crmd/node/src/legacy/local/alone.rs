@@ -4,8 +4,7 @@ use rota_cib::Cib;
 use rota_ids::Text;
 use rota_transition::ResourceOp;
 
-use crate::compat::events::Effect;
-use crate::event::{AgentOutcome, Now, RunId};
+use crate::event::{AgentOutcome, Now, Output, RunId};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
 use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
@@ -20,7 +19,7 @@ impl Local {
         now: Now,
         op: ResourceOp,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) -> Option<RunId> {
         self.make_way(&op, entries, todo);
         if op.operation == "stop" {

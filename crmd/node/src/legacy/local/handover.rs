@@ -6,13 +6,12 @@ use rota_executor::{Definition, PersistentState};
 
 use super::Local;
 use super::begun::Begun;
-use crate::compat::events::Effect;
-use crate::event::RunId;
+use crate::event::{Output, RunId};
 
 impl Local {
     /// Cancels the monitors. When nothing else is in flight, empties itself and returns its state and
     /// its last run.
-    pub(crate) fn retire(&mut self, todo: &mut Vec<Effect>) -> Option<(PersistentState, RunId)> {
+    pub(crate) fn retire(&mut self, todo: &mut Vec<Output>) -> Option<(PersistentState, RunId)> {
         for key in self.recurring.keys().cloned().collect::<Vec<_>>() {
             self.end_recurring(&key, &mut Vec::new(), todo);
         }
@@ -21,7 +20,7 @@ impl Local {
         {
             return None;
         }
-        todo.extend(std::mem::take(&mut self.runs).into_keys().map(Effect::ForgetRun));
+        todo.extend(std::mem::take(&mut self.runs).into_keys().map(Output::ForgetRun));
         self.open_orders.clear();
         let mut memory = PersistentState::default();
         memory.sequence = self.call;

@@ -2,20 +2,19 @@
 
 use rota_transition::ResourceOp;
 
-use crate::compat::events::Effect;
-use crate::event::{AgentOutcome, ExecStatus, RunId};
+use crate::event::{AgentOutcome, ExecStatus, Output, RunId};
 
 use super::{Local, Run};
 
 impl Local {
     /// The end of an operation is lost: look what it left behind, or do it again where that does no harm.
-    pub(super) fn look_after(&mut self, run: Run, todo: &mut Vec<Effect>) {
+    pub(super) fn look_after(&mut self, run: Run, todo: &mut Vec<Output>) {
         let id = self.new_run();
         let lost = run.looks_for.unwrap_or_else(|| Box::new(run.op));
         // What still runs may have a stop before it that had not begun, and what runs well may never have
         // read its new parameters.
         if matches!(lost.operation.as_str(), "stop" | "reload" | "reload-agent") {
-            todo.push(Effect::RunAgent { run: id, op: lost.clone() });
+            todo.push(Output::RunAgent { run: id, op: lost.clone() });
             self.runs
                 .insert(id, Run { order: run.order, op: *lost, looks_for: None, ended: false });
             return;
@@ -30,7 +29,7 @@ impl Local {
             id,
             Run { order: run.order, op: look.clone(), looks_for: Some(lost), ended: false },
         );
-        todo.push(Effect::RunAgent { run: id, op: Box::new(look) });
+        todo.push(Output::RunAgent { run: id, op: Box::new(look) });
     }
 
     /// Agents of a resource run one after the other: when a look has ended, so has whatever began before it,
@@ -40,7 +39,7 @@ impl Local {
         look: RunId,
         op: &ResourceOp,
         outcome: &AgentOutcome,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         // Fence devices stand in no line.
         let is_one = op.is_monitor() && op.interval == 0 && op.class != "stonith";
@@ -52,7 +51,7 @@ impl Local {
         let before = self.runs.range(..look).filter(|(_, run)| is_lost(run));
         for lost in before.map(|(id, _)| *id).collect::<Vec<_>>() {
             if let Some(run) = self.runs.remove(&lost) {
-                todo.push(Effect::ForgetRun(lost));
+                todo.push(Output::ForgetRun(lost));
                 self.look_after(run, todo);
             }
         }

@@ -1,7 +1,6 @@
 //! Monitors that come back.
 
-use crate::compat::events::Effect;
-use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
+use crate::event::{AgentOutcome, ExecStatus, Now, Output, RunId};
 use crate::hash::fnv;
 use crate::legacy::book;
 use crate::limits::MEMBER_LAG_MAX;
@@ -43,7 +42,7 @@ impl Local {
         op: ResourceOp,
         order: ActionRequest,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         let key = ord(&op.key);
         self.end_recurring(&key, entries, todo);
@@ -86,7 +85,7 @@ impl Local {
         &mut self,
         key: &OpKeyOrd,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         let Some(recurring) = self.recurring.remove(key) else { return };
         self.changed = true;
@@ -96,8 +95,8 @@ impl Local {
         }
         if let Some(running) = recurring.running {
             self.runs.remove(&running);
-            todo.push(Effect::CancelAgent(running));
-            todo.push(Effect::ForgetRun(running));
+            todo.push(Output::CancelAgent(running));
+            todo.push(Output::ForgetRun(running));
         }
     }
 
@@ -144,8 +143,8 @@ impl Local {
     }
 
     /// Begins the monitors whose time has come, and lets go of what the log holds.
-    pub fn wake(&mut self, now: Now, todo: &mut Vec<Effect>) {
-        todo.extend(self.settled.drain(..).map(Effect::ForgetRun));
+    pub fn wake(&mut self, now: Now, todo: &mut Vec<Output>) {
+        todo.extend(self.settled.drain(..).map(Output::ForgetRun));
         let due: Vec<OpKeyOrd> = self
             .recurring
             .iter()
@@ -163,13 +162,13 @@ impl Local {
             let op = self.running.as_watched(&recurring.op);
             let run = Run { order: None, op: op.clone(), looks_for: None, ended: false };
             self.runs.insert(id, run);
-            todo.push(Effect::RunAgent { run: id, op: Box::new(op) });
+            todo.push(Output::RunAgent { run: id, op: Box::new(op) });
         }
     }
 
     /// Has the monitors of a resource run now, or once more where one runs: it may have looked too early. What
     /// has yet to come up keeps its time for that, and what has failed is known to.
-    pub fn look_now(&mut self, now: Now, resource: &str, todo: &mut Vec<Effect>) {
+    pub fn look_now(&mut self, now: Now, resource: &str, todo: &mut Vec<Output>) {
         let seems_well =
             |r: &Recurring| r.told.map_or(r.running.is_some(), |rc| rc == r.op.expected_rc);
         let is_meant = |r: &&mut Recurring| r.op.resource == resource && seems_well(r);
@@ -193,7 +192,7 @@ impl Local {
     ///
     /// A DC that has seen this entry may have ordered a new one before we see it; it is ahead of us by
     /// less than [`MEMBER_LAG_MAX`].
-    pub fn history_forgotten(&mut self, now: Now, cib: &Cib, todo: &mut Vec<Effect>) {
+    pub fn history_forgotten(&mut self, now: Now, cib: &Cib, todo: &mut Vec<Output>) {
         let is_old = |recurring: &Recurring| {
             recurring.order.is_none()
                 && now.moment.since(recurring.since) > MEMBER_LAG_MAX

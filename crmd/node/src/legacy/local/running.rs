@@ -12,8 +12,7 @@ use rota_ids::{NodeName, Text};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::compat::events::Effect;
-use crate::event::{AgentOutcome, ExecStatus, Now, RunId};
+use crate::event::{AgentOutcome, ExecStatus, Now, Output, RunId};
 use crate::legacy::book::{self, Sign};
 use crate::protocol::entry::Entry;
 use rota_executor::action_request::RequestedAction;
@@ -299,7 +298,7 @@ impl Local {
         run: &mut Run,
         outcome: &mut AgentOutcome,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) -> bool {
         let Some(RequestedAction::Run(asked)) = run.order.as_ref().map(|order| &order.task) else {
             return false;
@@ -312,7 +311,7 @@ impl Local {
         if !has_answered || !self.running.is_gone(asked, outcome.rc) {
             return false;
         }
-        todo.push(Effect::ForgetRun(id));
+        todo.push(Output::ForgetRun(id));
         let asked = ResourceOp::clone(asked);
         self.begin(now, asked, run.order.take(), entries, todo);
         true

@@ -9,8 +9,7 @@ use std::time::Duration;
 use rota_ids::{Moment, Text};
 use rota_transition::ResourceOp;
 
-use crate::compat::events::Effect;
-use crate::event::Now;
+use crate::event::{Now, Output};
 use crate::protocol::entry::Entry;
 use rota_executor::action_request::ActionRequestId;
 
@@ -39,7 +38,7 @@ impl Local {
         &mut self,
         op: &ResourceOp,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         if leaves_it_alone(&op.operation) {
             return;
@@ -51,7 +50,7 @@ impl Local {
             } else if let Some(recurring) = self.recurring.get_mut(&key)
                 && let Some(running) = recurring.running.take()
             {
-                todo.push(Effect::CancelAgent(running));
+                todo.push(Output::CancelAgent(running));
                 if recurring.order.is_some() {
                     // The DC waits for this result: not an interval later, too.
                     recurring.next = Moment::default();
@@ -68,7 +67,7 @@ impl Local {
         op: &ResourceOp,
         rc: i32,
         entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        todo: &mut Vec<Output>,
     ) {
         if op.is_probe && rc == NOT_RUNNING {
             return self.stop_watching(&op.key.resource, entries, todo);
@@ -95,7 +94,7 @@ impl Local {
 
     /// A first look has found nothing: a monitor that has outlived its history would call that a failure. (A service
     /// had been moved by hand and refreshed, and was restarted at its new place.)
-    fn stop_watching(&mut self, resource: &Text, entries: &mut Vec<Entry>, todo: &mut Vec<Effect>) {
+    fn stop_watching(&mut self, resource: &Text, entries: &mut Vec<Entry>, todo: &mut Vec<Output>) {
         let is_old = |it: &Recurring| it.order.is_none() && it.op.expected_rc != NOT_RUNNING;
         for key in self.watching(resource) {
             if self.recurring.get(&key).is_some_and(is_old) {

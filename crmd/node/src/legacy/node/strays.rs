@@ -8,12 +8,10 @@ use rota_cib::resource::Primitive;
 use rota_ids::{Text, strip_instance_suffix};
 use rota_replica::LogStore;
 
-use crate::compat::events::with_effects;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::legacy::book;
 use crate::legacy::local::Suspect;
-use crate::legacy::minority;
+use crate::legacy::{book, minority};
 use crate::protocol::entry::{Entry, OperationResult};
 use crate::retries::Retry;
 use crate::state::ClusterState;
@@ -146,9 +144,7 @@ impl Execution {
         }
         let mut entries = Vec::new();
         for look in self.local.strays(&cx.state.cib) {
-            with_effects(&mut cx.outputs, |effects| {
-                self.local.take_alone(cx.now, look, &mut entries, effects)
-            });
+            self.local.take_alone(cx.now, look, &mut entries, &mut cx.outputs);
         }
         cx.propose_all(entries);
     }

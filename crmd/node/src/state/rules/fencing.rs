@@ -10,8 +10,7 @@ use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime, strip_inst
 use super::changes::change_cib_all;
 use super::membership;
 use crate::cib;
-use crate::protocol::internal::JOIN_ENDS_POWER_ON;
-use crate::protocol::level::EXTENSIBLE_ENTRIES;
+use crate::protocol::level::{EXTENSIBLE_ENTRIES, JOIN_ENDS_POWER_ON};
 use crate::protocol::watchdog::{ArmedDevice, WatchdogReport};
 use crate::state::fencing_history::FencingHistory;
 use crate::state::instances::{HostEvent, Instances};

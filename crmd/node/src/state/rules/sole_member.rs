@@ -14,8 +14,7 @@ use rota_ids::{Incarnation, NodeId, WallTime};
 use super::changes::change_cib_all;
 use super::remote_nodes::mark_unknown;
 use crate::cib;
-use crate::protocol::internal::SOLE_MEMBER_REBOOT;
-use crate::protocol::level::RELEASE_0_5;
+use crate::protocol::level::{RELEASE_0_5, SOLE_MEMBER_REBOOT};
 use crate::state::{ApplyError, ClusterState, PowerCheck, StateChange};
 
 fn applies(state: &ClusterState) -> bool {

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use rota_membership::Timing;
 
-use super::SUSPICION;
+use crate::level::SUSPICION;
+pub use rota_fencing::two_node::WINDOW as FENCE_RACE_WINDOW;
 
 /// How long a former member is waited for after a cold start. Pacemaker's `dc-deadtime` is the same.
 const COLD_START_TIMEOUT: Duration = Duration::from_secs(20);

@@ -1,4 +1,4 @@
-//! The parts of the released peer protocol that are only text.
+//! The error with which peers reject a node that was removed from the cluster.
 
 use tonic::{Code, Status};
 

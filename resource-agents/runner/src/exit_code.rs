@@ -1,12 +1,8 @@
-//! Items that only earlier releases used. New code must not use them.
-//!
-//! The exception is [`errno_in_message`], which reads a released format.
+//! An agent's exit code as the journal stores it. Unlike [`rota_instance::OcfCode`], it keeps non-standard codes.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-
-use crate::outcome::{Outcome, Status};
 
 /// Exit code of an agent. OCF 1.1 §3.3; 190 and 191 are Pacemaker's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -104,80 +100,6 @@ impl fmt::Display for OcfCode {
 impl From<rota_instance::OcfCode> for OcfCode {
     fn from(code: rota_instance::OcfCode) -> Self {
         code.number().into()
-    }
-}
-
-impl Outcome {
-    /// [`Self::new`] for the released code type.
-    pub fn unstarted(code: OcfCode, status: Status, reason: String) -> Self {
-        Self { code, ..Self::new(rota_instance::OcfCode::Error, status, reason) }
-    }
-}
-
-/// The error number in the text of an I/O error. `End::Failed` and the keepers' result files hold only that text.
-pub(crate) fn errno_in_message(message: &str) -> Option<i32> {
-    message.rsplit_once("(os error ")?.1.strip_suffix(')')?.parse().ok()
-}
-
-pub(crate) mod root_aliases {
-    pub use crate::{InFlightOperation as InFlight, RecoveredOperations as Recovered};
-}
-
-pub(crate) mod journal_aliases {
-    pub use crate::journal::StartRecord as Begun;
-}
-
-pub(crate) mod limits_aliases {
-    pub use crate::limits::{
-        POST_NOTIFY_MONITOR_GRACE as MONITOR_GRACE_OF_NEWS, SPAWN_RETRY_DELAY as SPAWN_AGAIN,
-    };
-}
-
-pub(crate) mod metadata_aliases {
-    pub use crate::metadata::MetadataParseError as Unreadable;
-}
-
-/// The released names of renamed methods. Clippy rejects their use in this workspace.
-mod renamed_methods {
-    use rota_ids::Text;
-
-    use crate::journal::{Journal, StartRecord};
-    use crate::{Action, OpId, Outcome, Runner};
-
-    #[doc(hidden)]
-    #[cfg_attr(clippy, deprecated)]
-    impl Action {
-        pub fn changes_something(self) -> bool {
-            self.is_mutating()
-        }
-    }
-
-    #[doc(hidden)]
-    #[cfg_attr(clippy, deprecated)]
-    impl Journal {
-        pub fn begin(&mut self, start: StartRecord) -> std::io::Result<()> {
-            self.record_start(start)
-        }
-
-        pub fn end(&mut self, op: OpId, outcome: &Outcome) -> std::io::Result<()> {
-            self.record_outcome(op, outcome)
-        }
-
-        pub fn reported(&mut self, op: OpId) -> std::io::Result<()> {
-            self.mark_reported(op)
-        }
-    }
-
-    #[doc(hidden)]
-    #[cfg_attr(clippy, deprecated)]
-    impl Runner {
-        pub async fn ended_units(&self) -> std::collections::BTreeSet<Text> {
-            self.wait_for_stopped_units().await
-        }
-
-        pub fn reported(&self, op: OpId) {
-            self.mark_reported(op)
-        }
     }
 }
 

@@ -34,3 +34,6 @@ pub const API_TOKEN_VARIABLE: &str = "ROTA_API_TOKEN_NAME";
 
 /// The variable in which the daemon gives [`CommandRecord::client`] to a command that it runs.
 pub const HTTP_CLIENT_VARIABLE: &str = "ROTA_HTTP_CLIENT";
+
+/// The gRPC metadata key with which the tools that agents call identify their changes.
+pub const TOOL_KEY: &str = "rota-tool";
