@@ -29,6 +29,7 @@ ROTA_PACKAGE=%{name} "%{rota_top}/packaging/stage" "%{buildroot}" /usr/lib/syste
 install -D -m 644 "%{rota_top}/LICENSE" "%{buildroot}/usr/share/licenses/%{name}/LICENSE"
 
 %pre
+%include %{rota_top}/packaging/preinst
 getent group haclient >/dev/null || groupadd --system haclient
 getent passwd hacluster >/dev/null ||
     useradd --system --gid haclient --home-dir /var/lib/rota --no-create-home \
