@@ -1,6 +1,7 @@
-//! Rolling upgrades from the real earlier releases, under a writer and with failures while the cluster is mixed.
-//! `tests/releases/build` makes their programs.
+//! Rolling upgrades from the real previous release, under a writer and with failures while the cluster is mixed.
+//! `tests/releases/build` makes the programs of the earlier releases.
 
+mod import;
 mod pairs;
 mod unfinished_work;
 
@@ -11,7 +12,6 @@ use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
 
 use rota_lab::{BootstrapOptions, Cluster, Host, Init, Lab, wait_until};
-use rota_node::level::LATEST;
 use serde_json::Value;
 
 use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
@@ -20,6 +20,8 @@ use crate::debian_package;
 
 /// The commit of 0.4.0.
 const PREVIOUS_RELEASE: &str = "d5a97af0";
+/// The commit of 0.3.0. Its remote nodes work with new members, but its members cannot be upgraded one by one.
+const IMPORTED_RELEASE: &str = "44cc0599";
 
 /// The directory of a release, unless the test has to be skipped.
 fn release_dir(commit: &str) -> Option<PathBuf> {
@@ -61,13 +63,53 @@ fn with_concurrent_writer(
     }
 }
 
+fn daemon_log(host: &Host) -> String {
+    host.sh("cat /var/log/rota/rotad.log").unwrap()
+}
+
+#[track_caller]
+fn assert_no_divergence(log: &str) {
+    for symptom in ["diverged", "not understood", "could not be decoded"] {
+        assert!(!log.contains(symptom), "{log}");
+    }
+}
+
+/// Finalizes the upgrade. A node that has just rejoined must first compare its state with the others.
+fn finalize(cluster: &Cluster<'_>, via: &Host) {
+    let is_finalized = || match cluster.run(via, "upgrade finalize") {
+        Err(refusal) if refusal.to_string().contains("try again") => Ok(false),
+        result => Ok(result.map(|_| true).unwrap()),
+    };
+    wait_until("the upgrade is finalized", WAIT_TIMEOUT, is_finalized).unwrap();
+}
+
+/// Where the service runs, and its process id.
+fn service_host_and_pid<'a>(fixture: &ClusterFixture<'a>) -> (&'a str, String) {
+    let host = fixture.vip_host();
+    let pattern = format!("rota-lab-too[l] names {}", rota_lab::SERVICE_PORT);
+    (host.name(), host.sh(&format!("pgrep -f '{pattern}' || true")).unwrap())
+}
+
+fn wait_for_daemon_exit(host: &Host) {
+    let has_exited = || Ok(host.sh("kill -0 $(cat /run/rotad-supervised.pid)").is_err());
+    wait_until("the daemon exits", WAIT_TIMEOUT, has_exited).unwrap();
+}
+
+/// Builds the Debian package of an earlier release, and returns a shell pattern for its path.
+fn build_old_package(lab: &Lab, release: &Path) -> String {
+    let dir = lab.dir().join("old");
+    let mut packager = Command::new(release.join("src/packaging/deb"));
+    packager.arg(&dir).env("ROTA_BIN_DIR", release.join("bin")).env("ROTA_DEB_COMPRESSION", "none");
+    assert!(packager.status().unwrap().success());
+    format!("{}/*.deb", dir.display())
+}
+
 /// How a daemon makes way for another release.
 #[derive(Clone, Copy, PartialEq)]
 enum UpgradeMethod {
     Reload,
-    /// The documented way from bbe5289, which cannot reload.
     StopAndStart,
-    /// What a SIGHUP does to bbe5289: the supervisor starts the next daemon.
+    /// The daemon crashes, and the supervisor starts the installed one.
     Kill,
 }
 
@@ -77,13 +119,33 @@ struct Upgrade<'a> {
     new_release: Cluster<'a>,
     old_daemon: PathBuf,
     method: UpgradeMethod,
-    /// Without a new feature level there is nothing to finalize, and a rollback stays possible.
-    raises_level: bool,
     /// The writer's host. The old command line does not survive the restart of its own daemon.
     writer_host: Mutex<&'a Host>,
 }
 
 impl<'a> Upgrade<'a> {
+    /// Starts a cluster with the programs of the previous release.
+    fn start(lab: &'a Lab, release: &Path, method: UpgradeMethod) -> Self {
+        let programs = release.join("bin");
+        let cluster = Cluster::bootstrap_release(lab, &programs).unwrap();
+        let fixture = ClusterFixture::from_cluster(lab, cluster);
+        Self {
+            writer_host: Mutex::new(fixture.host(1)),
+            new_release: Cluster::attach(lab).unwrap(),
+            old_daemon: programs.join("rotad"),
+            method,
+            fixture,
+        }
+    }
+
+    /// Runs `steps` under a writer, and asserts that no replica has diverged.
+    fn under_writer(&self, steps: impl FnOnce()) {
+        let lab = self.fixture.lab;
+        let rota = |host: &Host, line: &str| self.fixture.run(host, line);
+        with_concurrent_writer(lab, &self.writer_host, rota, steps);
+        lab.hosts().iter().for_each(|host| assert_no_divergence(&daemon_log(host)));
+    }
+
     fn status(&self, host: &Host) -> Value {
         self.fixture.cluster.status(host).unwrap_or_default()
     }
@@ -97,18 +159,12 @@ impl<'a> Upgrade<'a> {
         self.fixture.host(usize::from(host.number()) % 3 + 1)
     }
 
-    /// Where the service runs, and its process id.
-    fn service_host_and_pid(&self) -> (&'a str, String) {
-        let host = self.fixture.vip_host();
-        let pattern = format!("rota-lab-too[l] names {}", rota_lab::SERVICE_PORT);
-        (host.name(), host.sh(&format!("pgrep -f '{pattern}' || true")).unwrap())
-    }
-
     /// Replaces a host's daemon, by default with the new one. No node may be fenced, and no service
     /// restarted unless its node is stopped.
     fn install(&self, host: &Host, daemon: Option<&Path>) {
         *self.writer_host.lock().unwrap() = self.next_host(host);
-        let (boots, service) = (self.fixture.lab.boot_counts(), self.service_host_and_pid());
+        let (boots, service) =
+            (self.fixture.lab.boot_counts(), service_host_and_pid(&self.fixture));
         let index = usize::from(host.number()) - 1;
         let incarnation = || self.status(self.next_host(host))["nodes"][index]["life"].clone();
         let old = incarnation();
@@ -118,9 +174,7 @@ impl<'a> Upgrade<'a> {
             UpgradeMethod::Kill => self.new_release.kill_daemon(host).unwrap(),
             UpgradeMethod::StopAndStart => {
                 self.fixture.run(host, "cluster stop");
-                let has_exited =
-                    || Ok(host.sh("kill -0 $(cat /run/rotad-supervised.pid)").is_err());
-                wait_until("the daemon exits", WAIT_TIMEOUT, has_exited).unwrap();
+                wait_for_daemon_exit(host);
                 self.new_release.start_daemon(host).unwrap();
             }
         }
@@ -130,7 +184,7 @@ impl<'a> Upgrade<'a> {
         self.fixture.restore_all_hosts();
         assert_eq!(self.fixture.lab.boot_counts(), boots);
         if self.method != UpgradeMethod::StopAndStart || service.0 != host.name() {
-            assert_eq!(self.service_host_and_pid(), service);
+            assert_eq!(service_host_and_pid(&self.fixture), service);
         }
     }
 
@@ -138,11 +192,11 @@ impl<'a> Upgrade<'a> {
         self.fixture.run(host, &format!("resource move front {}", host.name()));
         self.fixture.restore_all_hosts();
         self.fixture.run(host, "resource clear front");
-        let (place, pid) = self.service_host_and_pid();
+        let (place, pid) = service_host_and_pid(&self.fixture);
         assert_eq!(place, host.name());
         host.sh(&format!("kill -9 {pid}")).unwrap();
         let is_recovered =
-            || Ok(![pid.as_str(), ""].contains(&self.service_host_and_pid().1.as_str()));
+            || Ok(![pid.as_str(), ""].contains(&service_host_and_pid(&self.fixture).1.as_str()));
         wait_until("the service is recovered", WAIT_TIMEOUT, is_recovered).unwrap();
         self.fixture.restore_all_hosts();
     }
@@ -176,128 +230,96 @@ impl<'a> Upgrade<'a> {
         }
         assert_eq!(self.dc().name() == last.name(), !dc_first);
         self.power_off_vip_host();
-        if self.raises_level {
-            let refusal = self.new_release.run(first, "upgrade finalize").unwrap_err().to_string();
-            assert!(
-                refusal.contains(&format!("{} runs an older release", last.name())),
-                "{refusal}"
-            );
-        }
+        let refusal = self.new_release.run(first, "upgrade finalize").unwrap_err().to_string();
+        assert!(refusal.contains(&format!("{} runs an older release", last.name())), "{refusal}");
         self.install(last, None);
         let warnings = self.status(first)["warnings"].to_string();
-        assert_eq!(warnings.contains("not finalized"), self.raises_level, "{warnings}");
+        assert!(warnings.contains("not finalized"), "{warnings}");
 
-        for daemon in [Some(self.old_daemon.as_path()), None] {
-            [first, second, last].iter().for_each(|host| self.install(host, daemon));
-        }
-        let service = self.service_host_and_pid();
-        self.new_release.run(second, "upgrade finalize").unwrap();
+        let service = service_host_and_pid(&self.fixture);
+        finalize(&self.new_release, second);
         self.new_release.run(second, "cluster rename upgraded").unwrap();
-        let log = |host: &Host| host.sh("cat /var/log/rota/rotad.log").unwrap();
-        if self.raises_level {
-            self.new_release.install(last, Some(&self.old_daemon)).unwrap();
-            self.new_release.reload_daemon(last).unwrap();
-            wait_until("rollback is refused", WAIT_TIMEOUT, || {
-                Ok(log(last).contains("cannot take over"))
-            })
-            .unwrap();
-        } else {
-            self.install(last, Some(&self.old_daemon));
-        }
+        self.new_release.install(last, Some(&self.old_daemon)).unwrap();
+        self.new_release.reload_daemon(last).unwrap();
+        let is_refused = || Ok(daemon_log(last).contains("cannot take over"));
+        wait_until("the rollback is refused", WAIT_TIMEOUT, is_refused).unwrap();
         self.fixture.restore_all_hosts();
-        assert_eq!(self.service_host_and_pid(), service);
-        for log in [first, second, last].map(log) {
-            assert!(
-                !log.contains("diverged")
-                    && !log.contains("not understood")
-                    && !log.contains("could not be decoded")
-                    && !log.contains("message could not be decoded"),
-                "{log}"
-            );
-        }
+        assert_eq!(service_host_and_pid(&self.fixture), service);
     }
 }
 
-fn rolling_upgrade(commit: &str, level: u32, method: UpgradeMethod, dc_first: bool) {
-    let Some(programs) = release_dir(commit).map(|release| release.join("bin")) else { return };
+fn rolling_upgrade(method: UpgradeMethod, dc_first: bool) {
+    let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
     let lab = Lab::start(3).unwrap();
-    let fixture =
-        ClusterFixture::from_cluster(&lab, Cluster::bootstrap_release(&lab, &programs).unwrap());
-    let upgrade = Upgrade {
-        writer_host: Mutex::new(fixture.host(1)),
-        new_release: Cluster::attach(&lab).unwrap(),
-        old_daemon: programs.join("rotad"),
-        method,
-        raises_level: level < LATEST,
-        fixture,
-    };
-    with_concurrent_writer(
-        &lab,
-        &upgrade.writer_host,
-        |host, line| upgrade.fixture.run(host, line),
-        || upgrade.run(dc_first),
-    );
+    let upgrade = Upgrade::start(&lab, &release, method);
+    upgrade.under_writer(|| upgrade.run(dc_first));
 }
 
 #[test]
-fn rolling_upgrade_from_d5a97af0_succeeds_with_the_dc_first() {
-    rolling_upgrade(PREVIOUS_RELEASE, 34, UpgradeMethod::Reload, true);
+fn rolling_upgrade_succeeds_with_the_dc_first() {
+    rolling_upgrade(UpgradeMethod::Reload, true);
 }
 
 #[test]
-fn rolling_upgrade_from_d5a97af0_succeeds_with_the_dc_last() {
-    rolling_upgrade(PREVIOUS_RELEASE, 34, UpgradeMethod::Reload, false);
+fn rolling_upgrade_succeeds_with_the_dc_last() {
+    rolling_upgrade(UpgradeMethod::Reload, false);
 }
 
 #[test]
-fn rolling_upgrade_from_44cc0599_succeeds_with_the_dc_first() {
-    rolling_upgrade("44cc0599", 33, UpgradeMethod::Reload, true);
+fn rolling_upgrade_succeeds_with_killed_daemons() {
+    rolling_upgrade(UpgradeMethod::Kill, true);
 }
 
 #[test]
-fn rolling_upgrade_from_44cc0599_succeeds_with_the_dc_last() {
-    rolling_upgrade("44cc0599", 33, UpgradeMethod::Reload, false);
+fn rolling_upgrade_succeeds_with_stopped_daemons() {
+    rolling_upgrade(UpgradeMethod::StopAndStart, false);
 }
 
 #[test]
-fn rolling_upgrade_from_f44fe766_succeeds_with_the_dc_first() {
-    rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, true);
+fn an_upgrade_is_rolled_back_and_repeated_before_finalization() {
+    let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
+    let lab = Lab::start(3).unwrap();
+    let upgrade = Upgrade::start(&lab, &release, UpgradeMethod::Reload);
+    let service = service_host_and_pid(&upgrade.fixture);
+    upgrade.under_writer(|| {
+        for daemon in [None, Some(upgrade.old_daemon.as_path()), None] {
+            lab.hosts().iter().for_each(|host| upgrade.install(host, daemon));
+        }
+        finalize(&upgrade.new_release, upgrade.fixture.host(1));
+        upgrade.fixture.restore_all_hosts();
+    });
+    assert_eq!(service_host_and_pid(&upgrade.fixture), service);
+}
+
+/// No old daemon gets to prepare its store: two hosts lose power, and the daemon of the service's host is killed.
+#[test]
+fn crashed_nodes_return_with_the_new_release() {
+    let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
+    let lab = Lab::start(3).unwrap();
+    let upgrade = Upgrade::start(&lab, &release, UpgradeMethod::Kill);
+    let (holder, service) = (upgrade.fixture.vip_host(), service_host_and_pid(&upgrade.fixture));
+    *upgrade.writer_host.lock().unwrap() = holder;
+    upgrade.under_writer(|| {
+        for host in lab.hosts().iter().filter(|host| host.name() != holder.name()) {
+            let boots = host.boot_count();
+            upgrade.new_release.install(host, None).unwrap();
+            host.power_off().unwrap();
+            wait_until("the host is fenced", WAIT_TIMEOUT, || Ok(host.boot_count() > boots))
+                .unwrap();
+            upgrade.fixture.restore_all_hosts();
+        }
+        upgrade.install(holder, None);
+        finalize(&upgrade.new_release, holder);
+        upgrade.fixture.restore_all_hosts();
+    });
+    assert_eq!(service_host_and_pid(&upgrade.fixture), service);
 }
 
 #[test]
-fn rolling_upgrade_from_f44fe766_succeeds_with_the_dc_last() {
-    rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, false);
-}
-
-#[test]
-fn rolling_upgrade_from_deba5c04_succeeds_with_the_dc_first() {
-    rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, true);
-}
-
-#[test]
-fn rolling_upgrade_from_deba5c04_succeeds_with_the_dc_last() {
-    rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, false);
-}
-
-#[test]
-fn rolling_upgrade_from_bbe5289_succeeds_with_the_dc_first() {
-    rolling_upgrade("bbe5289", 0, UpgradeMethod::Kill, true);
-}
-
-#[test]
-fn rolling_upgrade_from_bbe5289_succeeds_with_the_dc_last() {
-    rolling_upgrade("bbe5289", 0, UpgradeMethod::StopAndStart, false);
-}
-
-#[test]
-fn package_upgrade_from_d5a97af0_succeeds_under_systemd() {
+fn package_upgrade_succeeds_under_systemd() {
     let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
     let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
-    let (new, old) = (debian_package::build_package(lab.dir()), lab.dir().join("old"));
-    let mut packager = Command::new(release.join("src/packaging/deb"));
-    packager.arg(&old).env("ROTA_BIN_DIR", release.join("bin")).env("ROTA_DEB_COMPRESSION", "none");
-    assert!(packager.status().unwrap().success());
-    let old = format!("{}/*.deb", old.display());
+    let (new, old) = (debian_package::build_package(lab.dir()), build_old_package(&lab, &release));
     debian_package::install_cluster(&lab, &old);
 
     let hosts = lab.hosts();
@@ -330,9 +352,9 @@ fn package_upgrade_from_d5a97af0_succeeds_under_systemd() {
     assert!([before.1, String::new()].contains(&starts()), "{}", starts());
 }
 
-/// Upgrades a cluster in which every node voted, then fails each host in turn, and finally all of them.
+/// Upgrades a cluster, then fails each host in turn, and finally all of them.
 fn assert_upgrade_keeps_failure_tolerance(hosts: u8) {
-    let Some(old) = release_dir("f44fe766").map(|it| it.join("bin")) else { return };
+    let Some(old) = release_dir(PREVIOUS_RELEASE).map(|it| it.join("bin")) else { return };
     let lab = Lab::start(hosts).unwrap();
     let fixture =
         ClusterFixture::from_cluster(&lab, Cluster::bootstrap_release(&lab, &old).unwrap());
@@ -349,7 +371,7 @@ fn assert_upgrade_keeps_failure_tolerance(hosts: u8) {
         wait_until("the daemon rejoins", WAIT_TIMEOUT, has_rejoined).unwrap();
         fixture.restore_all_hosts();
     }
-    new.run(first, "upgrade finalize").unwrap();
+    finalize(&new, first);
     let restore = || {
         fixture.restore_all_hosts();
         let voters = || nodes("votes").iter().filter(|it| **it == true).count();
@@ -395,17 +417,17 @@ fn assert_upgrade_keeps_failure_tolerance(hosts: u8) {
 }
 
 #[test]
-fn two_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+fn two_nodes_tolerate_the_same_failures_after_the_upgrade() {
     assert_upgrade_keeps_failure_tolerance(2);
 }
 
 #[test]
-fn three_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+fn three_nodes_tolerate_the_same_failures_after_the_upgrade() {
     assert_upgrade_keeps_failure_tolerance(3);
 }
 
 #[test]
-fn four_nodes_of_f44fe766_tolerate_the_same_failures_after_the_upgrade() {
+fn four_nodes_tolerate_the_same_failures_after_the_upgrade() {
     assert_upgrade_keeps_failure_tolerance(4);
 }
 
@@ -470,23 +492,8 @@ fn assert_mixed_remote_works(commit: &str, version: &str, is_remote_old: bool) {
 }
 
 #[test]
-fn a_remote_node_of_f44fe766_works_with_new_members() {
-    assert_mixed_remote_works("f44fe766", "0.2.0", true);
-}
-
-#[test]
-fn a_new_remote_node_works_with_members_of_f44fe766() {
-    assert_mixed_remote_works("f44fe766", "0.2.0", false);
-}
-
-#[test]
 fn a_remote_node_of_44cc0599_works_with_new_members() {
-    assert_mixed_remote_works("44cc0599", "0.3.0", true);
-}
-
-#[test]
-fn a_new_remote_node_works_with_members_of_44cc0599() {
-    assert_mixed_remote_works("44cc0599", "0.3.0", false);
+    assert_mixed_remote_works(IMPORTED_RELEASE, "0.3.0", true);
 }
 
 #[test]

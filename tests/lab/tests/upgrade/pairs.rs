@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use rota_lab::{BootstrapOptions, Cluster, Host, Lab, wait_until};
 use serde_json::Value;
 
-use super::{PREVIOUS_RELEASE, release_dir};
+use super::{PREVIOUS_RELEASE, finalize, release_dir};
 use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
 use crate::common::tie_breaker_store::{Model, TieBreakerStore, wait_until_usable};
 
@@ -124,12 +124,7 @@ impl<'a> Pair<'a> {
         let first = self.fixture.host(1);
         let is_pending = || self.status(first)["warnings"].to_string().contains("not finalized");
         self.wait("the upgrade can be finalized", is_pending);
-        // A node that has just rejoined must first compare its state with the others.
-        let finalize = || match self.new_release.run(first, "upgrade finalize") {
-            Err(refusal) if refusal.to_string().contains("try again") => false,
-            result => result.map(|_| true).unwrap(),
-        };
-        self.assert_undisturbed(|| self.wait("the upgrade is finalized", finalize));
+        self.assert_undisturbed(|| finalize(&self.new_release, first));
         assert!(!is_pending());
     }
 

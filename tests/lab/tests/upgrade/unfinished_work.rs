@@ -1,30 +1,22 @@
-//! A 0.3.0 cluster is upgraded while its address has a rejected definition and a rolling maintenance is in progress.
+//! A 0.4.0 cluster is upgraded while a rolling maintenance is in progress.
 
-use std::sync::Mutex;
+use rota_lab::{Lab, wait_until};
 
-use rota_lab::{Cluster, Lab, VIP, wait_until};
-
-use super::{Upgrade, UpgradeMethod, release_dir};
-use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
+use super::{
+    PREVIOUS_RELEASE, Upgrade, UpgradeMethod, assert_no_divergence, daemon_log, finalize,
+    release_dir, service_host_and_pid,
+};
+use crate::common::fixture::WAIT_TIMEOUT;
 
 #[test]
-fn a_rejected_definition_and_a_rolling_maintenance_survive_the_upgrade() {
-    let Some(programs) = release_dir("44cc0599").map(|release| release.join("bin")) else { return };
+fn a_rolling_maintenance_survives_the_upgrade() {
+    let Some(release) = release_dir(PREVIOUS_RELEASE) else { return };
     let lab = Lab::start(3).unwrap();
-    let fixture =
-        ClusterFixture::from_cluster(&lab, Cluster::bootstrap_release(&lab, &programs).unwrap());
-    let upgrade = Upgrade {
-        writer_host: Mutex::new(fixture.host(1)),
-        new_release: Cluster::attach(&lab).unwrap(),
-        old_daemon: programs.join("rotad"),
-        method: UpgradeMethod::Reload,
-        raises_level: true,
-        fixture,
-    };
+    let upgrade = Upgrade::start(&lab, &release, UpgradeMethod::Reload);
     let (old, new) = (&upgrade.fixture.cluster, &upgrade.new_release);
     let holder = upgrade.fixture.vip_host();
     let drained = upgrade.next_host(holder);
-    let before = (upgrade.service_host_and_pid(), lab.boot_counts());
+    let before = (service_host_and_pid(&upgrade.fixture), lab.boot_counts());
     let has_warning = |text: &str| upgrade.status(holder)["warnings"].to_string().contains(text);
     let wait = |what: &str, condition: &dyn Fn() -> bool| {
         let is_met = wait_until(what, WAIT_TIMEOUT, || Ok(condition())).is_ok();
@@ -38,8 +30,6 @@ fn a_rejected_definition_and_a_rolling_maintenance_survive_the_upgrade() {
     );
     drained.sh(&format!("({start}; touch /run/ended) >/dev/null 2>&1 &")).unwrap();
     wait("the command begins", &|| drained.sh("test -e /run/began").is_ok());
-    old.run(holder, "resource update vip ip=999.1.1.1 --force").unwrap();
-    wait("the value is rejected", &|| has_warning("keeps running with its old parameters"));
 
     for (index, host) in lab.hosts().iter().enumerate() {
         let incarnation =
@@ -50,28 +40,24 @@ fn a_rejected_definition_and_a_rolling_maintenance_survive_the_upgrade() {
         wait("the daemon rejoins", &|| incarnation() != previous && !incarnation().is_null());
         new.settle(holder).unwrap();
     }
-    assert!(has_warning("keeps running with its old parameters"));
-    assert!(has_warning(&format!("a rolling maintenance ({} draining)", drained.name())));
-    let refusal = new.run(holder, "upgrade finalize").unwrap_err().to_string();
-    assert!(refusal.contains("vip runs with its old parameters"), "{refusal}");
+    assert!(has_warning(&format!("a rolling maintenance ({} ", drained.name())));
 
     drained.sh("touch /run/go").unwrap();
     wait("the old runner stops", &|| drained.sh("test -e /run/ended").is_ok());
-    // The new runner begins without a job, and claims one when the upgrade is finalized.
     let resume = format!(
         "{} cluster rolling resume --command 'touch /run/resumed; while [ -e /run/go ]; do sleep 1; done'",
         new.program_path("rota")
     );
     drained.sh(&format!("{resume} >/dev/null 2>&1 &")).unwrap();
     wait("the command is repeated", &|| drained.sh("test -e /run/resumed").is_ok());
-    new.run(holder, &format!("resource update vip ip={VIP} --wait")).unwrap();
-    new.run(holder, "upgrade finalize").unwrap();
+    finalize(new, holder);
     wait("the job has an owner", &|| has_warning("is running"));
     drained.sh("rm /run/go").unwrap();
     wait("the maintenance ends", &|| {
         new.run(holder, "cluster rolling").is_ok_and(|it| it.contains("The last one is complete"))
     });
     upgrade.fixture.restore_all_hosts();
-    assert_eq!((upgrade.service_host_and_pid(), lab.boot_counts()), before);
+    assert_eq!((service_host_and_pid(&upgrade.fixture), lab.boot_counts()), before);
     assert_eq!(upgrade.status(holder)["failures"], serde_json::json!([]));
+    lab.hosts().iter().for_each(|host| assert_no_divergence(&daemon_log(host)));
 }
