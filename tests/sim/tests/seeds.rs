@@ -1,8 +1,9 @@
-//! Random runs on the cluster configurations of seeds that once found a fault.
+//! Random runs. CI derives its seeds from the commit, so that every commit searches somewhere else.
+//! `ROTA_SIM_SEED` repeats the runs of another commit.
 //!
-//! A seed fixes the configuration, but the faults of its run change with the engine. The
-//! regression tests for what these seeds found are in `regressions`. Tests whose names contain
-//! `_long_runs_` run in `./check --full seeds`.
+//! Tests whose names contain `_long_runs_` run in `./check --full seeds`, on the cluster
+//! configurations of seeds that once found a fault. Their faults change with the engine, so the
+//! regression tests for what they found are in `regressions`.
 
 use std::process::Command;
 
@@ -21,74 +22,78 @@ fn assert_program_succeeds(calls: &[&str]) {
     for arguments in calls {
         let mut sim = Command::new(env!("CARGO_BIN_EXE_rota-sim"));
         let done = sim.arg("--rough").args(arguments.split(' ')).output().unwrap();
-        assert!(done.status.success(), "{arguments}:\n{}", String::from_utf8_lossy(&done.stdout));
+        let output = [done.stdout, done.stderr].concat();
+        let output = String::from_utf8_lossy(&output);
+        assert!(done.status.success(), "rota-sim --rough {arguments}:\n{output}");
+    }
+}
+
+/// The seed of a source tree that is not a Git checkout.
+const FALLBACK_SEED: u64 = 1;
+
+fn git(args: &[&str]) -> Option<String> {
+    let mut git = Command::new("git");
+    let output = git.args(args).current_dir(env!("CARGO_MANIFEST_DIR")).output().ok()?;
+    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+fn seed_of_commit() -> Option<u64> {
+    // An unpacked archive may lie inside an unrelated repository.
+    git(&["ls-files", "--error-unmatch", "Cargo.toml"])?;
+    u64::from_str_radix(git(&["rev-parse", "HEAD"])?.get(..7)?, 16).ok()
+}
+
+/// Runs five minutes of each kind of cluster, with consecutive seeds.
+#[track_caller]
+fn assert_derived_seeds_pass(clusters: &[&str]) {
+    let first = match std::env::var("ROTA_SIM_SEED") {
+        Ok(text) => text.parse().expect("ROTA_SIM_SEED is a number"),
+        Err(_) => seed_of_commit().unwrap_or(FALLBACK_SEED),
+    };
+    println!("ROTA_SIM_SEED={first}");
+    for (seed, options) in (first..).zip(clusters) {
+        assert_program_succeeds(&[&format!("{options} --minutes 5 --seed {seed}")]);
     }
 }
 
 #[test]
-fn slow_the_advice_of_a_pair_is_safe_to_follow() {
-    assert_program_succeeds(&[
-        "--hosts 2 --advice --seed 1060",
-        "--hosts 2 --advice --unfenced --seed 1007 --until 140",
-        "--hosts 2 --advice --unfenced --seed 1038 --until 360",
-        "--hosts 2 --advice --unfenced --seed 1051 --until 150",
-        "--hosts 2 --advice --unfenced --seed 3037",
-        "--hosts 2 --advice --tie-breaker --seed 1001 --until 60",
-        "--hosts 2 --advice --tie-breaker --seed 1019 --until 100",
-        "--hosts 2 --advice --tie-breaker --watchdog 10 --seed 1064",
+fn slow_seeds_of_the_commit_pass_on_pairs() {
+    assert_derived_seeds_pass(&[
+        "--hosts 2",
+        "--hosts 2 --disks",
+        "--hosts 2 --tie-breaker",
+        "--hosts 2 --tie-breaker --watchdog 10",
+        "--hosts 2 --advice",
+        "--hosts 2 --advice --unfenced",
+        "--hosts 2 --advice --tie-breaker",
+        "--hosts 2 --advice --tie-breaker --watchdog 10",
     ]);
 }
 
 #[test]
-fn regression_seeds_pass_short_runs_with_options() {
-    assert_program_succeeds(&[
-        "--tangled --seed 70000777 --until 40",
-        "--hosts 5 --short-logs --regrets --seed 85001900 --until 160",
-        "--hosts 3 --tangled --seed 94000060 --until 200",
-        "--hosts 3 --tangled --short-logs --seed 95000472 --until 45",
-        "--hosts 3 --witness --seed 96002263 --until 230",
-        "--hosts 3 --tangled --short-logs --seed 97000327 --until 160",
-        "--hosts 3 --walls --seed 99003475 --until 120",
-        "--hosts 7 --seed 100001984 --until 60",
-        "--hosts 2 --seed 100003000 --until 130",
-        "--hosts 3 --tangled --seed 100004686 --until 60",
-        "--hosts 3 --witness --seed 102002336 --until 150",
-        "--hosts 5 --seed 140005421 --until 205",
-        "--hosts 3 --segregated --seed 160004666 --until 70",
-        "--hosts 3 --short-logs --segregated --seed 171000148 --until 170",
-        "--hosts 3 --witness --seed 107002255 --until 200",
-        "--hosts 3 --moving --migrates-apart --seed 107000720 --until 90",
-        "--hosts 3 --seed 109002081 --until 110",
-        "--hosts 5 --seed 109003989 --until 215",
-        "--hosts 3 --moving --hasty --seed 240000008 --until 90",
-        "--hosts 3 --witness --tangled --seed 230001873 --until 240",
-        "--hosts 3 --watchdog 10 --seed 140005239 --until 160",
-        "--hosts 3 --tangled --seed 150001061 --until 140",
-        "--hosts 3 --meddling --seed 170000056 --until 130",
-        "--hosts 5 --seed 180000323 --until 80",
-        "--hosts 4 --last-man-standing --minutes 5 --seed 7829000 --until 160",
-        "--hosts 2 --tie-breaker --watchdog 10 --minutes 5 --seed 8704222 --until 120",
-        "--hosts 3 --walls --regrets --seed 270208932 --until 380",
-        "--hosts 3 --moving --minutes 5 --seed 930015 --until 125",
+fn slow_seeds_of_the_commit_pass_on_three_hosts() {
+    assert_derived_seeds_pass(&[
+        "--hosts 3 --disks",
+        "--hosts 3 --disks --short-logs --watchdog 10",
+        "--hosts 3 --meddling",
+        "--hosts 3 --moving --hasty",
+        "--hosts 3 --moving --migrates-apart",
+        "--hosts 3 --segregated",
+        "--hosts 3 --tangled --short-logs",
+        "--hosts 3 --walls --regrets",
+        "--hosts 3 --watchdog 10",
+        "--hosts 3 --witness",
+        "--hosts 3 --witness --tangled",
     ]);
 }
 
 #[test]
-fn fixed_seeds_pass_runs_with_disk_faults() {
-    assert_program_succeeds(&[
-        "--disks --hosts 3 --seeds 3 --minutes 5",
-        "--disks --hosts 3 --short-logs --watchdog 10 --seed 4 --minutes 5",
-        "--disks --hosts 2 --seed 5 --minutes 5",
-    ]);
-}
-
-#[test]
-fn fixed_seeds_pass_runs_with_moving_votes_and_tie_breakers() {
-    assert_program_succeeds(&[
-        "--hosts 2 --tie-breaker --seeds 3 --minutes 5",
-        "--hosts 2 --tie-breaker --watchdog 10 --from 4 --seeds 3 --minutes 5",
-        "--hosts 4 --seeds 2 --minutes 5",
-        "--hosts 5 --last-man-standing --seeds 2 --minutes 5",
+fn slow_seeds_of_the_commit_pass_on_larger_clusters() {
+    assert_derived_seeds_pass(&[
+        "--hosts 4",
+        "--hosts 5 --last-man-standing",
+        "--hosts 5 --short-logs --regrets",
+        "--hosts 7",
     ]);
 }
 
