@@ -183,17 +183,6 @@ fn tags_expand_to_primitives_and_unchanged_config_has_no_consequences() {
     assert!(same.contains("No resource would start"), "{same}");
 }
 
-/// The web UI runs `rota`, so a renamed option would break it unnoticed.
-#[test]
-fn web_ui_commands_parse() {
-    let commands = rota_monitoring::web::commands::example_commands();
-    let commands = commands.map(|args| args.iter().map(ToString::to_string).collect());
-    for args in commands.chain(rota_monitoring::web::edits::example_commands()) {
-        let read = app::parse(&args);
-        assert!(read.is_ok(), "{}: {:?}", args.join(" "), read.err());
-    }
-}
-
 /// A query works without quorum, but confirming that a change is a no-op does not.
 #[test]
 fn changes_are_distinguished_from_queries() {

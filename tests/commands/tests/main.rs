@@ -13,3 +13,4 @@ mod seeds;
 mod site;
 mod unchanged_file;
 mod upgrade;
+mod web_ui;

@@ -114,6 +114,17 @@ fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
     }
 }
 
+#[test]
+fn the_tests_of_the_command_line_do_not_depend_on_the_engine() {
+    let text = fs::read_to_string(repo_root().join("cli/Cargo.toml")).unwrap();
+    let manifest: toml::Table = text.parse().unwrap();
+    let names = manifest["dev-dependencies"].as_table().unwrap().keys();
+    let engine = "rota-node";
+    for name in names.filter(|name| name.starts_with("rota")) {
+        assert!(name != engine && !depends_on(&crate_dir_of(name), engine), "{name}");
+    }
+}
+
 /// Whether a crate's library depends on one of our packages, directly or indirectly.
 fn depends_on(crate_dir: &str, package: &str) -> bool {
     let text = fs::read_to_string(repo_root().join(crate_dir).join("Cargo.toml")).unwrap();
@@ -154,7 +165,7 @@ fn begins_with(path: &str, start: &str) -> bool {
 /// What compiles for a machine without an operating system has no way out. The toolchain may lack
 /// that target; the two tests above do not.
 #[test]
-fn pure_crates_compile_for_wasm() {
+fn slow_pure_crates_compile_for_wasm() {
     const TARGET: &str = "wasm32-unknown-unknown";
     let question = ["--print", "target-libdir", "--target", TARGET];
     let found = Command::new("rustc").args(question).output().unwrap();
@@ -174,11 +185,14 @@ fn pure_crates_compile_for_wasm() {
                 | "crmd/health"
         )
     });
+    let mut check = Command::new("cargo");
+    check.args(["check", "--target", TARGET]).current_dir(repo_root());
     for (crate_dir, _) in cores {
-        let mut check = Command::new("cargo");
-        check.args(["check", "--target", TARGET]).current_dir(repo_root().join(crate_dir));
-        assert!(check.status().unwrap().success(), "{crate_dir}");
+        let text = fs::read_to_string(repo_root().join(crate_dir).join("Cargo.toml")).unwrap();
+        let manifest: toml::Table = text.parse().unwrap();
+        check.args(["--package", manifest["package"]["name"].as_str().unwrap()]);
     }
+    assert!(check.status().unwrap().success());
 }
 
 #[test]

@@ -52,7 +52,7 @@ mod tests {
         };
         write("boot", b"7");
         assert_eq!(orphaned_resources(run_dir.path()), None, "nothing was begun");
-        let state = rota_node::local::Memory::default();
+        let state = serde_json::json!({"running": {}, "is_in_doubt": false});
         write("memory", &rmp_serde::to_vec_named(&state).expect("bytes"));
         assert_eq!(orphaned_resources(run_dir.path()), None, "nothing runs any more");
         let running =
