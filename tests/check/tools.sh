@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # ./check sets tools, scratch and suite.
+# shellcheck shell=bash disable=SC2154 # ./check sets top, tools, scratch and suite.
 # Installs what the suites need: Debian packages on the host, everything else below $tools.
 
 # Ends the current suite because a prerequisite is missing. In CI the suite fails.
@@ -26,7 +26,7 @@ absent_packages() {
 }
 
 apt_update() {
-    [ -e "$scratch/apt-updated" ] || apt-get update -qq
+    [ -e "$scratch/apt-updated" ] || "$top/tests/check/apt" update -qq
     touch "$scratch/apt-updated"
 }
 
@@ -37,7 +37,7 @@ install_packages() {
     if [ ${#absent[@]} -gt 0 ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
         echo "installing ${absent[*]}"
         apt_update
-        DEBIAN_FRONTEND=noninteractive apt-get satisfy -qq -y --no-install-recommends "${absent[@]}" >/dev/null
+        DEBIAN_FRONTEND=noninteractive "$top/tests/check/apt" satisfy -qq -y --no-install-recommends "${absent[@]}" >/dev/null
     fi
 }
 
