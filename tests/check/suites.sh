@@ -1,78 +1,85 @@
-# shellcheck shell=bash disable=SC2154 # ./check sets target, tools and scratch.
+# shellcheck shell=bash disable=SC2154 # ./check sets target, tools, scratch, suite and crate_arguments.
 # The suites of ./check. Each is a row of this table and a function suite_NAME, which runs under 'set -e'.
 
+source tests/check/filters.sh
+
+# Selecting this package as well gives all dependencies the features that they have in a build of the whole workspace.
+all_features=rota-all-features
+
 suites="\
-NAME              RUNS IN        CONTENT
-format            quick,ci,full  rustfmt
-scripts           ci,full        ruff, mypy, shellcheck and eslint
-dependencies      ci,full        licenses and sources of the crates in Cargo.lock
-build             quick,ci,full  all programs and test executables
-clippy            ci,full        clippy on all targets
-quick             quick          the fast Rust tests
-tests             ci,full        all Rust tests except the long ones below
-notifier          ci,full        the Masakari notifier against a stub API
-sandbox           ci,full        ./sandbox: a power cut moves the service
-browser           ci,full        the web UI in Chromium
-browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
-alert-rules       ci,full        the Prometheus rules and the dashboard's queries, under promtool
-health            full           the forecasts of 'rota health', compared with power cuts in the sandbox
-http-api          ci,full        API tokens and ACLs, and schemathesis against the OpenAPI description
-records           ci,full        the audit trail, availability in every view, the text of incidents, and passwords in any output
-browser-incident  full           the web UI: tokens, the restart of a clone instance, and an incident's timeline
-parity-quick      ci             a few scenarios of 'parity', and its unit tests
-glibc-floor       ci,full        no program needs more than glibc 2.28 has
-debian-13         ci             the packages on booted Debian 13 hosts: the tutorial, a power cut, removal, observers and unit guards
-platforms         full           Debian 12 and 13: the packages, their upgrade, the migration, clients and service guides
-kolla             full           the real kolla-ansible: adoption, the address under faults, Galera's recovery and Masakari
-portable          full           the packages' own build with the C libraries of EL8 and EL9, and under SELinux
-lab               -              only the lab's part of 'tests'
-sim               -              only the simulator's part of 'tests'
-packages          full           the Debian package under lintian, and a failover from it and from the RPM
-cargo-install     full           a failover with the programs from 'cargo install --git'
-upgrade           full           lab: mixed clusters with earlier releases
-ansible           full           lab: the Ansible role, and purging the package
-tutorial          full           lab: the commands of docs/first-cluster.md
-recover           full           lab: recovery from one surviving disk
-pairs             full           lab: two nodes, with and without a witness
-fleet             full           lab: 100 remote nodes lose their gateway; one has 1.2 MB of parameters
-bundles           full           lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
-remote-databases  full           lab: Redis and Galera on remote nodes, through a controller outage and a power cut
-booth             full           lab: two sites with booth, under isolation, a power cut and a frozen boothd
-rolling           full           lab: a rolling reboot with Galera under a writer, with a lost host, a killed command and a bad update
-nine              full           lab: nine nodes
-siege             full           lab: floods of connections and requests
-ignored           full           tests marked #[ignore], such as the installation of Pacemaker for comparison
-policy-fuzz       full           1,000 random configurations, compared with crm_simulate
-libfuzzer         full           libFuzzer on the planner, for ROTA_FUZZ_SECONDS (default 1800)
-agents            full           metadata and validation of the installed OCF agents; ocf-tester on Rota's
-topologies        full           each documented topology, applied to a running cluster
-services          full           real databases and queues under faults
-services-smoke    full           the collapsed topology with all its services under faults
-vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
-openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
-openstack-13      full           Debian 13: Cinder on NFS and an OVN gateway through a power cut
-settings          full           the generated OpenStack settings against the packages of each release
-whole-cloud       -              servers, routers, Horizon, Ceph volumes and Swift through single failures; RabbitMQ 4
-differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
-verbs             full           every editing verb, kind of element and malformed argument, compared with pcs
-parity            full           lab: operator actions, agent faults and disturbances do no more harm than on Pacemaker
-clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
-client-programs   full           exporters, Ansible, alert agents and Masakari
-browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
-bench             full           the benchmarks in tests/bench, and the planner's
-side-by-side      full           blips, failovers, latency, memory and CPU, compared with Pacemaker and Keepalived
-soak              full           lab: mixed faults under a writer and applies; two hours on five members and two remote nodes, one on a pair
-model             full           the models of instances, remote nodes and votes, with up to three faults
-seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
-sweep             full           9,000 simulator seeds, and 1,000 with remote nodes
-advisories        -              RustSec advisories (downloads the database)"
+NAME              RUNS IN           CONTENT
+format            quick,first,full  rustfmt
+scripts           first,full        ruff, mypy, shellcheck and eslint
+dependencies      first,full        licenses and sources of the crates in Cargo.lock; the features that --crate builds with
+build             quick,first,full  all programs and test executables
+clippy            first,full        clippy on all targets
+filters           first,full        each alternative of each test filter matches a test
+quick             quick             the fast Rust tests
+crate             -                 the tests of one crate: './check --crate NAME'
+tests             first,full        Rust: pure tests, scenarios, injected bugs, models, loopback daemons, and the lab on the safety invariants
+notifier          first,full        the Masakari notifier against a stub API
+remaining-tests   second,full       Rust: the rest of the lab except the long tests below, random searches, and the wasm build
+sandbox           second,full       ./sandbox: a power cut moves the service
+browser           second,full       the web UI in Chromium
+browser-config    second,full       its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
+alert-rules       second,full       the Prometheus rules and the dashboard's queries, under promtool
+health            full              the forecasts of 'rota health', compared with power cuts in the sandbox
+http-api          second,full       API tokens and ACLs, and schemathesis against the OpenAPI description
+records           second,full       the audit trail, availability in every view, the text of incidents, and passwords in any output
+browser-incident  full              the web UI: tokens, the restart of a clone instance, and an incident's timeline
+parity-quick      second            a few scenarios of 'parity', and its unit tests
+glibc-floor       second,full       no program needs more than glibc 2.28 has
+debian-13         second            the packages on booted Debian 13 hosts: the tutorial, a power cut, removal, observers and unit guards
+platforms         full              Debian 12 and 13: the packages, their upgrade, the migration, clients and service guides
+kolla             full              the real kolla-ansible: adoption, the address under faults, Galera's recovery and Masakari
+portable          full              the packages' own build with the C libraries of EL8 and EL9, and under SELinux
+lab               -                 only the lab's part of both tiers
+sim               -                 only the simulator's part of both tiers
+packages          full              the Debian package under lintian, and a failover from it and from the RPM
+cargo-install     full              a failover with the programs from 'cargo install --git'
+upgrade           full              lab: rolling upgrades from 0.4.0, and the import of 0.3.0 in maintenance mode
+ansible           full              lab: the Ansible role, and purging the package
+tutorial          full              lab: the commands of docs/first-cluster.md
+recover           full              lab: recovery from one surviving disk
+pairs             full              lab: two nodes, with and without a witness
+fleet             full              lab: 100 remote nodes lose their gateway; one has 1.2 MB of parameters
+bundles           full              lab: HAProxy and Galera in podman containers; foreign images; the order at shutdown
+remote-databases  full              lab: Redis and Galera on remote nodes, through a controller outage and a power cut
+booth             full              lab: two sites with booth, under isolation, a power cut and a frozen boothd
+rolling           full              lab: a rolling reboot with Galera under a writer, with a lost host, a killed command and a bad update
+nine              full              lab: nine nodes
+siege             full              lab: floods of connections and requests
+ignored           full              tests marked #[ignore], such as the installation of Pacemaker for comparison
+policy-fuzz       full              1,000 random configurations, compared with crm_simulate
+libfuzzer         full              libFuzzer on the planner, for ROTA_FUZZ_SECONDS (default 1800)
+agents            full              metadata and validation of the installed OCF agents; ocf-tester on Rota's
+topologies        full              each documented topology, applied to a running cluster
+services          full              real databases and queues under faults
+services-smoke    full              the collapsed topology with all its services under faults
+vm                full              QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
+openstack         full              Debian's OpenStack in each topology, under faults and changes; instance evacuation
+openstack-13      full              Debian 13: Cinder on NFS and an OVN gateway through a power cut
+settings          full              the generated OpenStack settings against the packages of each release
+whole-cloud       -                 servers, routers, Horizon, Ceph volumes and Swift through single failures; RabbitMQ 4
+differential      full              every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
+verbs             full              every editing verb, kind of element and malformed argument, compared with pcs
+parity            full              lab: operator actions, agent faults and disturbances do no more harm than on Pacemaker
+clients           full              pcs, crmsh, crm_mon, and a takeover from Pacemaker
+client-programs   full              exporters, Ansible, alert agents and Masakari
+browser-power-cut full              how soon the web UI and 'rota monitor' show a power cut
+bench             full              the benchmarks in tests/bench, and the planner's
+side-by-side      full              blips, failovers, latency, memory and CPU, compared with Pacemaker and Keepalived
+soak              full              lab: mixed faults under a writer and applies; two hours on five members and two remote nodes, one on a pair
+model             full              the models of instances, remote nodes and votes, with up to three faults
+seeds             full              the longer simulator runs of tests/sim/tests/seeds.rs
+sweep             full              9,000 simulator seeds, and 1,000 with remote nodes
+advisories        -                 RustSec advisories (downloads the database)"
 
 # suites_in MODE: the names of the suites that a mode runs, in order.
 suites_in() {
     awk -v mode="$1" 'index("," $2 ",", "," mode ",") { print $1 }' <<<"$suites"
 }
 
-# Always the whole workspace: selecting packages changes the features of dependencies, and so recompiles them.
 build() {
     [ ! -e "$scratch/build-failed" ] || { echo "not run: the build failed"; exit 1; }
     install_packages build-essential:cc
@@ -93,9 +100,14 @@ nextest() {
     cargo-nextest nextest run --workspace --tests "$@"
 }
 
-# lab_module MODULE: runs its tests and shows their measurements.
-lab_module() {
-    nextest --ignore-default-filter --success-output final -E "package(rota-lab) & test(/^$1::/)"
+# selected_tests OPTION...: runs the tests that filters.sh gives for the current suite.
+selected_tests() {
+    nextest -E "${filters[$suite]}" "$@"
+}
+
+# Runs the current suite's long lab tests, and shows their measurements.
+lab_suite() {
+    selected_tests --ignore-default-filter --success-output final
 }
 
 # run_all COMMAND...: runs every command line, and fails afterwards if one failed.
@@ -133,6 +145,13 @@ parity() {
     ROTA_LAB_DIR=$ROTA_BIN_DIR tests/parity/run "$@"
 }
 
+# resolved_features SELECTION...: the features of each crate that the selected packages' tests need. Of the
+# workspace's own crates, only those with features are listed.
+resolved_features() {
+    cargo tree "$@" --edges normal,build,dev --prefix none --format '{p} {f}' |
+        sed 's/ *(\*)$//; s/ *$//' | grep -v '(/.*)$' | grep . | sort -u
+}
+
 serving_node() {
     ./sandbox status | sed -n 's|^ *http://[^ ]*: \(n[0-9]\) answers.*|\1|p' | grep .
 }
@@ -155,6 +174,9 @@ suite_notifier() {
 suite_dependencies() {
     require_cargo_deny
     cargo-deny check --hide-inclusion-graph bans licenses sources
+    resolved_features --workspace >"$scratch/features"
+    resolved_features --package "$all_features" | diff "$scratch/features" - ||
+        { echo "Add the dependencies that enable these features to tests/all-features/Cargo.toml."; exit 1; }
 }
 
 suite_advisories() {
@@ -170,24 +192,49 @@ suite_clippy() {
     cargo clippy --workspace --all-targets -- -D warnings
 }
 
+suite_filters() {
+    local package model_filters=()
+    require_packages python3:/usr/bin/python3
+    require_nextest
+    build
+    for package in "${!models[@]}"; do
+        model_filters+=("package($package) & test(${models[$package]})")
+    done
+    cargo-nextest nextest list --workspace --tests --ignore-default-filter --run-ignored all --message-format json \
+        >"$scratch/tests.json"
+    tests/check/stale-filters "$scratch/tests.json" .config/nextest.toml "${filters[@]}" "${model_filters[@]}"
+}
+
 suite_model() {
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance ::a_ -- --nocapture
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-node remote_model:: -- --nocapture
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-membership _model:: -- --nocapture
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-sim voting_model:: -- --nocapture
+    local package
+    for package in "${!models[@]}"; do
+        ROTA_MODEL_FAULTS=3 cargo test --release --package "$package" "${models[$package]}" -- --nocapture
+    done
 }
 
 suite_quick() { nextest --profile quick; }
 
+suite_crate() {
+    [ -n "${crate_arguments:-}" ] || { echo "usage: ./check --crate NAME [FILTER...]"; exit 1; }
+    install_packages build-essential:cc
+    require_nextest
+    cargo-nextest nextest run --tests --package "$all_features" --package "${crate_arguments[@]}"
+}
+
 suite_tests() {
     install_test_packages
-    # If either installation fails, the test that needs it records the skip.
-    timeout 60 rustup -q target add wasm32-unknown-unknown 2>/dev/null || true
+    # If the installation fails, the test that needs it records the skip.
     if [ -z "${ROTA_SUSHY:-}" ] && install_python "$tools/sushy" sushy-tools==2.2.0; then
         export ROTA_SUSHY=$tools/sushy/bin/sushy-emulator
     fi
-    nextest
+    selected_tests
     doctests
+}
+
+suite_remaining_tests() {
+    # If the installation fails, the test that needs it records the skip.
+    timeout 60 rustup -q target add wasm32-unknown-unknown 2>/dev/null || true
+    selected_tests --profile second-tier
 }
 
 suite_sandbox() {
@@ -246,27 +293,27 @@ suite_browser_incident() {
 
 suite_parity() { parity; }
 suite_parity_quick() { parity --quick --jobs 2; }
-suite_lab() { nextest -E 'package(rota-lab)'; }
-suite_sim() { nextest -E 'package(rota-sim)'; }
-suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::.*_long_runs_/)'; }
-suite_ansible() { lab_module ansible; }
-suite_tutorial() { lab_module tutorial; }
-suite_recover() { lab_module recover; }
-suite_pairs() { lab_module '(two_nodes|tie_breaker)'; }
-suite_fleet() { lab_module many_remote_nodes; }
-suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_module bundles; }
-suite_booth() { require_packages booth-pacemaker && lab_module booth; }
-suite_nine() { lab_module nine_nodes; }
-suite_siege() { lab_module unauthorised_clients; }
+suite_lab() { selected_tests; }
+suite_sim() { selected_tests; }
+suite_seeds() { selected_tests --ignore-default-filter; }
+suite_ansible() { lab_suite; }
+suite_tutorial() { lab_suite; }
+suite_recover() { lab_suite; }
+suite_pairs() { lab_suite; }
+suite_fleet() { lab_suite; }
+suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_suite; }
+suite_booth() { require_packages booth-pacemaker && lab_suite; }
+suite_nine() { lab_suite; }
+suite_siege() { lab_suite; }
 
 suite_remote_databases() {
     require_packages redis-server mariadb-server galera-4 rsync
-    lab_module remote_databases
+    lab_suite
 }
 
 suite_rolling() {
     require_packages mariadb-server galera-4 rsync openssh-server openssh-client
-    lab_module rolling_reboot
+    lab_suite
 }
 
 suite_packages() {
@@ -342,13 +389,13 @@ suite_upgrade() {
     install_test_packages
     ROTA_RELEASES=$(tests/releases/build)
     export ROTA_RELEASES
-    lab_module upgrade
+    lab_suite
 }
 
 suite_ignored() {
     require_root
     require_packages pacemaker corosync
-    nextest --ignore-default-filter --run-ignored only --success-output final -E 'not test(=record::record)'
+    selected_tests --ignore-default-filter --run-ignored only --success-output final
 }
 
 suite_policy_fuzz() {
