@@ -28,13 +28,13 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
     "sandbox",
     "[up] [--hosts HOSTS] [--remotes COUNT]\nstatus | watch | down\n\
      kill | freeze | thaw | cut | mend | crash HOST\nexec HOST COMMAND…",
-    concat!("Run a three-node test cluster on this machine\n\n", include_str!("help.txt")),
+    concat!("Run a three-node test cluster on this machine\n\n", include_str!("sandbox/help.txt")),
     |args| run(args.positional_strings()),
 )
 .with_raw_args()];
 
 /// The help text, which the `sandbox` script also shows before anything is built.
-const HELP: &str = include_str!("help.txt");
+const HELP: &str = include_str!("sandbox/help.txt");
 
 /// Runs `rota sandbox ARGS`.
 ///
