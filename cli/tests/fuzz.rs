@@ -5,7 +5,7 @@ use rota_cib::xml;
 use rota_xml::{Element, XPath};
 
 use crate::commands::{file_context, run};
-use crate::random::{Random, count_from_env};
+use rota_test_programs::random::{Random, count_from_env};
 
 const CIB: &str = "<cib><configuration><resources><primitive id='a' class='lsb' type='b'/>\
     <primitive id='b' class='lsb' type='1'/></resources></configuration></cib>";

@@ -179,22 +179,3 @@ fn ineffective_and_placeholder_input_is_reported() {
     }
     assert!(!run_ok("rota compat cibadmin -Q --local", b"").contains("no effect"));
 }
-
-#[test]
-fn rotad_check_reads_utf16_and_reports_unusable_settings() {
-    let Some(cluster) = crate::fixture::Cluster::configured() else { return };
-    let text =
-        "\u{feff}ocf_root = '/nonexistent'\rweb = '127.0.0.1:9611'\rmetrics = '127.0.0.1:9611'\r";
-    std::fs::create_dir_all(cluster.path("etc/rotad.toml.d")).unwrap();
-    std::fs::write(
-        cluster.path("etc/rotad.toml.d/site.toml"),
-        Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
-    )
-    .unwrap();
-    let checked = cluster.daemon_command(&cluster.rotad).arg("check").output().unwrap();
-    let log = String::from_utf8([checked.stdout, checked.stderr].concat()).unwrap();
-    assert!(
-        checked.status.success() && log.contains("not a directory") && log.contains("port 9611"),
-        "{log}"
-    );
-}

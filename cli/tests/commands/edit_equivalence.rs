@@ -10,7 +10,7 @@ use rota_ids::WallTime;
 
 use super::stories::split_args;
 use super::{file_context, run};
-use crate::random::Random;
+use rota_test_programs::random::Random;
 
 const AGENT: &str = "ocf:pacemaker:Dummy --no-default-ops";
 

@@ -8,7 +8,7 @@ use rota_cib::{Cib, xml};
 use rota_cli::edit::Context;
 
 use super::run;
-use crate::random::Random;
+use rota_test_programs::random::Random;
 
 /// Beginnings of commands; random words follow.
 const COMMAND_PREFIXES: [&str; 81] = [

@@ -1,6 +1,7 @@
-//! Test helpers for writing programs, running the daemon and capturing logs.
+//! Test helpers for writing programs, running the daemon, capturing logs and generating random input.
 
 pub mod loopback;
+pub mod random;
 pub mod skip;
 
 use std::io::Write;

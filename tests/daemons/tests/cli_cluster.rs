@@ -1,8 +1,9 @@
-//! A cluster of real daemons on loopback, in a temporary directory.
+//! A cluster of real daemons on loopback, in a temporary directory, for the tests of the command line.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
@@ -11,7 +12,12 @@ pub use rota_test_programs::loopback::Daemon;
 use rota_test_programs::loopback::{LoopbackHost, wait_until};
 use rota_test_programs::{reserve_port, rotad_beside, write_program};
 
-pub const ROTA: &str = env!("CARGO_BIN_EXE_rota");
+/// The `rota` that was built together with this test executable, which is in the subdirectory `deps`.
+pub fn rota_program() -> &'static str {
+    static PATH: LazyLock<PathBuf> =
+        LazyLock::new(|| std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join("rota"));
+    PATH.to_str().unwrap()
+}
 
 const INIT_ARGS: &[&str] = &["init", "--node", "n1"];
 
@@ -40,7 +46,7 @@ fn code_and_output(process: Output) -> (i32, String) {
 /// A single node, whose configuration is in `etc`.
 impl Cluster {
     fn new(host_count: usize) -> Option<Self> {
-        let rotad = rotad_beside(ROTA)?;
+        let rotad = rotad_beside(rota_program())?;
         let ports = (0..host_count).map(|_| reserve_port()).collect();
         Some(Self { directory: tempfile::tempdir().unwrap(), rotad, ports, daemon: None })
     }
@@ -81,7 +87,7 @@ impl Cluster {
     }
 
     fn loopback_host(&self) -> LoopbackHost {
-        LoopbackHost::new(Path::new(ROTA), self.directory.path(), "etc")
+        LoopbackHost::new(Path::new(rota_program()), self.directory.path(), "etc")
     }
 
     pub fn daemon_command(&self, program: &Path) -> Command {
@@ -145,7 +151,7 @@ impl Cluster {
     /// Like [`Self::start`], and installs the tools.
     pub fn with_tools() -> Option<Self> {
         let cluster = Self::start()?;
-        let install = Command::new(ROTA)
+        let install = Command::new(rota_program())
             .args(["compat", "install"])
             .arg(cluster.tools_dir())
             .output()
@@ -199,7 +205,8 @@ impl Cluster {
         let hosts = Self::new(3)?;
         let script = format!(
             "#!/bin/sh\nexport ROTA_CONFIG={0}/$1 ROTA_SOCKET={0}/$1/run/rota.sock\nshift 2\nexec \
-             {ROTA} \"$@\"\n",
+             {} \"$@\"\n",
+            rota_program(),
             hosts.directory.path().display()
         );
         write_program(&hosts.path("rsh"), &script);
@@ -291,7 +298,7 @@ impl Cluster {
     /// Runs a compatibility tool on n1. Returns its exit code and messages.
     pub fn run_tool(&self, line: &str, agent_of: Option<&str>) -> (i32, String) {
         let mut args = line.split_whitespace();
-        let mut tool = Command::new(ROTA);
+        let mut tool = Command::new(rota_program());
         tool.arg0(args.next().unwrap()).args(args);
         tool.env("ROTA_SOCKET", self.path("n1/run/rota.sock"));
         tool.env_remove("CIB_file").env_remove("OCF_RESOURCE_INSTANCE");

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use super::{Cluster, ROTA};
+use super::{Cluster, rota_program};
 
 /// The Ansible role `ha_cluster` writes `pcs -f FILE -- COMMAND`.
 #[test]
@@ -37,7 +37,7 @@ fn every_cluster_command_takes_the_configuration_directory() {
     cluster.run_ok("cluster cib --config part.xml");
     assert!(!std::fs::read_to_string(cluster.path("part.xml")).unwrap().contains("<status"));
 
-    let mut stop = Command::new(ROTA);
+    let mut stop = Command::new(rota_program());
     stop.args(["cluster", "stop", "--force", "--config"]).arg(cluster.path("etc"));
     assert!(stop.env_remove("ROTA_SOCKET").status().unwrap().success());
     assert_ne!(cluster.run("status").0, 0);
@@ -67,7 +67,8 @@ fn an_observer_without_a_service_is_refused() {
     let Some(cluster) = Cluster::start() else { return };
     let provider = cluster.path("agent-root/resource.d/rota");
     std::fs::create_dir_all(&provider).unwrap();
-    let agents = std::path::Path::new(crate::fixture::ROTA).with_file_name("rota-agent");
+    let agents =
+        std::path::Path::new(crate::cli_cluster::rota_program()).with_file_name("rota-agent");
     let script = format!("#!/bin/sh\nexec {} observer \"$@\"\n", agents.display());
     rota_test_programs::write_program(&provider.join("observer"), &script);
     let advice = "set 'unit', 'container' or 'check'";

@@ -1,11 +1,11 @@
 //! What `rota cluster report` leaves out.
 
-use crate::fixture::Cluster;
+use crate::cli_cluster::Cluster;
 
 #[test]
 fn a_report_omits_current_and_earlier_free_text() {
     let Some(cluster) = Cluster::with_tools() else { return };
-    let (rota, directory) = (crate::fixture::ROTA, cluster.path(""));
+    let (rota, directory) = (crate::cli_cluster::rota_program(), cluster.path(""));
     let script = format!(
         "unset OCF_RESOURCE_INSTANCE; cd '{}' && \
          {rota} resource create job ocf:test:x 'check=login as S3CRET-a' port=4711 --disabled --force && \

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use rota_cli::transaction::MAX_ATTEMPTS;
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 /// The lengths of HTTP/2's connection preface and frame header.
 const PREFACE_BYTES: usize = 24;
@@ -83,7 +83,7 @@ fn delete(cluster: &Cluster, is_stale: fn(usize) -> bool) -> (bool, String, usiz
                 scope.spawn(|| relay(client.unwrap()));
             }
         });
-        let mut rota = Command::new(ROTA);
+        let mut rota = Command::new(rota_program());
         rota.args(["resource", "delete", RESOURCE])
             .env("ROTA_SOCKET", &socket)
             .env_remove("CIB_file");

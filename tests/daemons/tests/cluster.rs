@@ -19,7 +19,8 @@ use rota_wire::admin::ChangeRequest;
 use rota_wire::admin::admin_client::AdminClient;
 use serde_json::Value;
 
-pub const MANIFEST_DIR: &str = env!("CARGO_MANIFEST_DIR");
+/// The directory of the recorded stores and of the agents that they name.
+pub const MANIFEST_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../releases");
 pub const THREE_NODES: [&str; 3] = ["n1", "n2", "n3"];
 /// The name of the remote node, in the clusters that have one.
 pub const REMOTE_NODE: &str = "r1";

@@ -93,9 +93,9 @@ fn the_status_reports_a_history_that_cannot_be_opened() {
     let history = cluster.path("etc/state/history");
     let _ = std::fs::remove_dir_all(&history);
     std::fs::write(history, "not a directory").unwrap();
-    let mut rotad = Command::new(rota_test_programs::rotad_beside(ROTA).unwrap());
+    let mut rotad = Command::new(rota_test_programs::rotad_beside(rota_program()).unwrap());
     rotad.arg("--config").arg(cluster.path("etc")).stdout(Stdio::null()).stderr(Stdio::null());
-    cluster.daemon = Some(crate::fixture::Daemon(rotad.spawn().unwrap()));
+    cluster.daemon = Some(crate::cli_cluster::Daemon(rotad.spawn().unwrap()));
     let deadline = Instant::now() + Duration::from_secs(30);
     while !cluster.run("status").1.contains("the history is unavailable on n1") {
         assert!(Instant::now() < deadline, "{}", cluster.run("status").1);

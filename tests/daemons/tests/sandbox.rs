@@ -124,8 +124,8 @@ fn find_bin_dir() -> PathBuf {
     if let Some(dir) = std::env::var_os("ROTA_BIN_DIR") {
         return std::path::absolute(dir).unwrap();
     }
-    let dir = Path::new(env!("CARGO_BIN_EXE_rota")).parent().unwrap().to_owned();
-    if ["rotad", "rota-bmc", "rota-keeper"].iter().any(|name| !dir.join(name).exists()) {
+    let dir = Path::new(crate::cli_cluster::rota_program()).parent().unwrap().to_owned();
+    if ["rota", "rotad", "rota-bmc", "rota-keeper"].iter().any(|name| !dir.join(name).exists()) {
         let mut build = Command::new(env!("CARGO"));
         build.args([
             "build",

@@ -7,7 +7,7 @@ use std::fs;
 use rota_cib::{Config, xml};
 
 use super::Cluster;
-use crate::random::{Random, count_from_env};
+use rota_test_programs::random::{Random, count_from_env};
 
 const AGENT: &str = "ocf:test:file --no-default-ops";
 

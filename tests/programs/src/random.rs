@@ -1,8 +1,11 @@
 //! Seeded random input.
 
 /// The number in an environment variable, or the default.
+///
+/// # Panics
+/// When the variable is not a number.
 pub fn count_from_env(variable: &str, default: u64) -> u64 {
-    std::env::var(variable).map_or(default, |text| text.parse().unwrap())
+    std::env::var(variable).map_or(default, |text| text.parse().expect("a number"))
 }
 
 /// Edits of the resources `a` to `d`. `$R` is one of them, and `$T` may also be a group, clone or tag.
@@ -35,17 +38,20 @@ const EDITS: [&str; 22] = [
 pub struct Random(u64);
 
 impl Random {
+    /// Creates a generator whose sequence depends only on `seed`.
     pub fn new(seed: u64) -> Self {
         Self((seed + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
+    /// Returns a number below `limit`.
     pub fn below(&mut self, limit: usize) -> usize {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
-        usize::try_from(self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33).unwrap() % limit
+        usize::try_from(self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33).expect("31 bits") % limit
     }
 
+    /// Returns one of the choices.
     pub fn pick<'a>(&mut self, choices: &[&'a str]) -> &'a str {
         choices[self.below(choices.len())]
     }

@@ -7,6 +7,7 @@ mod backup;
 mod concurrent_writes;
 mod deletion;
 mod deletion_conflicts;
+mod desired_state;
 mod edit_equivalence;
 mod error_advice;
 mod history;
@@ -34,7 +35,7 @@ use rota_test_programs::skip;
 
 use nix::unistd::{Group, User, geteuid};
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 #[test]
 fn stale_document_does_not_overwrite_newer_changes() {
@@ -212,7 +213,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
     let journal = "#!/bin/sh\n[ \"$1 $7\" = '--unit=rotad --since=@1767607200' ] && echo 'it was the \
                    cable'\n";
     rota_test_programs::write_program(&tools.join("journalctl"), journal);
-    let result = Command::new(ROTA)
+    let result = Command::new(rota_program())
         .args(["cluster", "report", "--from", "2026-1-5 10:00:00"])
         .arg(&archive)
         .arg("--config")
@@ -238,7 +239,7 @@ fn closed_output_pipe_is_not_an_error() {
     for args in ["status", "help"] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        let result = Command::new(ROTA)
+        let result = Command::new(rota_program())
             .arg(args)
             .env("ROTA_SOCKET", cluster.path("etc/run/rota.sock"))
             .env_remove("CIB_file")
@@ -270,7 +271,7 @@ fn slow_status_times_out_on_a_frozen_daemon() {
     let daemon = cluster.daemon_pid();
     nix::sys::signal::kill(daemon, nix::sys::signal::Signal::SIGSTOP).unwrap();
     let result = Command::new("timeout")
-        .args(["30", ROTA, "status"])
+        .args(["30", rota_program(), "status"])
         .env("ROTA_SOCKET", cluster.path("etc/run/rota.sock"))
         .env_remove("CIB_file")
         .output()

@@ -1,4 +1,4 @@
-//! Records a fixture with the programs of real releases; see ../README.md.
+//! Records a fixture with the programs of real releases; see tests/releases/README.md.
 
 use std::fs;
 use std::path::PathBuf;

@@ -15,7 +15,10 @@ fn acls_apply_to_non_root_users() {
     let may = |args: &str| {
         // The program may be in a directory that only root can enter.
         let mut command = Command::new("/proc/self/fd/0");
-        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(args.split(' '));
+        command
+            .arg0("rota")
+            .stdin(std::fs::File::open(rota_program()).unwrap())
+            .args(args.split(' '));
         command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
         let result =
             command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();

@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use rota_test_programs::write_program;
 
-use super::{Cluster, ROTA};
+use super::{Cluster, rota_program};
 
 fn rotad_path() -> std::path::PathBuf {
-    std::path::Path::new(ROTA).with_file_name("rotad")
+    std::path::Path::new(rota_program()).with_file_name("rotad")
 }
 
 fn reload(hosts: &Cluster, host: &str) -> Output {

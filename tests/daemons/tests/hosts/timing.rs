@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 
-use super::{Cluster, ROTA};
+use super::{Cluster, rota_program};
 
 #[test]
 fn the_systemd_watchdog_follows_the_detection_time() {
@@ -19,7 +19,7 @@ fn the_systemd_watchdog_follows_the_detection_time() {
     systemd.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
     let mut daemon = Command::new("sh")
         .args(["-c", "WATCHDOG_PID=$$ exec \"$0\" --config \"$1\""])
-        .args([rota_test_programs::rotad_beside(ROTA).unwrap(), hosts.path("n1")])
+        .args([rota_test_programs::rotad_beside(rota_program()).unwrap(), hosts.path("n1")])
         .env("NOTIFY_SOCKET", hosts.path("notify"))
         .env("WATCHDOG_USEC", "10000000")
         .spawn()

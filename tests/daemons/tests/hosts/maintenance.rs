@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use rota_test_programs::write_program;
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 /// Three nodes with the service `web`. The stand-in for ssh runs any shell command.
 fn start_cluster() -> Option<Cluster> {
@@ -26,7 +26,8 @@ fn start_cluster() -> Option<Cluster> {
     let rsh = format!(
         "#!/bin/sh\ncd {root}\n[ ! -e $1-unreachable ] || {{ echo no route >&2; exit 255; }}\n\
          export ROTA_CONFIG={root}/$1 ROTA_SOCKET={root}/$1/run/rota.sock\nshift\n\
-         [ \"$1\" = rota ] || exec sh -c \"$1\"\nshift\nexec {ROTA} \"$@\"\n"
+         [ \"$1\" = rota ] || exec sh -c \"$1\"\nshift\nexec {} \"$@\"\n",
+        rota_program(),
     );
     write_program(&cluster.path("rsh"), &rsh);
     cluster.set_up_three_nodes();

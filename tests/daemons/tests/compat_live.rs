@@ -6,7 +6,7 @@ use std::process::Command;
 
 use rota_test_programs::skip;
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 const SHELL_LIBRARY: &str = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs";
 
@@ -100,7 +100,7 @@ fn tools_that_agents_call_work_on_a_live_cluster() {
 fn pcs_mode_prints_what_scripts_expect() {
     let Some(cluster) = Cluster::with_tools() else { return };
     let pcs = cluster.path("pcs");
-    std::os::unix::fs::symlink(ROTA, &pcs).unwrap();
+    std::os::unix::fs::symlink(rota_program(), &pcs).unwrap();
     let pcs = pcs.display();
     for (line, args) in [
         ("status", "Cluster name: "),
@@ -185,7 +185,7 @@ fn slow_pcs_and_crmsh_read_and_edit() {
          mount -t tmpfs tmpfs /run\nmkdir /run/rota\nmount --bind {run} /run/rota\n\
          unset ROTA_SOCKET\nexec \"$@\" </dev/null 2>&1\n",
         conf = cluster.path("corosync.conf").display(),
-        rota = ROTA,
+        rota = rota_program(),
         run = run.display(),
     );
     std::fs::write(&script, text).unwrap();

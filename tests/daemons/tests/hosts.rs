@@ -17,7 +17,7 @@ use nix::sys::signal::{Signal, kill};
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 #[test]
 fn slow_cluster_is_created_stopped_and_started_from_one_host() {
@@ -337,7 +337,7 @@ fn slow_a_host_whose_disk_fills_up_keeps_voting() {
     }
     hosts.set_up_three_nodes();
     hosts.run_ok_on("n3", "cluster stop");
-    let (etc, rotad) = (hosts.path("n3"), Path::new(ROTA).with_file_name("rotad"));
+    let (etc, rotad) = (hosts.path("n3"), Path::new(rota_program()).with_file_name("rotad"));
     let (etc, rotad) = (etc.display(), rotad.display());
     let script = format!(
         "cd {etc} && cp -a state before && mount -t tmpfs -o size=100m none state && cp -a before/. state
@@ -400,7 +400,7 @@ fn ssh_falls_back_to_the_address_of_an_unresolvable_host() {
                echo \"ssh: Could not resolve hostname $1: Name or service not known\" >&2; exit 255\n";
     write_program(&at("ssh"), ssh);
     let run = |args: &str| {
-        let mut rota = Command::new(ROTA);
+        let mut rota = Command::new(rota_program());
         rota.args(args.split(' ')).env("ROTA_CONFIG", at("etc")).env("ROTA_RSH", at("ssh"));
         let result = rota.env("ROTA_SOCKET", at("none")).output().unwrap();
         let output = [result.stdout, result.stderr].concat();
@@ -424,7 +424,7 @@ fn ssh_falls_back_to_the_address_of_an_unresolvable_host() {
 fn destroy_keeps_foreign_files() {
     let directory = tempfile::tempdir().unwrap();
     let run = |args: &[&str]| {
-        let result = Command::new(ROTA)
+        let result = Command::new(rota_program())
             .args(args)
             .env("ROTA_CONFIG", directory.path())
             .env("ROTA_SOCKET", directory.path().join("none"))
@@ -453,7 +453,7 @@ fn destroy_keeps_foreign_files() {
 fn init_refuses_an_address_of_another_host() {
     let directory = tempfile::tempdir().unwrap();
     // A documentation address (RFC 5737).
-    let result = Command::new(ROTA)
+    let result = Command::new(rota_program())
         .args(["cluster", "init", "--node", "n1", "--link", "192.0.2.7", "--no-start"])
         .env("ROTA_CONFIG", directory.path())
         .env("ROTA_SOCKET", directory.path().join("none"))

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use rota_test_programs::loopback::wait_until;
 
-use crate::fixture::{Cluster, ROTA};
+use crate::cli_cluster::{Cluster, rota_program};
 
 /// Runs `web` and `db` in a group that `options` may clone. Kills `command` during a stop, which then finishes.
 fn kill_during_stop(options: &str, command: &str) -> Option<(Cluster, tempfile::TempDir)> {
@@ -27,7 +27,7 @@ fn kill_during_stop(options: &str, command: &str) -> Option<(Cluster, tempfile::
     cluster.run_ok(options);
     cluster.run_ok("wait");
     fs::write(&hold, "").unwrap();
-    let mut rota = Command::new(ROTA);
+    let mut rota = Command::new(rota_program());
     rota.args(command.split(' ')).env("ROTA_SOCKET", cluster.path("etc/run/rota.sock"));
     let mut child = rota.env_remove("CIB_file").stdout(Stdio::null()).spawn().unwrap();
     wait_for("the stop begins", || ocf.path().join("stopping").exists());

@@ -9,7 +9,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rota_test_programs::write_program;
 
-use crate::fixture::{Cluster, Daemon, ROTA};
+use crate::cli_cluster::{Cluster, Daemon, rota_program};
 
 fn stdout_text(result: &Output) -> String {
     String::from_utf8_lossy(&result.stdout).into_owned()
@@ -75,7 +75,7 @@ fn join_checks_write_access_before_using_the_token() {
     let line = rota_settings::JoinToken::new(asked, authority.certificate).unwrap();
     // Not even root makes a directory there.
     std::fs::write(place.path().join("file"), "").unwrap();
-    let join = Command::new(ROTA)
+    let join = Command::new(rota_program())
         .args(["cluster", "join", &line.encode().unwrap(), "--node", "n2", "--link", "127.0.0.1"])
         .arg("--config")
         .arg(place.path().join("file/etc"))
@@ -227,7 +227,8 @@ fn an_idle_daemon_uses_little_memory() {
     host.wait_for_quorum(Instant::now() + Duration::from_secs(60));
     // Returns once the history database is open.
     let socket = host.path("etc/run/rota.sock");
-    let history = Command::new(ROTA).arg("history").env("ROTA_SOCKET", socket).output().unwrap();
+    let history =
+        Command::new(rota_program()).arg("history").env("ROTA_SOCKET", socket).output().unwrap();
     assert!(history.status.success(), "{history:?}");
     let kilobytes = eventual_anonymous_kilobytes(daemon.0.id());
     println!("{kilobytes} kB");
@@ -244,4 +245,23 @@ fn eventual_anonymous_kilobytes(pid: u32) -> u64 {
     let huge = column("THPeligible:").map(|eligible| eligible == 1).chain(std::iter::repeat(false));
     let mappings = column("Size:").zip(column("Anonymous:")).zip(huge);
     mappings.map(|((size, used), huge)| if huge && used > 0 { size } else { used }).sum()
+}
+
+#[test]
+fn rotad_check_reads_utf16_and_reports_unusable_settings() {
+    let Some(cluster) = Cluster::configured() else { return };
+    let text =
+        "\u{feff}ocf_root = '/nonexistent'\rweb = '127.0.0.1:9611'\rmetrics = '127.0.0.1:9611'\r";
+    std::fs::create_dir_all(cluster.path("etc/rotad.toml.d")).unwrap();
+    std::fs::write(
+        cluster.path("etc/rotad.toml.d/site.toml"),
+        Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
+    )
+    .unwrap();
+    let checked = cluster.daemon_command(&cluster.rotad).arg("check").output().unwrap();
+    let log = String::from_utf8([checked.stdout, checked.stderr].concat()).unwrap();
+    assert!(
+        checked.status.success() && log.contains("not a directory") && log.contains("port 9611"),
+        "{log}"
+    );
 }
