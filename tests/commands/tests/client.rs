@@ -2,7 +2,7 @@
 
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change};
-use rota_cli::edit::{
+use rota_edit::{
     AgentInfo, AgentMetadata, AgentSpec, Context, EditRequest, Goal, Outcome, Parameter,
 };
 use rota_ids::WallTime;
@@ -63,7 +63,15 @@ impl View {
     pub fn context(&self) -> Context<'_> {
         let (local_node, restraint) =
             (Some(self.status.via.as_str()), Some(&self.status.restraint));
-        Context { cib: &self.cib, agents: &SimulatedAgents, local_node, now: self.now, restraint }
+        Context {
+            cib: &self.cib,
+            agents: &SimulatedAgents,
+            local_node,
+            now: self.now,
+            restraint,
+            zone: &rota_cib::zone::UTC,
+            softdog_device: || None,
+        }
     }
 
     /// Runs the handler of a command line.

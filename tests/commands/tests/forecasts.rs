@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Author, Change, Configure, Rules, apply_with, diff};
 use rota_cib::zone::UTC;
-use rota_cli::edit::Outcome;
-use rota_cli::transaction::verify::StateBeforeCommand;
-use rota_cli::transaction::{Observation, judge};
+use rota_client::transaction::verify::StateBeforeCommand;
+use rota_client::transaction::{Observation, judge};
+use rota_edit::Outcome;
 use rota_health::{
     Assessment, Evaluator, FencingAbility, Forecast, SimulationCache, UnavailableService, Votes,
 };

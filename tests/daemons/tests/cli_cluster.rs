@@ -205,9 +205,9 @@ impl Cluster {
         let hosts = Self::new(3)?;
         let script = format!(
             "#!/bin/sh\nexport ROTA_CONFIG={0}/$1 ROTA_SOCKET={0}/$1/run/rota.sock\nshift 2\nexec \
-             {} \"$@\"\n",
-            rota_program(),
-            hosts.directory.path().display()
+             {1} \"$@\"\n",
+            hosts.directory.path().display(),
+            rota_program()
         );
         write_program(&hosts.path("rsh"), &script);
         Some(hosts)

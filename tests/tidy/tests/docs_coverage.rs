@@ -1,6 +1,6 @@
 //! The hand-written reference pages mention everything that the source defines.
 //!
-//! `cli/tests/reference_docs.rs` generates the other reference pages.
+//! `cli/rota/tests/reference_docs.rs` generates the other reference pages.
 
 use std::fs;
 
@@ -71,8 +71,11 @@ fn the_cluster_port_and_the_configuration_files_are_documented() {
         assert!(read("docs/settings.md").contains(&format!("| {}/{protocol} |", port[0])));
     }
     // 'rota cluster destroy' has to know every file.
-    let list =
-        substrings_between(&read("cli/src/commands/cluster/destroy.rs"), "const CONFIG_FILES", '(');
+    let list = substrings_between(
+        &read("cli/rota/src/commands/cluster/destroy.rs"),
+        "const CONFIG_FILES",
+        '(',
+    );
     let list = list[0].split("];").next().unwrap();
     assert_documented("docs/settings.md", &substrings_between(list, "    \"", '"'));
 }

@@ -84,7 +84,7 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
 #[test]
 fn message_pack_is_used_only_where_a_format_is_defined() {
     const OWNERS: [&str; 10] = [
-        "cli/src/commands/cluster/orphans.rs",
+        "cli/rota/src/commands/cluster/orphans.rs",
         "crmd/cib/src/codec.rs",
         "crmd/daemon/src/fencing/reachability.rs",
         "crmd/daemon/src/peer/keys.rs",

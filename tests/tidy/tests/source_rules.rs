@@ -101,9 +101,9 @@ fn pure_crates_depend_on_pure_crates() {
 /// An edit in the second crate of each pair must not recompile the first.
 #[test]
 fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
-    assert!(depends_on("cli", "rota-instance"), "indirect dependencies were not followed");
+    assert!(depends_on("cli/rota", "rota-instance"), "indirect dependencies were not followed");
     for (crate_dir, forbidden) in [
-        ("cli", "rota-node"),
+        ("cli/rota", "rota-node"),
         ("crmd/status", "rota-node"),
         ("crmd/remote", "rota-node"),
         ("crmd/protocol", "rota-node"),
@@ -116,13 +116,26 @@ fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
 
 #[test]
 fn the_tests_of_the_command_line_do_not_depend_on_the_engine() {
-    let text = fs::read_to_string(repo_root().join("cli/Cargo.toml")).unwrap();
-    let manifest: toml::Table = text.parse().unwrap();
-    let names = manifest["dev-dependencies"].as_table().unwrap().keys();
     let engine = "rota-node";
-    for name in names.filter(|name| name.starts_with("rota")) {
-        assert!(name != engine && !depends_on(&crate_dir_of(name), engine), "{name}");
+    for entry in fs::read_dir(repo_root().join("cli")).unwrap() {
+        let text = fs::read_to_string(entry.unwrap().path().join("Cargo.toml")).unwrap();
+        let manifest: toml::Table = text.parse().unwrap();
+        let dependencies = manifest.get("dev-dependencies").and_then(toml::Value::as_table);
+        let names = dependencies.into_iter().flat_map(toml::Table::keys);
+        for name in names.filter(|name| name.starts_with("rota")) {
+            assert!(name != engine && !depends_on(&crate_dir_of(name), engine), "{name}");
+        }
     }
+}
+
+#[test]
+fn parent_modules_are_named_after_their_directories() {
+    // Cargo would take `benches/foo.rs` for a benchmark of its own.
+    let exempt = ["crmd/policy/benches", "crmd/node", "tests/sim"].map(|dir| repo_root().join(dir));
+    let mut wrong = rust_files(&repo_root());
+    wrong
+        .retain(|file| file.ends_with("mod.rs") && !exempt.iter().any(|dir| file.starts_with(dir)));
+    assert!(wrong.is_empty(), "rename foo/mod.rs to foo.rs: {wrong:#?}");
 }
 
 /// Whether a crate's library depends on one of our packages, directly or indirectly.

@@ -7,7 +7,7 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use rota_cli::transaction::MAX_ATTEMPTS;
+use rota_client::transaction::MAX_ATTEMPTS;
 
 use crate::cli_cluster::{Cluster, rota_program};
 

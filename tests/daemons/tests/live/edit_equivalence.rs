@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use rota_cib::{Config, xml};
+use rota_test_programs::random::{Random, count_from_env};
 
 use super::Cluster;
-use rota_test_programs::random::{Random, count_from_env};
 
 const AGENT: &str = "ocf:test:file --no-default-ops";
 

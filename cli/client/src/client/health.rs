@@ -1,0 +1,25 @@
+//! The daemon's health check.
+
+use rota_edit::error::Error;
+use rota_health::HealthReport;
+use rota_wire::admin::HealthRequest;
+use rota_wire::admin::health_client::HealthClient;
+
+use super::Client;
+use super::calls::ActingUser;
+
+impl Client {
+    /// Checks the cluster's health. With `forecast`, the daemon also simulates the loss of each node.
+    pub fn health(&self, forecast: bool) -> Result<HealthReport, Error> {
+        let reply = self.call_read(async |_| {
+            let user = ActingUser(crate::host::acting_user());
+            HealthClient::with_interceptor(self.channel.clone(), user)
+                .max_decoding_message_size(super::MAX_MESSAGE_BYTES)
+                .check(HealthRequest { forecast })
+                .await
+        })?;
+        serde_json::from_str(&reply.json).map_err(|error| {
+            Error::Refused(format!("could not decode the daemon's health report: {error}"))
+        })
+    }
+}
