@@ -243,16 +243,14 @@ pub fn apply_with(
         Change::NodeState(update) => status(record::update_node(cib, update)),
         Change::NodeGone { node } => status(record::remove_node_state(cib, node)),
         Change::ClearTransient { node, attributes, history } => {
-            status(record::clear_transient(cib, node, *attributes, *history, rules))
+            status(record::clear_transient(cib, node, *attributes, *history))
         }
-        Change::RecordOperation(recorded) => status(record::record_operation(cib, recorded, rules)),
+        Change::RecordOperation(recorded) => status(record::record_operation(cib, recorded)),
         Change::ForgetOperations { resource, node, filter } => {
-            status(record::delete_operations(cib, resource, node.as_deref(), filter, rules))
+            status(record::delete_operations(cib, resource, node.as_deref(), filter))
         }
         Change::SetAttribute(request) => set_attribute(cib, request, rules)?,
-        Change::Ticket { id, action } => {
-            status(record::apply_ticket_action(cib, id, action, now, rules))
-        }
+        Change::Ticket { id, action } => status(record::apply_ticket_action(cib, id, action, now)),
     };
     let version = raise_version(cib, effect, now);
     if rules == Rules::Unversioned {

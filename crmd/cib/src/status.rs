@@ -3,14 +3,14 @@
 //! Absent fields are not serialised: there are hundreds of thousands of records. The format must
 //! therefore carry names (MessagePack with names does).
 
-mod marks;
+mod roles;
 
 use rota_ids::{OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
-pub use marks::{RecordFlag, last_role, may_be_promoted};
+pub use roles::may_be_promoted;
 
 /// The status section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -112,26 +112,14 @@ fn validate_with_none_accepts_unknown_content() {
 
 #[test]
 fn old_role_names_in_constraints_read_back_as_written() {
-    use rota_cib::change::{Change, ReplaceConfig};
     let xml = r#"<cib><configuration><constraints>
         <rsc_location id="l" rsc="a"><rule id="r" role="Master" score="-INFINITY"/></rsc_location>
         <rsc_colocation id="c" rsc="a" rsc-role="Slave" with-rsc="b" with-rsc-role="Promoted" score="1"/>
     </constraints></configuration></cib>"#;
-    let mut cib = rota_cib::xml::read(xml.as_bytes()).unwrap();
+    let cib = rota_cib::xml::read(xml.as_bytes()).unwrap();
     let written = rota_cib::xml::write(&cib);
     for attribute in [r#" role="Master""#, r#" rsc-role="Slave""#, r#" with-rsc-role="Promoted""#] {
         assert_eq!(written.matches(attribute).count(), 1, "{written}");
     }
     assert_eq!(rota_cib::xml::read(written.as_bytes()).unwrap().config, cib.config);
-
-    let config = Box::new(cib.config.clone());
-    let mut change = Change::ReplaceConfig(ReplaceConfig { config, ..ReplaceConfig::default() });
-    change.modernize_roles();
-    let Change::ReplaceConfig(modern) = change else { unreachable!() };
-    cib.config = *modern.config;
-    let written = rota_cib::xml::write(&cib);
-    assert!(
-        written.contains(r#" role="Promoted""#) && written.contains(r#" rsc-role="Unpromoted""#),
-        "{written}"
-    );
 }

@@ -13,7 +13,7 @@ use rota_node::keys::KeyRotation;
 use rota_node::links::LinkTrial;
 use rota_node::state::ClusterState;
 use rota_node::{HostAcknowledgement, Input, Node, ObserverEvent, Output, RequestId};
-use rota_protocol::extension::Extension;
+use rota_protocol::entry::Entry;
 use rota_protocol::timers::Timers;
 use rota_settings::{ConfigDir, Settings};
 use rota_store::BackgroundLog;
@@ -186,9 +186,7 @@ impl EffectDispatcher {
                 self.write_state(move |dir| set_aside::save(dir, &text))
             }
             Output::LogSuspicion(node, step) => tracing::info!("{node} {step}"),
-            Output::Observe(event, extension) => {
-                self.observe(event, extension.map(|it| *it), state)
-            }
+            Output::Observe(event) => self.observe(event, state),
         }
         None
     }
@@ -208,21 +206,16 @@ impl EffectDispatcher {
         ExitCode::SUCCESS
     }
 
-    fn observe(
-        &mut self,
-        event: ObserverEvent,
-        extension: Option<Extension>,
-        state: &ClusterState,
-    ) {
+    fn observe(&mut self, event: ObserverEvent, state: &ClusterState) {
         if let ObserverEvent::Planned { plan, .. } = &event {
             self.planner.save_input(plan);
         }
-        if matches!(extension, Some(Extension::QuorumDevice(None, _)))
+        if matches!(&event, ObserverEvent::Applied { proposal, .. } if matches!(proposal.entry, Entry::QuorumDevice(None, _)))
             && state.quorum_device().is_none()
         {
             self.tie_breaker.close();
         }
-        self.observer.submit_extended(event, extension);
+        self.observer.submit(event);
     }
 
     fn write_state(&self, write: impl FnOnce(&Path) + Send + 'static) {

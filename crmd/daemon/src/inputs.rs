@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use std::time::{Duration, Instant};
 
 use rota_node::{ClientReply, ExtendedRequest, Input, Node};
 use rota_protocol::refusal::Refusal;
@@ -14,9 +13,6 @@ const MESSAGES_MAX: usize = 4_096;
 
 /// The maximum number of queued requests and queries. Other inputs are bounded by their sources, such as agents.
 const REQUESTS_MAX: usize = 1_024;
-
-/// How long a daemon that has just started may take to announce its feature level.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The node's answer to a request. A refusal is always the `Err`, never [`ClientReply::Refused`].
 pub type NodeReply = Result<ClientReply, Refusal>;
@@ -108,25 +104,6 @@ impl InputSender {
         let (sender, reply) = oneshot::channel();
         self.send(LoopInput::Update(Box::new(move |node| drop(sender.send(call(node))))));
         reply.await.ok()
-    }
-
-    /// Waits briefly for all members to announce a feature level, and returns those that have not.
-    pub async fn await_feature_level(&self, level: u32) -> Vec<String> {
-        let deadline = Instant::now() + LEVEL_TIMEOUT;
-        loop {
-            let older = self.query(move |node| {
-                node.state()
-                    .members_below_level(level)
-                    .iter()
-                    .map(ToString::to_string)
-                    .collect::<Vec<_>>()
-            });
-            let older = older.await.unwrap_or_default();
-            if older.is_empty() || Instant::now() > deadline {
-                return older;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
     }
 
     async fn request_permit(&self) -> Option<OwnedSemaphorePermit> {

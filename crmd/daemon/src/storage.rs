@@ -5,6 +5,7 @@ pub mod consistency;
 pub mod disk_space;
 pub mod export;
 pub mod health;
+pub mod import;
 pub mod recover;
 pub mod saved_configs;
 pub mod set_aside;

@@ -106,7 +106,7 @@ pub(crate) fn cluster_wide_events(
             _ => {}
         }
     }
-    if let Entry::FencingNote(fencing_entry) = entry {
+    if let Some(fencing_entry) = entry.fencing_job() {
         events.extend(fencing_event(fencing_entry, state));
     }
     events

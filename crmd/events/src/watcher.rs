@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::{Cib, Config};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_node::entry::{Entry, Proposal};
-use rota_node::extension::Extension;
 use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
 use rota_node::{ObserverEvent, TransitionSummary};
 use rota_replica::LogIndex;
@@ -127,15 +126,6 @@ impl LogWatcher {
 
     /// Applies the next update. Returns `None` for an entry that was already applied.
     pub fn process(&mut self, update: ObserverEvent) -> Option<LogUpdate> {
-        self.process_extended(update, None)
-    }
-
-    /// Like [`Self::process`], for an entry that may have an extension.
-    pub fn process_extended(
-        &mut self,
-        update: ObserverEvent,
-        extension: Option<&Extension>,
-    ) -> Option<LogUpdate> {
         match update {
             ObserverEvent::Restored { at: index, state } => {
                 let before = (self.applied_index.0 > 0).then(|| self.capture_config());
@@ -145,7 +135,7 @@ impl LogWatcher {
                 Some(LogUpdate::CaughtUp { at: index, before })
             }
             ObserverEvent::Applied { at: index, proposal } if index > self.applied_index => {
-                Some(LogUpdate::Step(Box::new(self.apply(index, proposal, extension))))
+                Some(LogUpdate::Step(Box::new(self.apply(index, proposal))))
             }
             ObserverEvent::Applied { .. } => None,
             ObserverEvent::Planned { dc, plan } => Some(LogUpdate::Planned { dc, plan }),
@@ -181,17 +171,12 @@ impl LogWatcher {
         Box::new(PreviousConfig { epoch: config_epoch(&self.state.cib), config })
     }
 
-    fn apply(
-        &mut self,
-        index: LogIndex,
-        proposal: Box<Proposal>,
-        extension: Option<&Extension>,
-    ) -> AppliedEntry {
+    fn apply(&mut self, index: LogIndex, proposal: Box<Proposal>) -> AppliedEntry {
         let entry = &proposal.entry;
         let before = cluster_event::may_change_config(entry).then(|| self.capture_config());
         let is_repeated =
-            matches!(entry, Entry::FencingNote(note) if self.state.fencing.repeats_last(note));
-        let applied = self.state.apply_extended(&proposal, extension);
+            entry.fencing_job().is_some_and(|job| self.state.fencing.repeats_last(job));
+        let applied = self.state.apply(&proposal);
         self.applied_index = index;
         let is_live = self.state.is_member(self.me.node, self.me.life);
         let is_done =

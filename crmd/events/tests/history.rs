@@ -9,7 +9,6 @@ use rota_events::history::{ConfigChange, HistoryEvent, HistoryRecorder, Record, 
 use rota_events::{AppliedEntry, LocalNode, LogUpdate};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, Text};
 use rota_node::entry::Entry;
-use rota_node::extension::Extension;
 use rota_node::{ObserverEvent, TransitionSummary};
 use rota_protocol::observations::Interruption;
 
@@ -414,7 +413,7 @@ fn interruptions_are_recorded_for_each_member_and_are_not_administrative() {
         count,
         longest: std::time::Duration::from_millis(millis),
     };
-    let extension = Extension::Interruptions(vec![silence(2, 1, 2_100), silence(3, 4, 600)]);
+    let extension = Entry::Interruptions(vec![silence(2, 1, 2_100), silence(3, 4, 600)]);
     let applied = fixture.cluster.set_members(&[1, 2, 3]);
     let update = LogUpdate::Step(Box::new(AppliedEntry { is_done: true, ..applied }));
     let state = fixture.cluster.watcher.state();

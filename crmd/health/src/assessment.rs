@@ -33,8 +33,6 @@ pub struct Assessment<'a> {
     pub stalled_nodes: BTreeSet<NodeName>,
     /// The tie-breaker, if the cluster is a pair that has one.
     pub tie_breaker: Option<TieBreakerReport>,
-    /// The cluster's feature level.
-    pub feature_level: u32,
     pub(crate) status: &'a Status,
     pub(crate) cib: &'a Cib,
     pub(crate) now: WallTime,
@@ -50,7 +48,7 @@ impl<'a> Assessment<'a> {
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
-            feature_level: rota_protocol::level::LATEST,
+
             tie_breaker: status.tie_breaker.clone(),
             services: wanted_services(cib, now, &options, &status.absent_node_names()),
             is_maintenance_mode: is_maintenance_mode(cib, now, zone),

@@ -1,7 +1,6 @@
 //! Predicts whether quorum and fencing would permit recovery from the loss of a node.
 
 use rota_membership::survival::Means;
-use rota_protocol::level::SUSPICION;
 use rota_status::NodeReport;
 
 use crate::assessment::{Assessment, FencingAbility};
@@ -48,8 +47,7 @@ impl Assessment<'_> {
         let power =
             |is_working| Means::Power { is_working, has_alternative: lost.watchdog_s.is_some() };
         match self.fencing.get(&lost.name) {
-            _ if !self.status.fencing && self.feature_level >= SUSPICION => Means::Disabled,
-            _ if !self.status.fencing => Means::NoPowerDevice,
+            _ if !self.status.fencing => Means::Disabled,
             _ if self.is_maintenance_mode => Means::Suspended,
             Some(FencingAbility::Power) => power(true),
             Some(FencingAbility::Failing(_)) => power(false),

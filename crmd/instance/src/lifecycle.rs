@@ -4,7 +4,6 @@
 //! refuses to work with is *rejected* ([`Rejection`]). One that may have run is in [`crate::Instance::definitions`]
 //! until a stop, a probe or an administrator releases it.
 
-use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
 use crate::instance::Instance;
@@ -14,17 +13,6 @@ use crate::role::Role;
 /// The agent action that checks parameters. Like a notification, it has no effect on the instance's state, so it is
 /// logged as [`Op::Notify`].
 pub const VALIDATE_ACTION: &str = "validate-all";
-
-/// The validation of committed parameters that are to replace those of a running instance, at feature level 33.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Validation {
-    /// The digest of the new parameters.
-    pub digest: Text,
-    /// Why the agent has refused them, if it has.
-    pub rejection: Option<Text>,
-    /// Whether the agent has answered, and nothing has happened since that could change its answer.
-    pub is_conclusive: bool,
-}
 
 /// The definition that an agent has rejected in every call since its instance was inactive.
 ///

@@ -15,7 +15,6 @@ use rota_events::history::{HistoryRecorder, Record, RecordPosition, RecordTimes}
 use rota_events::{ClusterEvent, LocalNode, LogUpdate, LogWatcher};
 use rota_ids::WallTime;
 use rota_node::ObserverEvent;
-use rota_node::extension::Extension;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -52,8 +51,8 @@ pub struct Config {
     pub key: Option<rota_store::Key>,
 }
 
-/// An event with its sequence number and its entry's extension.
-type QueuedEvent = (u64, ObserverEvent, Option<Extension>);
+/// An event with its sequence number.
+type QueuedEvent = (u64, ObserverEvent);
 
 /// The event loop's handle to the monitoring thread.
 pub struct LogObserver {
@@ -83,13 +82,8 @@ impl LogObserver {
 
     /// Queues an update without blocking. If the queue is full it is dropped, and the thread detects the gap.
     pub fn submit(&self, logged: ObserverEvent) {
-        self.submit_extended(logged, None);
-    }
-
-    /// Like [`Self::submit`], for an entry that may have an extension.
-    pub fn submit_extended(&self, logged: ObserverEvent, extension: Option<Extension>) {
         let number = self.next_sequence.fetch_add(1, Ordering::Relaxed);
-        let _ = self.queue.try_send(QueueMessage::Item(Box::new((number, logged, extension))));
+        let _ = self.queue.try_send(QueueMessage::Item(Box::new((number, logged))));
     }
 
     /// Flushes the history of everything seen so far. The receiver resolves when that has ended.
@@ -153,7 +147,7 @@ impl ObserverThread {
     fn run(mut self, log: &Receiver<QueueMessage<QueuedEvent>>) {
         let mut next = 0;
         while let Some(queued) = self.receive(log) {
-            let (number, logged, extension) = match queued {
+            let (number, logged) = match queued {
                 QueueMessage::Item(item) => *item,
                 QueueMessage::Flush(done) => {
                     self.history.flush(done);
@@ -166,10 +160,10 @@ impl ObserverThread {
                     "the event history fell behind, and is missing some events"
                 );
                 let Some(state) = (self.fetch_state)() else { return };
-                self.process_update(state, None);
+                self.process_update(state);
             }
             next = number + 1;
-            self.process_update(logged, extension.as_ref());
+            self.process_update(logged);
         }
     }
 
@@ -188,9 +182,9 @@ impl ObserverThread {
         log.recv().ok()
     }
 
-    fn process_update(&mut self, logged: ObserverEvent, extension: Option<&Extension>) {
-        let Some(update) = self.watcher.process_extended(logged, extension) else { return };
-        self.record_history(&update, extension);
+    fn process_update(&mut self, logged: ObserverEvent) {
+        let Some(update) = self.watcher.process(logged) else { return };
+        self.record_history(&update);
         match update {
             LogUpdate::Step(step) => {
                 self.counters.count_entry(&step);
@@ -216,10 +210,9 @@ impl ObserverThread {
         }
     }
 
-    fn record_history(&mut self, update: &LogUpdate, extension: Option<&Extension>) {
+    fn record_history(&mut self, update: &LogUpdate) {
         let clock = RecordTimes { now_ms: now_ms(), awake_ms: self.history.last_alive_ms() };
-        let records =
-            self.recorder.records_for_extended(update, extension, self.watcher.state(), clock);
+        let records = self.recorder.records_for(update, self.watcher.state(), clock);
         self.append(records, matches!(update, LogUpdate::Planned { .. }));
     }
 

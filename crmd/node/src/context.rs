@@ -14,8 +14,6 @@ use crate::event::{ClientReply, Now, Output, RequestId};
 use crate::log_event::LogEvent;
 use crate::peers::Peers;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::ExtendedEntry;
-use crate::protocol::level::SUSPICION;
 use crate::protocol::message::Message;
 use crate::protocol::timers::Timers;
 use crate::request_error::RequestError;
@@ -76,9 +74,7 @@ impl<S: LogStore> Context<S> {
 
     /// The timeouts that follow from the cluster's detection time, or else from this host's.
     pub fn timers(&self) -> Timers {
-        // Without a log the level is unknown, and a short time would only lose healthy peers.
-        let level = if self.state.roster.is_empty() { SUSPICION } else { self.state.reached };
-        Timers::configured(self.state.lost_after.or(self.host_detection_time), level)
+        Timers::configured(self.state.lost_after.or(self.host_detection_time))
     }
 
     /// Whether the heartbeats of a Raft majority arrive here.
@@ -150,12 +146,17 @@ impl<S: LogStore> Context<S> {
         self.retries.restart_if_due(retry, self.now.moment)
     }
 
-    pub fn propose(&mut self, entry: impl Into<ExtendedEntry>) {
+    pub fn propose(&mut self, entry: Entry) {
         self.propose_for(ProposalPurpose::Plain, entry);
     }
 
-    pub fn propose_for(&mut self, purpose: ProposalPurpose, entry: impl Into<ExtendedEntry>) {
-        self.proposals.submit(self.now, entry, purpose);
+    pub fn propose_for(&mut self, purpose: ProposalPurpose, entry: Entry) {
+        self.proposals.submit(self.now, entry, None, purpose);
+    }
+
+    /// Proposes a client's entry. The client is answered when it is applied.
+    pub fn propose_request(&mut self, request: RequestId, entry: Entry, user: Option<Text>) {
+        self.proposals.submit(self.now, entry, user, ProposalPurpose::Client(request));
     }
 
     pub fn propose_all(&mut self, entries: Vec<Entry>) {

@@ -213,11 +213,6 @@ impl Controller {
         self.transitions.only_cluster_shutdown_remains() && !self.has_other_work()
     }
 
-    /// Whether actions sent outside the Raft log are in flight. Enabling the instance table would interrupt them.
-    pub(crate) fn has_unlogged_actions(&self, state: &ClusterState) -> bool {
-        state.instance_table().is_none() && self.requests.operations().any(|op| op.interval == 0)
-    }
-
     /// The nodes that the current transition must unfence, each with the proposal purpose that completes its action.
     pub fn pending_unfencing(&self) -> Vec<(NodeName, ProposalPurpose)> {
         let transition = self.transition_number();
@@ -308,7 +303,7 @@ impl Controller {
         }
         self.requests.resend_unacknowledged(self.fencing_token(state), context);
         for request_id in self.requests.poll_overdue(now.moment, state) {
-            self.abandon_overdue_request(request_id, context);
+            self.on_request_abandoned(request_id, context);
         }
     }
 

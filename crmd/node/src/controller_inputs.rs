@@ -40,14 +40,14 @@ pub(crate) fn for_disabled_fencing(cx: &Context<impl LogStore>) -> Vec<Input<'st
 
 /// If fencing is disabled, abandons a lost node's logged operation requests, so that they do not run on its return.
 pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
-    let Some(table) = cx.state.instance_table() else { return };
+    let table = cx.state.instance_table();
     for (node, incarnation) in cx.state.lost_nodes() {
         if table.rows_on(node).any(|(_, row)| !row.pending.is_empty())
             && !cx.proposals.has_pending(ProposalPurpose::AssumeDown(node))
             && !cx.is_fencing_enabled()
         {
             let entry = Entry::Executor { node, event: ExecutorEvent::AssumedDown(incarnation) };
-            cx.proposals.submit(cx.now, entry, ProposalPurpose::AssumeDown(node));
+            cx.proposals.submit(cx.now, entry, None, ProposalPurpose::AssumeDown(node));
         }
     }
 }

@@ -26,6 +26,7 @@ impl DampeningTimers {
                 cx.proposals.submit(
                     cx.now,
                     Entry::Released { name: name.clone() },
+                    None,
                     ProposalPurpose::Plain,
                 );
             }

@@ -71,7 +71,7 @@ pub(crate) enum Input<'a> {
     /// Retries failed jobs. This follows the controller's turn, so that retries cannot starve a recovery.
     Retry,
     /// Raft has a new leader. `dc_term` is the term in which this node is the DC.
-    LeaderChanged { leader: Option<NodeId>, dc_term: Option<Term> },
+    LeaderChanged { dc_term: Option<Term> },
     /// The Raft log is applied up to this index.
     Applied(LogIndex),
     /// A snapshot at this index has replaced the state.
@@ -161,10 +161,7 @@ impl Fencing {
             Input::AdvanceRace(target) => two_node.advance(target, cx, devices, deps.health),
             Input::Advance => self.advance(cx, deps),
             Input::Retry => self.retry_failed(cx, deps),
-            Input::LeaderChanged { leader, dc_term } => {
-                two_node.leader_changed(leader);
-                self.change_phase(dc_term, cx, deps);
-            }
+            Input::LeaderChanged { dc_term } => self.change_phase(dc_term, cx, deps),
             Input::Applied(index) => devices.log_applied(index, cx.now),
             Input::Restored(index) => devices.snapshot_restored(index, cx),
             Input::StateChanged(change, origin) => self.state_changed(change, origin, cx, deps),

@@ -11,7 +11,6 @@ use crate::limits::{NODE_REMOVAL_TIMEOUT, RESEND_KEYS, RESEND_LINK_TEST};
 use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::entry::Entry;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
-use crate::protocol::level::KEY_ROTATION;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::timers::Timers;
 use crate::unit_guards::SentGuards;
@@ -124,7 +123,7 @@ impl HostSettings {
                     .any(|it| *it == node)
             {
                 self.keys_after_removal.push((node, keys, since));
-            } else if cx.state.feature_level() >= KEY_ROTATION {
+            } else {
                 cx.propose(Entry::KeysMade(keys));
             }
         }

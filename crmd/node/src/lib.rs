@@ -18,7 +18,8 @@ mod execution;
 mod fencing;
 mod hash;
 mod host_settings;
-mod legacy;
+
+pub mod import;
 pub mod limits;
 mod log_event;
 mod membership;
@@ -58,7 +59,7 @@ pub use event::{
 };
 pub use fencing::configured as fences;
 pub use fencing::rejected_logins::{LOGIN_REJECTED, recorded_rejection};
-pub use legacy::local;
+
 pub use log_event::LogEvent;
 pub use membership::follower_progress;
 pub use node::{Config, Error, Node};
@@ -66,7 +67,7 @@ pub use peers::{Evidence, Suspicion};
 pub use planner::{SchedulerJob, SchedulerResult, unreachable};
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
 pub use protocol::{
-    cluster_settings, disk, entry, extension, keys, level, links, message, pending_actions,
+    api_token, cluster_settings, disk, entry, keys, level, links, message, pending_actions,
     promotion_hold, quorum_device, remote as remotes, rolling, ticket, timers, timing, watchdog,
 };
 pub use restore::{RestoreError, beyond_lost_log};

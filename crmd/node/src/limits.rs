@@ -45,9 +45,6 @@ pub const RESEND_KEYS: Duration = Duration::from_secs(5);
 /// An unanswered link test is repeated after this long.
 pub const RESEND_LINK_TEST: Duration = Duration::from_secs(1);
 
-/// An uncommitted feature level announcement is repeated after this long.
-pub const RESEND_LEVEL: Duration = Duration::from_secs(5);
-
 /// An uncommitted record of devices that control the wrong host is proposed again after this long.
 pub const RESEND_MISWIRED_DEVICES: Duration = Duration::from_secs(1);
 
@@ -89,10 +86,6 @@ pub(crate) const WATCHDOG_STOP_TIME: Duration = Duration::from_millis(4_500);
 /// Replaces [`QUORUM_GRACE`] while a majority's heartbeats arrive and fencing is enabled. Slow disks on the other
 /// nodes, during a backup for example, delay the election and should not stop services on this node.
 pub const SLOW_DISKS_GRACE: Duration = Duration::from_secs(8);
-
-/// How often a node looks for resources that it started but that are in neither the configuration nor the history. The
-/// check takes microseconds.
-pub const ORPHAN_SCAN_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The timeout in milliseconds for probing an orphaned resource, equal to the default probe timeout.
 pub const ORPHAN_PROBE_TIMEOUT_MS: u32 = 20_000;

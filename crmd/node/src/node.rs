@@ -20,13 +20,13 @@ use crate::event::{AgentOutcome, HostAcknowledgement, Input, Now, Output, Reques
 use crate::execution::Execution;
 use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
+use crate::import::Import;
 use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::parameter_checks::ParameterChecks;
 use crate::planner::SchedulerResult;
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::Extension;
 use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::QuorumLoss;
 use crate::remote::{self, Remotes};
@@ -34,7 +34,7 @@ use crate::replica_health::ReplicaHealth;
 use crate::restarts::Restarts;
 use crate::shutdown::Shutdown;
 use crate::tickets::Tickets;
-use crate::upgrade;
+use crate::upgrade::SnapshotLevel;
 use crate::voting::{self, Voting};
 use crate::watchdogs::{Watchdog, WatchdogExpiry};
 
@@ -45,6 +45,8 @@ pub use error::Error;
 pub struct Node<S: LogStore> {
     cx: Context<S>,
     health: ReplicaHealth,
+    import: Import,
+    snapshot_level: SnapshotLevel,
     proposer: Proposer,
     provisional: ProvisionalWrites,
     parameter_checks: ParameterChecks,
@@ -66,6 +68,8 @@ pub struct Node<S: LogStore> {
     activity: ActivityReports,
     idle_waiters: IdleWaiters,
     is_snapshot_requested: bool,
+    /// Whether the state has become usable since the last change of the Raft role.
+    is_role_outdated: bool,
     has_more_effects: bool,
 }
 
@@ -76,6 +80,8 @@ impl<S: LogStore> Node<S> {
         let (execution, power_ons) = Execution::load(&mut cx);
         Self {
             health: ReplicaHealth::new(&cx.config),
+            import: Import::default(),
+            snapshot_level: SnapshotLevel::default(),
             proposer: Proposer::default(),
             provisional: ProvisionalWrites::default(),
             parameter_checks: ParameterChecks::default(),
@@ -96,6 +102,7 @@ impl<S: LogStore> Node<S> {
             activity: ActivityReports::default(),
             idle_waiters: IdleWaiters::default(),
             is_snapshot_requested: false,
+            is_role_outdated: false,
             has_more_effects: false,
             cx,
         }
@@ -185,8 +192,10 @@ impl<S: LogStore> Node<S> {
     /// all disks write in parallel. Execute these outputs and take the others immediately afterwards.
     pub(crate) fn take_early_outputs(&mut self, now: Now) -> Vec<Output> {
         self.cx.now = now;
-        self.run_executor();
-        self.send_proposals();
+        if !self.import.is_pending() {
+            self.run_executor();
+            self.send_proposals();
+        }
         let mut outputs = Vec::new();
         if !self.voting.withholds_history(&self.cx) {
             self.cx.replica.send_before_persist(&mut outputs);
@@ -218,15 +227,25 @@ impl<S: LogStore> Node<S> {
             self.cx.replica.flush(&mut events)?;
             let is_raft_idle = events.is_empty();
             events.into_iter().try_for_each(|event| self.route_raft_event(event))?;
-            self.proposer.answer_no_ops(&mut self.cx);
+            if std::mem::take(&mut self.is_role_outdated) {
+                let replica = &self.cx.replica;
+                self.role_changed(replica.leader(), replica.term(), replica.role());
+            }
+            self.proposer.settle_checked_changes(&mut self.cx, &self.health);
             let is_answer = |output: &mut Output| matches!(output, Output::Reply { .. });
             let answers: Vec<Output> = self.cx.outputs.extract_if(.., is_answer).collect();
             if !answers.is_empty() {
                 self.has_more_effects = true;
                 return Ok(answers);
             }
-            self.advance();
-            if !self.send_proposals() && is_raft_idle {
+            let has_appended = if self.import.is_pending() {
+                self.advance_import()?;
+                false
+            } else {
+                self.advance();
+                self.send_proposals()
+            };
+            if !has_appended && is_raft_idle {
                 break;
             }
         }
@@ -235,9 +254,7 @@ impl<S: LogStore> Node<S> {
         self.execution.finish_flush(self.fencing.power_ons_to_save(&self.cx), &mut self.cx);
         self.write_snapshot()?;
         self.step_membership(membership::Input::Sending);
-        let mut outputs = std::mem::take(&mut self.cx.outputs);
-        upgrade::fit_messages_to_level(&mut outputs, &self.cx, &self.health);
-        Ok(outputs)
+        Ok(std::mem::take(&mut self.cx.outputs))
     }
 
     fn abandon_requests(&mut self, requests: &[RequestId]) {
@@ -251,8 +268,8 @@ impl<S: LogStore> Node<S> {
 
     fn route_agent_result(&mut self, run: RunId, outcome: AgentOutcome) {
         let now = self.cx.now;
-        self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
-        self.tickets.agent_ended(now, run, &outcome, &self.execution);
+        self.quorum_loss.agent_ended(now, run, &outcome);
+        self.tickets.agent_ended(now, run, &outcome);
         self.execution.agent_ended(run, outcome, &mut self.cx);
     }
 
@@ -334,7 +351,7 @@ impl<S: LogStore> Node<S> {
                 if self.cx.state.management.is_resumed_by(&management) {
                     self.shutdown.withdraw_permission();
                 }
-                self.cx.propose_for(ProposalPurpose::Management, Extension::Management(management))
+                self.cx.propose_for(ProposalPurpose::Management, Entry::Management(management))
             }
             ControllerRequest::Fence { target, action, delay_s } => {
                 self.step_fencing(fencing::Input::Scheduled { target, action, delay_s })
@@ -343,7 +360,7 @@ impl<S: LogStore> Node<S> {
                 self.step_fencing(fencing::Input::ScheduledTargets(targets))
             }
             ControllerRequest::OrderHere(request) => {
-                self.route_action_request(self.cx.config.me, *request)
+                self.route_action_request(self.cx.config.me, &request)
             }
         }
     }

@@ -19,8 +19,8 @@ use rota_replica::LogStore;
 use crate::context::Context;
 use crate::event::{ExtendedRequest, RequestId};
 use crate::limits::CLIENTS_MAX;
+use crate::protocol::entry::Proposal;
 use crate::protocol::entry::{DispatchRequest, Entry};
-use crate::protocol::extension::{ExtendedProposal, Extension};
 use crate::request_error::RequestError;
 
 /// How long the agents may take once the cluster has accepted a call. It is below the time that a client waits.
@@ -60,7 +60,7 @@ impl ParameterChecks {
             let action =
                 ActionRequest { id, token: FencingToken::default(), task, afterwards: None };
             if let Some(dispatch) = DispatchRequest::parse(node, action, |_| None) {
-                cx.propose(Extension::Validation(Box::new(dispatch)));
+                cx.propose(Entry::Validation(Box::new(dispatch)));
                 unanswered.insert(id);
             }
         }
@@ -81,13 +81,13 @@ impl ParameterChecks {
     /// Follows the calls through the log, and refuses a change at its first rejection.
     pub fn entry_applied(
         &mut self,
-        proposal: &ExtendedProposal,
+        proposal: &Proposal,
         is_accepted: bool,
         cx: &mut Context<impl LogStore>,
     ) {
-        let (call, report) = match (&proposal.extension, &proposal.base.entry) {
-            (Some(Extension::Validation(dispatch)), _) => (dispatch.intent.payload.id, None),
-            (_, Entry::Report(report)) => (report.order, Some(report)),
+        let (call, report) = match &proposal.entry {
+            Entry::Validation(dispatch) => (dispatch.intent.payload.id, None),
+            Entry::Report(report) => (report.order, Some(report)),
             _ => return,
         };
         let Some((&id, held)) = self.held.iter_mut().find(|(_, it)| it.unanswered.contains(&call))
@@ -119,13 +119,9 @@ impl ParameterChecks {
 }
 
 /// Whether a call is queued, as it is if the log has merely refused a duplicate of its proposal.
-fn is_pending(
-    call: ActionRequestId,
-    proposal: &ExtendedProposal,
-    cx: &Context<impl LogStore>,
-) -> bool {
-    let Some(Extension::Validation(dispatch)) = &proposal.extension else { return false };
-    let row = cx.state.instance_table().and_then(|table| table.get(&dispatch.key));
+fn is_pending(call: ActionRequestId, proposal: &Proposal, cx: &Context<impl LogStore>) -> bool {
+    let Entry::Validation(dispatch) = &proposal.entry else { return false };
+    let row = cx.state.instance_table().get(&dispatch.key);
     row.is_some_and(|row| row.intent(call.into()).is_some())
 }
 

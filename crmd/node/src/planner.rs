@@ -27,14 +27,13 @@ pub use rota_policy::{Cancellation, Cancelled};
 use rota_policy::{ConfiguredLimits, Options, Plan, plan_live};
 pub use rota_status::SchedulerContext;
 use rota_transition::executor::Limits;
-use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
+use rota_transition::{Action, FenceAction, Graph, OpKey, ResourceOp, Task};
 
+use crate::cib;
 use crate::limits::FAILED_PLANNER_PAUSE;
-use crate::protocol::level::{TICKET_LIFECYCLE, validates_after_commit};
 use crate::state::deletions::Deletions;
 use crate::state::{ClusterState, RemoteNode};
 use crate::table::InstanceTable;
-use crate::{cib, legacy};
 pub(crate) use displaced::DisplacedAddresses;
 use failure_times::FailureTimes;
 use ordering::OrderingRelations;
@@ -82,10 +81,10 @@ pub struct SchedulerHistory {
     moves: moves::PlannedMoves,
     failure_times: FailureTimes,
     /// The instance table (the state of each resource on each node), held only until the job runs.
-    instances: Option<Arc<InstanceTable>>,
+    instances: Arc<InstanceTable>,
     /// The deleted resources that may still be active, held only until the job runs.
     deletions: Arc<Deletions>,
-    feature_level: u32,
+
     /// The probes for whose lack actions were refused since the previous run.
     missing_probes: BTreeSet<(Text, NodeName)>,
     /// The lost guests that may run resources, with their parents. Only the parent's stop can fence such a guest, so it
@@ -112,8 +111,6 @@ pub struct SchedulerJob {
     pub lost: Vec<NodeName>,
     /// The unmanaged resources that nodes left running at their shutdown.
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// The resource instances whose state is uncertain and needs a probe; see [`Options::doubted`].
-    pub doubted: BTreeSet<(Text, NodeName)>,
     /// Pairs of a resource whose failed stop has already caused a fencing, and a node that is exempt from being fenced
     /// for that resource.
     pub spared: BTreeSet<(Text, NodeName)>,
@@ -194,7 +191,7 @@ impl SchedulerJob {
             expected: Vec::new(),
             lost: lost.cloned().collect(),
             left_behind: state.resources_left_running(),
-            doubted: state.legacy_doubted(),
+
             spared: state.fencing_exemptions(),
             needed: BTreeSet::new(),
             now,
@@ -202,7 +199,7 @@ impl SchedulerJob {
             lately: SchedulerHistory {
                 instances: state.instances.clone(),
                 deletions: Arc::clone(&state.deletions),
-                feature_level: state.feature_level(),
+
                 lost_guests: guests.collect(),
                 held_promotions: state.held_promotions(),
                 ..SchedulerHistory::default()
@@ -215,7 +212,7 @@ impl SchedulerJob {
         let SchedulerHistory {
             instances,
             deletions,
-            feature_level,
+
             missing_probes,
             lost_guests,
             held_promotions,
@@ -226,7 +223,7 @@ impl SchedulerJob {
             lately: SchedulerHistory {
                 instances,
                 deletions,
-                feature_level,
+
                 missing_probes,
                 lost_guests,
                 held_promotions,
@@ -268,7 +265,7 @@ impl SchedulerJob {
     /// The scheduler's input with its execution date set, so that the run can be reproduced.
     pub fn input(&self) -> (Cib, SchedulerContext) {
         let (mut cib, context, ..) = self.projected_input();
-        self.correct_failure_times(&mut cib);
+        self.lately.failure_times.correct_future_dates(&mut cib, self.now);
         cib.header.execution_date = Some(self.now.0);
         (cib, context)
     }
@@ -281,8 +278,9 @@ impl SchedulerJob {
     /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
     pub fn run_until(mut self, cancellation: Cancellation) -> SchedulerResult {
         let (mut cib, context, unconfirmed_promotions, definitions) = self.projected_input();
-        self.lately.failure_times = self.correct_failure_times(&mut cib);
-        self.lately.instances = None;
+        self.lately.failure_times =
+            self.lately.failure_times.correct_future_dates(&mut cib, self.now);
+        self.lately.instances = Arc::default();
         let recovering = self.lately.recovering_instances.clone();
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
@@ -345,15 +343,6 @@ impl SchedulerJob {
         }
     }
 
-    /// Corrects failure times that lie in the future. Does nothing without the instance table, because roles are then
-    /// inferred from the order of the timestamps.
-    fn correct_failure_times(&self, cib: &mut Cib) -> FailureTimes {
-        match self.lately.instances {
-            Some(_) => self.lately.failure_times.correct_future_dates(cib, self.now),
-            None => FailureTimes::default(),
-        }
-    }
-
     fn compute_plan(
         &self,
         cib: &Cib,
@@ -385,10 +374,8 @@ impl SchedulerJob {
             cib::define_guest(&mut cib, guest, parent);
         }
         cib::force_probes(&mut cib);
-        if self.lately.feature_level >= TICKET_LIFECYCLE {
-            // The expiry may not be committed yet.
-            cib::revoke_tickets(&mut cib, &cib::expired_tickets(&self.cib, self.now));
-        }
+        // The expiry may not be committed yet.
+        cib::revoke_tickets(&mut cib, &cib::expired_tickets(&self.cib, self.now));
         let mut expected: Vec<&ExpectedResult> = self.expected.iter().collect();
         // Sort requests of earlier DCs and of the node itself by ID. Sorting by rank would make a start followed by a
         // no-quorum stop look like a restart.
@@ -401,24 +388,17 @@ impl SchedulerJob {
         let mut context =
             SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
         context.held_promotions.clone_from(&self.lately.held_promotions);
-        let (unconfirmed_promotions, mut definitions) = match &self.lately.instances {
-            Some(table) => {
-                let (mut observed, unconfirmed_promotions, mut definitions) =
-                    forecast::write_forecast(&mut cib, table, &expected, self.now);
-                self.lately.displaced.project(&mut cib, &mut observed, &mut definitions);
-                definitions.retained_orderings =
-                    deleted::add_to(&mut cib.config, &self.lately.deletions, table);
-                context.doubted.clone_from(&self.lately.missing_probes);
-                context.observed = Some(Arc::new(observed));
-                (unconfirmed_promotions, definitions)
-            }
-            None => {
-                context.doubted.clone_from(&self.doubted);
-                (legacy::assume_success(&mut cib, expected, self.now), Definitions::default())
-            }
-        };
+        let table = &self.lately.instances;
+        let (mut observed, unconfirmed_promotions, mut definitions) =
+            forecast::write_forecast(&mut cib, table, &expected, self.now);
+        self.lately.displaced.project(&mut cib, &mut observed, &mut definitions);
+        definitions.retained_orderings =
+            deleted::add_to(&mut cib.config, &self.lately.deletions, table);
+        context.doubted.clone_from(&self.lately.missing_probes);
+        context.observed = Some(Arc::new(observed));
+
         crate::planner::unreachable::remove_unenrolled_nodes(&mut cib);
-        definitions.validations.take_if(|_| !validates_after_commit(self.lately.feature_level));
+
         (cib, context, unconfirmed_promotions, definitions)
     }
 }
@@ -462,12 +442,7 @@ impl SchedulerHistory {
 /// source has stopped the resource. If it left earlier, it would be fenced for the resource that it left running.
 pub(crate) fn migration_targets<'a>(
     requested: impl Iterator<Item = &'a ResourceOp>,
-    transition: &'a Executor,
-    state: &ClusterState,
 ) -> BTreeSet<NodeName> {
-    if state.instance_table().is_none() {
-        return legacy::migration_targets(requested, transition, state);
-    }
     let migrations = requested.filter(|op| op.kind() == OpKind::MigrateTo);
     migrations.filter_map(|op| op.migrate_target.clone()).collect()
 }

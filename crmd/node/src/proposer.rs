@@ -6,17 +6,18 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{Moment, NodeId};
+use rota_ids::{Moment, NodeId, Text};
 use rota_replica::{LogIndex, LogStore, Role};
 
+use crate::consensus::appender::Appender;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::consensus::validation::ValidationQueue;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::RequestId;
 use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX, RESEND_PROPOSAL};
+use crate::protocol::entry::Proposal;
 use crate::protocol::entry::{Entry, ProposalId};
-use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::Lease;
 use crate::replica_health::ReplicaHealth;
@@ -29,6 +30,9 @@ use crate::voting::removal_must_wait;
 #[derive(Default)]
 pub(crate) struct Proposer {
     validation: ValidationQueue,
+    appender: Appender,
+    /// The changes of peers that have turned out to be no no-ops. They wait until the state includes all delivered entries.
+    checked_changes: Vec<Proposal>,
     next_read_id: u64,
     pending_reads: BTreeMap<u64, PendingRead>,
     /// Local changes that the leader found to be no-ops, each with the log index at which it checked.
@@ -39,8 +43,8 @@ pub(crate) struct Proposer {
 
 /// A request that waits for the leadership check.
 enum PendingRead {
-    LocalChange(RequestId, ExtendedEntry),
-    PeerChange(NodeId, ExtendedProposal),
+    LocalChange(RequestId, Entry, Option<Text>),
+    PeerChange(NodeId, Proposal),
     WatchdogLease(NodeId, Lease),
 }
 
@@ -55,17 +59,17 @@ impl Proposer {
     pub fn submit_for_client(
         &mut self,
         request: RequestId,
-        entry: ExtendedEntry,
+        (entry, user): (Entry, Option<Text>),
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) {
         if cx.proposals.is_empty()
-            && is_likely_no_op(&entry.base, cx, health)
+            && is_likely_no_op(&entry, cx, health)
             && let Some(id) = self.begin_read(cx)
         {
-            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry));
+            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry, user));
         } else {
-            cx.propose_for(ProposalPurpose::Client(request), entry);
+            cx.propose_request(request, entry, user);
         }
     }
 
@@ -73,48 +77,50 @@ impl Proposer {
     pub fn receive_new_change(
         &mut self,
         from: NodeId,
-        bytes: Vec<u8>,
+        bytes: &[u8],
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) {
-        let Ok(proposal) = ExtendedProposal::decode(&bytes) else { return };
-        if is_likely_no_op(&proposal.base.entry, cx, health)
+        let Ok(proposal) = Proposal::decode(bytes) else { return };
+        if is_likely_no_op(&proposal.entry, cx, health)
             && let Some(id) = self.begin_read(cx)
         {
             self.pending_reads.insert(id, PendingRead::PeerChange(from, proposal));
         } else {
-            self.receive_proposal(bytes, cx, health);
+            self.append_for_peer(proposal, cx, health);
         }
     }
 
     /// Handles a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
     pub fn receive_proposal(
         &mut self,
-        mut bytes: Vec<u8>,
+        bytes: &[u8],
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) {
-        if !cx.is_elected() || health.commit_stall().is_some() {
-            return;
-        }
         // Drop an undecodable proposal: in the log, it would stop the daemon of every replica.
-        let Ok(mut extended) = ExtendedProposal::decode(&bytes) else { return };
-        let proposal = &mut extended.base;
-        // Drop forwarded operation requests, which can only be the last decisions of a deposed DC.
-        if matches!(proposal.entry, Entry::Dispatch(_)) {
+        if let Ok(proposal) = Proposal::decode(bytes) {
+            self.append_for_peer(proposal, cx, health);
+        }
+    }
+
+    fn append_for_peer(
+        &mut self,
+        mut proposal: Proposal,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
+        // Forwarded operation requests can only be the last decisions of a deposed DC.
+        let is_leaders_own = matches!(proposal.entry, Entry::Dispatch(_) | Entry::Import(_));
+        if !cx.is_elected() || health.commit_stall().is_some() || is_leaders_own {
             return;
         }
-        let is_redated = proposal.adjust_to_leader_clock(cx.now.wall);
+        proposal.adjust_to_leader_clock(cx.now.wall);
         if ValidationQueue::is_required_for(&proposal.entry) {
-            return self.validation.enqueue(extended);
+            return self.validation.enqueue(proposal);
         }
-        if cx.state.is_unversioned() && !proposal.entry.is_unversioned() {
-            return;
-        }
-        if is_redated && let Ok(redated) = extended.encode() {
-            bytes = redated;
-        }
-        let _busy = cx.replica.propose(bytes);
+        self.appender.set_diverged(health.is_diverged());
+        let _busy = self.appender.append(proposal, &cx.state, &mut cx.replica);
     }
 
     /// Takes a request for a watchdog lease. A node that does not lead ignores it, and the peer retries.
@@ -136,24 +142,21 @@ impl Proposer {
         id: u64,
         index: Option<LogIndex>,
         cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
     ) -> Option<Lease> {
         let applied = cx.replica.applied_index();
         let is_current = index.is_some_and(|index| applied >= index);
         let is_no_op = |entry: &Entry| is_current && cx.state.is_noop(entry);
         match self.pending_reads.remove(&id)? {
-            PendingRead::LocalChange(request, entry) if is_no_op(&entry.base) => {
+            PendingRead::LocalChange(request, entry, _) if is_no_op(&entry) => {
                 cx.reply_done(request)
             }
-            PendingRead::LocalChange(request, entry) => {
-                cx.propose_for(ProposalPurpose::Client(request), entry)
+            PendingRead::LocalChange(request, entry, user) => {
+                cx.propose_request(request, entry, user)
             }
-            PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.base.entry) => {
-                cx.send(peer, Message::Unchanged { id: proposal.base.id, applied: applied.0 });
+            PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.entry) => {
+                cx.send(peer, Message::Unchanged { id: proposal.id, applied: applied.0 });
             }
-            PendingRead::PeerChange(_, proposal) => {
-                self.receive_proposal(proposal.encode().ok()?, cx, health)
-            }
+            PendingRead::PeerChange(_, proposal) => self.checked_changes.push(proposal),
             PendingRead::WatchdogLease(node, lease)
                 if !is_current || !cx.state.may_feed_watchdog(node, lease.boot) => {}
             PendingRead::WatchdogLease(node, lease) if node == cx.config.me => return Some(lease),
@@ -170,7 +173,15 @@ impl Proposer {
         }
     }
 
-    pub fn answer_no_ops(&mut self, cx: &mut Context<impl LogStore>) {
+    /// Appends or answers the changes whose leadership check has ended.
+    pub fn settle_checked_changes(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
+        for proposal in std::mem::take(&mut self.checked_changes) {
+            self.append_for_peer(proposal, cx, health);
+        }
         let applied = cx.replica.applied_index();
         for (_, id) in self.confirmed_no_ops.extract_if(.., |(index, _)| *index <= applied) {
             if cx.proposals.was_sent_once(id)
@@ -203,47 +214,41 @@ impl Proposer {
         for request in cx.proposals.withdraw_requests(is_expired) {
             cx.refuse(request, RequestError::FenceRequestExpired);
         }
-        upgrade::fit_proposals_to_level(cx, health);
+        upgrade::expire_finalize_requests(cx);
         // A leader sends nothing during a commit stall, or the resent proposals would pile up in the log.
         if health.commit_stall().is_some() && cx.replica.leader() == Some(cx.config.me) {
             return false;
         }
-        let has_announced = upgrade::unannounced_level(cx, health).is_none();
-        let appended = cx.proposals.send(
-            cx.now,
-            &mut cx.replica,
-            &mut self.validation,
-            has_announced,
-            &mut cx.outputs,
-        );
+        self.appender.set_diverged(health.is_diverged());
+        let leader = (&mut self.validation, &mut self.appender);
+        let appended =
+            cx.proposals.send(cx.now, &mut cx.replica, leader, &cx.state, &mut cx.outputs);
         // Validate only with this term's controller, which exists once earlier terms' entries are applied.
         let controller =
             controller.filter(|it| it.term() == cx.replica.term() && health.is_trusted());
-        controller.is_some_and(|it| self.append_validated(cx, health, it)) || appended
+        controller.is_some() && self.append_validated(cx, health) || appended
     }
 
     fn append_validated(
         &mut self,
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
-        controller: &Controller,
     ) -> bool {
         let Some(proposal) = self.validation.next(cx.replica.applied_index()) else { return false };
-        // Recheck a finalize entry: a node may have been rolled back, and unlogged actions must end first.
-        if let Entry::Finalize { level } = proposal.base.entry
-            && (upgrade::check_finalize(level, cx, health).is_err()
-                || controller.has_unlogged_actions(&cx.state))
+        // Recheck a finalize entry: a node may have been rolled back.
+        if let Entry::Finalize { level } = proposal.entry
+            && upgrade::check_finalize(level, cx, health).is_err()
         {
             return false;
         }
-        if let Entry::Removed { node, .. } = proposal.base.entry
+        if let Entry::Removed { node, .. } = proposal.entry
             && removal_must_wait(node, cx)
         {
             self.delayed_removal = Some((node, cx.now.moment));
             cx.retries.make_due(Retry::ReconcileVoters);
             return false;
         }
-        self.validation.append(proposal, &cx.state, &mut cx.replica)
+        self.validation.append(proposal, &cx.state, &mut cx.replica, &mut self.appender)
     }
 
     /// Begins a leadership check, and returns its ID.

@@ -26,7 +26,6 @@ use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{Output, RequestId};
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::Extension;
 use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_error::RequestError;
 use crate::state::{ApplyError, ClusterState};
@@ -197,9 +196,9 @@ impl ProvisionalWrites {
 
     fn accept(&mut self, cx: &mut Context<impl LogStore>) {
         self.withdraw(cx);
-        let is_supported = cx.state.instance_table().is_some();
+
         let taken = cx.proposals.take_requests(|request, entry| {
-            is_supported && self.is_agents_write(request, entry, &cx.state.cib.config)
+            self.is_agents_write(request, entry, &cx.state.cib.config)
         });
         cx.refuse_transient_writes();
         if taken.is_empty() {
@@ -254,7 +253,7 @@ impl ProvisionalWrites {
             let update = HoldUpdate::Settled { may_have_outdated: self.saved.may_have_outdated };
             cx.propose_for(
                 ProposalPurpose::Provisional,
-                Extension::PromotionHold(cx.config.me, update),
+                Entry::PromotionHold(cx.config.me, update),
             );
         }
         self.is_proposed = true;

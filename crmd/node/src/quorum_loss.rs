@@ -68,17 +68,11 @@ impl QuorumLoss {
         !matches!(self.phase, Phase::Unarmed)
     }
 
-    /// Handles an agent's result; call it before `execution` handles that result. Dependent actions begin at the next
+    /// Handles an agent's result. Dependent actions begin at the next
     /// [`Self::advance`].
-    pub fn agent_ended(
-        &mut self,
-        now: Now,
-        run: RunId,
-        outcome: &AgentOutcome,
-        execution: &Execution,
-    ) {
+    pub fn agent_ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome) {
         if let Phase::Alone(transition) = &mut self.phase {
-            transition.agent_ended(now, run, outcome, execution);
+            transition.agent_ended(now, run, outcome);
         }
     }
 
@@ -102,7 +96,6 @@ impl QuorumLoss {
         if keeps_resources {
             cx.outputs.extend(was_alone.then_some(Output::Log(LogEvent::QuorumBack)));
             self.phase = Phase::Quorate;
-            execution.quorum_confirmed();
         } else {
             self.advance_without_quorum(is_leaving, watchdog_timeout, cx, execution);
         }
@@ -189,7 +182,7 @@ impl QuorumLoss {
             others.filter(|(id, incarnation)| cx.peers.incarnation_of(**id) != Some(**incarnation));
         let missing: BTreeSet<NodeId> = missing.map(|(id, _)| *id).collect();
         if self.reported_missing.as_ref() != Some(&missing) {
-            cx.outputs.push(Output::Observe(ObserverEvent::Missing(missing.clone()), None));
+            cx.outputs.push(Output::Observe(ObserverEvent::Missing(missing.clone())));
         }
         self.reported_missing = self.is_alone().then_some(missing);
     }

@@ -343,7 +343,10 @@ impl Remotes {
             cx.propose_for(ProposalPurpose::Remotes, Entry::Remote(events));
         }
         // Without fencing, assume that lost nodes are down; nothing else would end their pending operations.
-        let Some(table) = cx.state.instance_table().filter(|_| !is_fencing_enabled) else { return };
+        if !(!is_fencing_enabled) {
+            return;
+        }
+        let table = cx.state.instance_table();
         for (remote, incarnation) in
             cx.state.lost_remotes().filter(|(it, _)| it.is_being_recovered())
         {
@@ -352,6 +355,7 @@ impl Remotes {
                 cx.proposals.submit(
                     cx.now,
                     Entry::Executor { node, event },
+                    None,
                     ProposalPurpose::AssumeDown(node),
                 );
             }

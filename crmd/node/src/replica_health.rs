@@ -13,7 +13,6 @@ use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::context::{Config, Context};
 use crate::event::Output;
 use crate::protocol::entry::Entry;
-use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
 use crate::request_error::RequestError;
 use crate::retries::Retry;
@@ -64,6 +63,11 @@ impl ReplicaHealth {
         self.consistency.statuses(&reachable).map(|(node, status)| (node, status.clone())).collect()
     }
 
+    /// Whether the last status of any peer, reachable or not, says that it has an old store.
+    pub fn has_importing_peer(&self) -> bool {
+        self.consistency.has_importing_peer()
+    }
+
     pub const fn is_diverged(&self) -> bool {
         self.own_status().diverged
     }
@@ -89,7 +93,6 @@ impl ReplicaHealth {
     pub fn begin_comparison(&mut self, leader: NodeId, index: u64, cx: &Context<impl LogStore>) {
         // A sole voter follows no other leader, whose history may have forked from its own.
         if index >= cx.replica.applied_index().0
-            && self.own_status().level >= LEADER_VALIDATION
             && (leader == cx.config.me || !cx.replica.is_sole_voter())
         {
             self.consistency.begin(cx.now.moment, leader, index);
@@ -107,9 +110,6 @@ impl ReplicaHealth {
 
     /// Advances the comparison of replicas. Returns whether [`Self::is_diverged`] has changed.
     pub fn compare_replicas(&mut self, cx: &mut Context<impl LogStore>) -> bool {
-        if self.own_status().level < LEADER_VALIDATION {
-            return false;
-        }
         let (reachable, now): (Reachable, _) =
             (cx.peers.reachable_incarnations().collect(), cx.now.moment);
         if cx.replica.role() == Role::Leader && self.consistency.is_due(now, &reachable) {
@@ -130,9 +130,6 @@ impl ReplicaHealth {
 
     /// Sends this replica's status to its peers, and transfers leadership if this node is a diverged leader.
     pub fn publish_status(&mut self, cx: &mut Context<impl LogStore>) {
-        if self.own_status().level < LEADER_VALIDATION {
-            return;
-        }
         self.consistency.publish(
             cx.now.moment,
             &cx.peers.reachable_incarnations().collect(),

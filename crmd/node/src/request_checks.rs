@@ -1,25 +1,19 @@
 //! The checks that a client's request passes on this node before it is proposed.
 
-use std::time::Duration;
-
-use rota_cib::Cib;
-use rota_cib::change::{ChangeError, apply_live};
 use rota_ids::{NodeId, NodeName};
 use rota_replica::LogStore;
+use std::time::Duration;
 
 use crate::cib;
 use crate::context::Context;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::ExtendedEntry;
-use crate::protocol::level::{DYNAMIC_VOTES, TICKET_LIFECYCLE};
+use crate::protocol::level::FLOOR;
 use crate::protocol::ticket::requested_grant;
 use crate::protocol::timers::Timers;
-use crate::protocol::timing::LOST_AFTER_MAX;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::state::ApplyError;
-use crate::state::settings::detection_time_max;
 
 /// Fails with the given error from a cluster state check, if there is one.
 pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), RequestError> {
@@ -28,37 +22,23 @@ pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), 
 
 /// Runs the checks that apply to every entry. `is_alone` says that this node applies `no-quorum-policy`.
 pub(crate) fn check_entry(
-    extended: &ExtendedEntry,
+    entry: &Entry,
     is_alone: bool,
     cx: &Context<impl LogStore>,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
-    let entry = &extended.base;
-    if extended.extension.as_ref().is_some_and(|it| cx.state.reached < it.level()) {
+    if cx.state.reached < entry.level() && entry.level() > FLOOR {
         return Err(RequestError::NotFinalized);
-    }
-    // Offline nodes must support a cluster-wide setting too.
-    if matches!(entry, Entry::LostAfter(_) | Entry::Agreed(_)) {
-        refuse_if(cx.state.feature_level_refusal(entry.level()))?;
     }
     // Fail at once: a stop that waited for this write would time out, and the host would be fenced.
     if is_alone && entry.writes_transient_attribute() {
         return Err(RequestError::TransientWithoutQuorum);
     }
     // Tickets wait for stalled disks: a refused renewal would let one expire, and a revocation applies at once.
-    if cx.state.reached < TICKET_LIFECYCLE
-        || requested_grant(entry, extended.extension.as_ref()).is_none()
-    {
+    if requested_grant(entry).is_none() {
         health.check_entry(entry, cx)?;
     }
-    if cx.state.is_unversioned() {
-        check_at_level_zero(entry, cx)?;
-    }
-    let older = cx.state.members_below_level(entry.level());
-    if !older.is_empty() {
-        return Err(RequestError::OlderRelease(older.into_iter().cloned().collect()));
-    }
-    if !extended.fits_into_log() {
+    if !entry.fits_into_log() {
         return Err(RequestError::TooLarge);
     }
     // Disconnected clients go unnoticed, so without quorum the queue would grow without bound.
@@ -68,21 +48,6 @@ pub(crate) fn check_entry(
     Ok(())
 }
 
-/// At feature level 0, refuses invalid entries that the rules of that level (release bbe5289) would accept.
-fn check_at_level_zero(entry: &Entry, cx: &Context<impl LogStore>) -> Result<(), RequestError> {
-    let Entry::Change(change) = entry else {
-        return if entry.level() > 0 { Err(RequestError::NotFinalized) } else { Ok(()) };
-    };
-    let mut cib = Cib::clone(&cx.state.cib);
-    match apply_live(&mut cib, change, cx.now.wall) {
-        Ok(_) => refuse_if(cx.state.remote_config_refusal(&cib.config, cx.now.wall)),
-        Err(error @ (ChangeError::NotBuilt(_) | ChangeError::Unwritable(_))) => {
-            refuse_if(Some(error))
-        }
-        Err(_) => Ok(()),
-    }
-}
-
 /// Refuses to shorten the failure detection time while a member is unreachable and fencing is disabled. The isolated
 /// node would keep its resources for the old detection time.
 pub(crate) fn check_detection_time(
@@ -90,10 +55,8 @@ pub(crate) fn check_detection_time(
     cx: &Context<impl LogStore>,
 ) -> Result<(), RequestError> {
     let state = &cx.state;
-    if time > Some(detection_time_max(state.reached)) && time <= Some(LOST_AFTER_MAX) {
-        return Err(RequestError::NotFinalized);
-    }
-    let new = Timers::configured(time.or(cx.host_detection_time), state.reached);
+
+    let new = Timers::configured(time.or(cx.host_detection_time));
     match cx.peers.members_without_heartbeats(state).first().and_then(|node| state.name_of(*node)) {
         Some(name)
             if new.detection() < cx.timers().detection()
@@ -129,9 +92,6 @@ pub(crate) fn check_join(
 pub(crate) fn check_quorum_device(
     cx: &Context<impl LogStore>,
 ) -> Result<[NodeId; 2], RequestError> {
-    if cx.state.reached < DYNAMIC_VOTES {
-        return Err(RequestError::NotFinalized);
-    }
     let nodes: Vec<NodeId> = cx.state.roster.keys().copied().collect();
     let nodes = nodes.try_into().map_err(|_| ApplyError::QuorumDeviceNeedsPair)?;
     cx.state.check_new_quorum_device(nodes)?;

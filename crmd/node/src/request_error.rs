@@ -58,8 +58,13 @@ pub(crate) enum RequestError {
     #[error("too many clients are waiting for the cluster to be idle")]
     TooManyWaiters,
 
-    #[error("{} runs an older release that does not support this request: upgrade it first", join_names(.0))]
-    OlderRelease(Vec<NodeName>),
+    #[error("{0}")]
+    Importing(crate::import::ImportWait),
+    #[error(
+        "the upgrade is finalized, but {0} has not confirmed that it has stored the result. It does so by itself once \
+         it is running and can write to its disk; see 'rota status'"
+    )]
+    SnapshotMissing(NodeName),
     #[error(
         "this request needs a newer feature level: upgrade all nodes, then run 'rota upgrade finalize'"
     )]
@@ -136,11 +141,6 @@ pub(crate) enum FinalizeError {
     Diverged(NodeName),
     #[error("{0} has not compared its state with the others yet; try again")]
     NotCompared(NodeName),
-    #[error(
-        "{0} runs with its old parameters, because its agent has rejected the configured ones, and finalizing would \
-         stop it. Correct them first; 'rota status' gives the agent's reason"
-    )]
-    RejectedParameters(Text),
 }
 
 impl RequestError {

@@ -84,7 +84,7 @@ impl Restarts {
 
 impl Restart {
     fn may_be_active(&self, state: &ClusterState) -> bool {
-        let Some(table) = state.instance_table() else { return true };
+        let table = state.instance_table();
         let is_banned = |node| {
             self.nodes.is_empty() || state.name_of(node).is_none_or(|it| self.nodes.contains(&it.0))
         };

@@ -8,8 +8,7 @@ use std::time::Duration;
 use rota_ids::Moment;
 
 use crate::limits::{
-    ORPHAN_SCAN_INTERVAL, RESEND_ACTION_REQUEST, RESEND_LEVEL, RESEND_MISWIRED_DEVICES,
-    RESEND_RAFT_JOIN, WATCHDOG_FEED_INTERVAL,
+    RESEND_ACTION_REQUEST, RESEND_MISWIRED_DEVICES, RESEND_RAFT_JOIN, WATCHDOG_FEED_INTERVAL,
 };
 
 /// How often the voters and the peers' rosters are checked without a cause.
@@ -29,16 +28,14 @@ pub enum Retry {
     FeedWatchdog,
     /// Transfer the leadership before a shutdown.
     HandOver,
-    /// Check for running resources that the cluster has no record of.
-    ProbeOrphans,
+
     /// Ask the peer of a restarted sole voter for the state of its log.
     QueryLog,
     /// Check whether the right nodes vote.
     ReconcileVoters,
     /// Send this node's addresses to absent nodes.
     Introduce,
-    /// Announce this node's feature level.
-    AnnounceLevel,
+
     /// Record the devices that control the wrong host.
     RecordWrongTargets,
     /// Record the silences that have ended.
@@ -52,8 +49,7 @@ impl Retry {
             Self::JoinRaft | Self::QueryLog => RESEND_RAFT_JOIN,
             Self::ReconcileVoters | Self::Introduce => RECONCILE_INTERVAL,
             Self::FeedWatchdog => WATCHDOG_FEED_INTERVAL,
-            Self::ProbeOrphans => ORPHAN_SCAN_INTERVAL,
-            Self::AnnounceLevel => RESEND_LEVEL,
+
             Self::RecordWrongTargets => RESEND_MISWIRED_DEVICES,
             Self::RecordInterruptions => INTERRUPTIONS_INTERVAL,
         }

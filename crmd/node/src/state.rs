@@ -11,8 +11,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_cib::change::Change;
-use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
@@ -24,7 +22,7 @@ mod api_tokens;
 pub(crate) mod attributes;
 pub(crate) mod cib_store;
 pub(crate) mod credentials;
-mod deduplication;
+pub(crate) mod deduplication;
 pub(crate) mod deletions;
 mod digest;
 mod error;
@@ -32,7 +30,7 @@ pub(crate) mod evacuations;
 mod fencing_cost;
 mod fencing_history;
 pub(crate) mod host_lists;
-mod instances;
+pub(crate) mod instances;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
 mod node_records;
@@ -42,13 +40,13 @@ mod preconditions;
 mod promotion_holds;
 mod queries;
 mod recovery;
+pub(crate) mod release_0_4;
 mod remotes;
 mod roster;
 pub(crate) mod rules;
 pub(crate) mod settings;
 mod watchdogs;
 
-pub use crate::legacy::{Migration, SideTables};
 pub use attributes::{DampenedAttribute, PrivateAttributes};
 pub use credentials::NO_SUCH_TOKEN;
 use deduplication::{AppliedProposals, Deduplication};
@@ -56,7 +54,6 @@ pub use digest::DigestJob;
 pub use error::ResumeError;
 pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
-use instances::{HostEvent, InstanceReader, Instances};
 pub use observations::InterruptionRecord;
 pub use recovery::RemovedNode;
 pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
@@ -64,9 +61,7 @@ pub(crate) use remotes::{PowerCheck, UNSEEN_START, unseen_incarnation};
 pub use rota_fencing::lifecycle::ManualFenceRequest;
 pub use watchdogs::Watchdogs;
 
-use crate::legacy;
 use crate::protocol::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
-use crate::protocol::extension::Extension;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::quorum_device::QuorumDevice;
@@ -94,43 +89,25 @@ pub struct ClusterState {
     pub witnesses: BTreeSet<NodeId>,
     /// The remote and guest nodes.
     #[serde(default, skip_serializing_if = "remotes::RemoteNodes::is_unused")]
-    remotes: Arc<remotes::RemoteNodes>,
+    pub(crate) remotes: Arc<remotes::RemoteNodes>,
     /// The current membership.
     pub view: View,
-    /// Each node's lifecycle and power state, from feature level 31 on. The six fields from `unclean` to `left_off` are
-    /// then derived from these records.
+    /// Each node's lifecycle and power state.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     nodes: node_records::NodeRecords,
-    /// The lost incarnation of each node that is not fenced yet; see [`Self::lost_nodes`].
-    pub unclean: BTreeMap<NodeId, Incarnation>,
-    /// Each node's last incarnation that has left or was fenced; see [`Self::last_ended_incarnation`].
-    pub ended: BTreeMap<NodeId, Incarnation>,
-    /// The pending manual fencing requests, by target; see [`Self::fence_requests`].
-    pub fence_asked: BTreeMap<NodeName, ManualFenceRequest>,
-    /// Nodes that were powered off for a reboot and still need a power-on; see [`Self::power_state`].
-    #[serde(default)]
-    pub owes_on: BTreeSet<NodeName>,
-    /// Nodes that were powered on and have not joined, with the time; see [`Self::power_state`].
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub switched_on: BTreeMap<NodeName, WallTime>,
-    /// Nodes that must stay off; see [`Self::power_state`].
-    #[serde(default)]
-    pub left_off: BTreeSet<NodeName>,
+    /// What 0.4.0 stores about nodes besides their records; `None` once the upgrade is finalized.
+    #[serde(flatten, deserialize_with = "release_0_4::always_present")]
+    node_tables: Option<release_0_4::NodeTables>,
     /// The fencing that failed stops have caused, by resource.
     #[serde(default, skip_serializing_if = "FencingCosts::is_empty")]
     #[serde(rename = "costs")]
     pub(crate) fencing_costs: FencingCosts,
-    /// `fencing_costs` in the format of older releases, which has only resource names.
-    #[serde(default, skip_serializing)]
-    #[serde(rename = "costly")]
-    old_fencing_costs: BTreeSet<Text>,
-    /// The resource state that older feature levels keep outside the CIB; empty once the instance table is active.
-    #[serde(flatten)]
-    pub(crate) legacy: legacy::SideTables,
-    /// The instance table (the state of each resource on each node), from feature level 31 on. The CIB's operation
-    /// history is derived from it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) instances: Option<Arc<InstanceTable>>,
+    /// The fields that 0.4.0 stores although they are empty; `None` once the upgrade is finalized.
+    #[serde(flatten, deserialize_with = "release_0_4::always_present")]
+    empty_tables: Option<release_0_4::EmptyTables>,
+    /// The instance table: the state of each resource on each node. The CIB's operation history is derived from it.
+    #[serde(default)]
+    pub(crate) instances: Arc<InstanceTable>,
     /// What deleted resources need for their stops. An entry that has ended goes with the next configuration change.
     #[serde(default, skip_serializing_if = "deletions::Deletions::is_empty")]
     pub(crate) deletions: Arc<deletions::Deletions>,
@@ -199,13 +176,9 @@ pub struct ClusterState {
     /// What the failure detection has recorded.
     #[serde(default, skip_serializing_if = "observations::Observations::is_empty")]
     observations: observations::Observations,
-    /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    /// The cluster's feature level (see [`crate::protocol::level`]); 0 while a node has no log.
+    #[serde(default)]
     pub reached: u32,
-    /// Set while log entries are applied by the rules of the first release (bbe5289).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "unversioned")]
-    pub(crate) first_release_rules: Option<legacy::Unversioned>,
     /// The applied proposals of each node's latest incarnation, so that none is applied twice.
     #[serde(rename = "seen")]
     pub(crate) applied_proposals: BTreeMap<NodeId, AppliedProposals>,
@@ -213,12 +186,6 @@ pub struct ClusterState {
     #[serde(default)]
     #[serde(rename = "seen_before")]
     pub(crate) earlier_applied_proposals: BTreeMap<NodeId, VecDeque<AppliedProposals>>,
-}
-
-// A `skip_serializing_if` predicate for zero. Serde requires the argument to be a reference.
-#[allow(clippy::trivially_copy_pass_by_ref)]
-fn is_zero(number: &u32) -> bool {
-    *number == 0
 }
 
 /// How an operation ended.
@@ -298,67 +265,51 @@ pub struct AppliedEntry {
 }
 
 impl ClusterState {
-    /// The state that a new cluster begins with, given its [`Entry::Found`].
-    pub fn bootstrap(entry: &Entry, at: WallTime) -> Self {
-        let mut state = Self::default();
-        // A cluster is created at feature level 0. This fails only for an existing cluster.
-        let _ = state.legacy_apply(entry, at, &mut Vec::new());
-        state
-    }
-
-    /// Like [`Self::bootstrap`], but at the first node's feature level, so that a new cluster needs no finalizing.
-    pub fn bootstrap_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
-        let reached = if level >= crate::protocol::level::LEADER_VALIDATION { level } else { 0 };
-        let mut state = Self { reached, ..Self::bootstrap(entry, at) };
-        state.activate_table();
+    /// The state of a new cluster, whose only member is `founder`.
+    pub fn bootstrap(
+        name: Text,
+        founder: Member,
+        incarnation: Incarnation,
+        at: WallTime,
+        level: u32,
+    ) -> Self {
+        let cib = Arc::new(crate::cib::initial_cib(&name));
+        let mut state =
+            Self { name, cib, highest_id: founder.id.0, reached: level, ..Self::default() };
+        release_0_4::select_fields(&mut state);
+        let view = state.view.next(BTreeMap::from([(founder.id, incarnation)]), &BTreeMap::new());
+        // Neither step can be refused in an empty cluster.
+        let _ = rules::node_list::enroll(&mut state, founder, at);
+        let _ = rules::membership::install(&mut state, &view, at, &mut Vec::new());
         state
     }
 
     /// Applies one committed entry.
     pub fn apply(&mut self, proposal: &Proposal) -> AppliedEntry {
-        self.apply_extended(proposal, None)
+        self.apply_with_error(proposal).0
     }
 
-    /// Applies one committed entry, which may have an extension.
-    pub fn apply_extended(
-        &mut self,
-        proposal: &Proposal,
-        extension: Option<&Extension>,
-    ) -> AppliedEntry {
-        self.apply_with_error(proposal, extension).0
-    }
-
-    /// Like [`Self::apply_extended`], but also returns the error behind a [`ProposalOutcome::Refused`].
+    /// Like [`Self::apply`], but also returns the error behind a [`ProposalOutcome::Refused`].
     pub(crate) fn apply_with_error(
         &mut self,
         proposal: &Proposal,
-        extension: Option<&Extension>,
     ) -> (AppliedEntry, Option<ApplyError>) {
         let id = proposal.id;
-        if !Deduplication::new(self).record_if_new(proposal) {
+        // An import is appended once and never resent.
+        if !matches!(proposal.entry, Entry::Import(_))
+            && !Deduplication::new(self).record_if_new(proposal)
+        {
             return (AppliedEntry { id, answer: None, news: Vec::new() }, None);
         }
         let mut state_changes = Vec::new();
-        let extension = extension.filter(|it| !matches!(it, Extension::RequestedBy(_)));
-        // Below its feature level an extension is ignored, as it is by an older release.
-        let result = if let Some(extension) = extension.filter(|it| it.level() <= self.reached) {
-            rules::apply_extension(self, extension, proposal.at, &mut state_changes).map(|()| None)
-        } else if self.instances.is_some() {
-            debug_assert!(self.reached >= crate::protocol::level::INSTANCE_TABLE);
-            debug_assert!(
-                self.legacy == SideTables::default() && self.first_release_rules.is_none()
-            );
-            rules::apply(self, &proposal.entry, proposal.at, &mut state_changes)
-        } else {
-            self.legacy_apply(&proposal.entry, proposal.at, &mut state_changes)
-        };
-        let (answer, error) = match result {
-            Ok(Some(member)) => (ProposalOutcome::Admitted(member), None),
-            Ok(None) => (ProposalOutcome::Done(self.cib.header.version), None),
-            Err(error) => (ProposalOutcome::Refused(error.to_string().into()), Some(error)),
-        };
+        let (answer, error) =
+            match rules::apply(self, &proposal.entry, proposal.at, &mut state_changes) {
+                Ok(Some(member)) => (ProposalOutcome::Admitted(member), None),
+                Ok(None) => (ProposalOutcome::Done(self.cib.header.version), None),
+                Err(error) => (ProposalOutcome::Refused(error.to_string().into()), Some(error)),
+            };
         rules::operations::write_changed_rows_to_cib(self, proposal.at, &mut state_changes);
-        debug_assert!(!self.instance_table().is_some_and(InstanceTable::has_changes));
+        debug_assert!(!self.instances.has_changes());
         (AppliedEntry { id, answer: Some(answer), news: state_changes }, error)
     }
 
@@ -382,101 +333,19 @@ impl ClusterState {
         Ok(rmp_serde::to_vec_named(self)?)
     }
 
-    /// Decodes a snapshot.
+    /// Decodes a snapshot. One that [needs an import](Self::needs_import) is incomplete; [`crate::import::replay`] reads
+    /// those of any release.
     ///
     /// # Errors
     /// Fails if the snapshot is corrupt, or in a format that this release cannot read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut state: Self = rmp_serde::from_slice(bytes)?;
-        state
-            .fencing_costs
-            .import_old_format(&std::mem::take(&mut state.old_fencing_costs), &state.cib);
-        state.detect_unversioned(bytes)
-    }
-}
-
-/// Queries on resource instances. They use the instance table if it is active, and else the operation history.
-impl ClusterState {
-    /// The services that may still run on nodes that have left the cluster.
-    pub fn resources_left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
-        match InstanceReader::new(self) {
-            Some(instances) => instances.resources_left_running(),
-            None => self.legacy.left_running(),
-        }
+        release_0_4::select_fields(&mut state);
+        Ok(state)
     }
 
-    /// The instances that may be active and are due a probe, whatever `resource-discovery` says.
-    pub fn instances_needing_probe(&self) -> BTreeSet<(Text, NodeName)> {
-        match InstanceReader::new(self) {
-            Some(instances) => instances.due_probes(),
-            None => self.legacy_doubted(),
-        }
-    }
-
-    /// The instances that a migration may deliver to a node at any moment.
-    pub fn incoming_migrations(&self, node: &NodeName) -> BTreeSet<Text> {
-        match InstanceReader::new(self) {
-            Some(instances) => instances.incoming_migrations(node),
-            None => self.legacy_migrating_to(node).cloned().collect(),
-        }
-    }
-
-    /// The services that may be active on a node.
-    pub(crate) fn services_on(&self, node: NodeId) -> Vec<&Text> {
-        match (self.instance_table(), self.name_of(node)) {
-            (Some(table), _) => table.services_on(node).map(|(key, _)| &key.name).collect(),
-            (None, Some(name)) => {
-                self.legacy_services_on(name).map(|history| &history.id).collect()
-            }
-            (None, None) => Vec::new(),
-        }
-    }
-
-    /// Whether an instance is promoted, and a monitor has reported since.
-    pub(crate) fn is_promotion_confirmed(&self, node: &NodeName, instance: &Text) -> bool {
-        match InstanceReader::new(self) {
-            Some(instances) => instances.is_promotion_confirmed(node, instance),
-            None => legacy::has_settled(&self.cib, node, instance),
-        }
-    }
-
-    fn blocks_takeover(&self, node: NodeId, resource: &str) -> bool {
-        match InstanceReader::new(self) {
-            Some(instances) => instances.blocks_takeover(node, resource),
-            None => legacy::is_awaited(&self.cib, node, resource),
-        }
-    }
-
-    fn affects_instances(&self, change: &Change) -> bool {
-        match InstanceReader::new(self) {
-            Some(instances) => !instances.rows_affected_by(change).is_empty(),
-            None => self.legacy_is_affected(change),
-        }
-    }
-}
-
-/// The steps of a cluster recovery or restore, which change the state without log entries.
-impl ClusterState {
-    fn install_membership(&mut self, view: &View, at: WallTime) -> Result<(), ApplyError> {
-        match self.instances {
-            Some(_) => rules::membership::install(self, view, at, &mut Vec::new()).map(drop),
-            None => self.legacy_install(view, at, &mut Vec::new()).map(drop),
-        }
-    }
-
-    fn remove_node(&mut self, node: NodeId, at: WallTime) -> Result<(), ApplyError> {
-        match self.instances {
-            Some(_) => rules::node_list::remove_node(self, node, None, at, &mut Vec::new()),
-            None => self.legacy_remove(node, None, at, &mut Vec::new()),
-        }
-    }
-
-    fn assume_peers_off(&mut self, survivor: NodeId) {
-        for member in self.roster.clone().into_values() {
-            self.legacy.powered_off(&member.name);
-            if member.id != survivor {
-                Instances::new(self).on_host_event(member.id, HostEvent::PoweredOff);
-            }
-        }
+    /// Whether this is the state of a cluster below the lowest feature level that this release runs.
+    pub fn needs_import(&self) -> bool {
+        self.reached < crate::protocol::level::FLOOR && !self.roster.is_empty()
     }
 }

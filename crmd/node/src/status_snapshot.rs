@@ -56,6 +56,8 @@ pub struct StatusSnapshot {
     pub(crate) held_promotions: BTreeMap<Text, NodeName>,
     /// The absent nodes that keep this node from gaining quorum, and the reason.
     pub(crate) obstacle: Option<Obstacle>,
+    /// Why this node has no usable state yet, if it has an old store.
+    pub(crate) import_wait: Option<crate::import::ImportWait>,
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
     pub(crate) remotes: RemoteObservations,
@@ -72,14 +74,18 @@ impl StatusSnapshot {
     pub fn capture<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
         let can_commit = quorum && node.commit_stall().is_none();
-        let uncommitted_results =
-            if can_commit { Vec::new() } else { node.execution().uncommitted_results() };
+        let uncommitted_results = if can_commit {
+            Vec::new()
+        } else {
+            node.execution().uncommitted_results().cloned().collect()
+        };
         let members = &node.state().view.members;
         let departed = node
             .departed_peers()
             .filter(|(peer, incarnation)| members.get(peer) == Some(incarnation));
         let replicas = node.replica_statuses();
-        let is_consistent = |id: &NodeId| replicas.get(id).is_none_or(|status| !status.diverged);
+        let is_consistent =
+            |id: &NodeId| replicas.get(id).is_none_or(|it| !it.diverged && !it.is_importing);
         Self {
             departed: departed.map(|(peer, _)| peer).collect(),
             state: node.readable_state(),
@@ -97,6 +103,7 @@ impl StatusSnapshot {
             provisional_writes: node.provisional_write_count(),
             held_promotions: node.held_promotions(),
             obstacle: node.obstacle(),
+            import_wait: node.import_wait(),
             commit_stall: node.commit_stall().cloned(),
             remotes: node.remote_observations(),
             timers: node.timers(),
@@ -108,9 +115,7 @@ impl StatusSnapshot {
     /// The highest feature level that a member supports; none if it has not reported one.
     pub fn supported_level(&self, node: NodeId) -> Option<u32> {
         self.state.view.members.get(&node)?;
-        let announced = self.state.announced_level(self.state.name_of(node)?);
-        let is_current = announced > 0 && self.state.reached <= announced;
-        self.replicas.get(&node).map(|status| status.level).or(is_current.then_some(announced))
+        self.replicas.get(&node).map(|status| status.level)
     }
 
     /// The committed CIB with pending operations and the results that this node cannot commit.

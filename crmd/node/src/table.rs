@@ -4,7 +4,6 @@ mod claims;
 mod observed;
 mod projection;
 mod records;
-mod validations;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +12,6 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::action_request::ActionRequest;
 use rota_executor::{Definition, Instance, Intent, OperationResult};
 use rota_ids::{BootId, Incarnation, NodeId, Text, strip_instance_suffix};
-use rota_instance::lifecycle::Validation;
 use rota_instance::{IntentId, Limits, Migration, Op, Outcome, ProbeCause, Refusal};
 use serde::{Deserialize, Serialize};
 
@@ -28,9 +26,6 @@ pub struct InstanceTable {
     resources: BTreeMap<Text, Arc<ResourceRows>>,
     /// The hosts that are not known to be powered off. Only these hosts have instances in the table.
     hosts: BTreeMap<NodeId, Host>,
-    /// The parameter changes that are proposed for running instances.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    validations: BTreeMap<Key, Validation>,
     /// The keys of the instances that the log entry being applied has modified.
     #[serde(skip)]
     changed_rows: BTreeSet<Key>,
@@ -144,6 +139,11 @@ impl InstanceTable {
         self.hosts.contains_key(&node)
     }
 
+    /// The hosts that are not known to be off, with their boots.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = (NodeId, BootId)> {
+        self.hosts.iter().map(|(node, host)| (*node, host.boot))
+    }
+
     pub(crate) fn has_departed(&self, node: NodeId) -> bool {
         self.hosts.get(&node).is_some_and(|host| host.has_departed)
     }
@@ -194,8 +194,7 @@ impl InstanceTable {
     }
 
     /// Queues an operation request for an instance. A monitor replaces the monitor with the same name and interval.
-    pub(crate) fn enqueue(&mut self, key: &Key, mut intent: Intent) {
-        self.redirect_from_proposed(key, &mut intent);
+    pub(crate) fn enqueue(&mut self, key: &Key, intent: Intent) {
         if let Some(call) = intent.payload.operation().filter(|call| call.interval > 0) {
             self.cancel_monitor(key, &call.key.operation, call.interval);
         }
@@ -264,7 +263,6 @@ impl InstanceTable {
     /// Deletes an instance's operation records and requests a probe. An instance that may be running stays in the
     /// table.
     pub(crate) fn reset(&mut self, key: &Key, cause: ProbeCause) {
-        self.expire_rejections(|other| other == key);
         self.records_mut(key).clear();
         self.apply_event(key, Event::Invalidated(cause));
     }
@@ -411,7 +409,6 @@ impl InstanceTable {
     pub(crate) fn take_changes(&mut self) -> Vec<Key> {
         let changed: Vec<Key> = self.changed_rows.iter().cloned().collect();
         for key in &changed {
-            self.drop_obsolete_validation(key);
             let is_blank = |row: &Instance| {
                 row.probe_due.is_some()
                     && !row.may_be_active()

@@ -20,8 +20,8 @@ use crate::context::Context;
 use crate::event::{AgentOutcome, Now, RunId};
 use crate::execution::Execution;
 use crate::limits::QUORUM_GRACE;
-use crate::protocol::extension::{ExtendedEntry, ExtendedProposal, Extension};
-use crate::protocol::level::TICKET_LIFECYCLE;
+use crate::protocol::entry::Entry;
+use crate::protocol::entry::Proposal;
 use crate::protocol::ticket::requested_grant;
 use crate::provisional::ProvisionalWrites;
 use crate::quorum_loss::{LocalTransition, QuorumLoss};
@@ -73,16 +73,10 @@ impl Tickets {
         !self.enforced.is_empty()
     }
 
-    /// Handles an agent's result; call it before `execution` handles that result.
-    pub fn agent_ended(
-        &mut self,
-        now: Now,
-        run: RunId,
-        outcome: &AgentOutcome,
-        execution: &Execution,
-    ) {
+    /// Handles an agent's result.
+    pub fn agent_ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome) {
         if let Some(transition) = &mut self.transition {
-            transition.agent_ended(now, run, outcome, execution);
+            transition.agent_ended(now, run, outcome);
         }
     }
 
@@ -93,9 +87,6 @@ impl Tickets {
         cx: &mut Context<impl LogStore>,
         deps: Dependencies<'_>,
     ) {
-        if cx.state.reached < TICKET_LIFECYCLE {
-            return;
-        }
         self.read_configuration(cx);
         let can_commit = quorate && deps.health.commit_stall().is_none();
         let mut revoked: BTreeSet<Text> =
@@ -160,9 +151,10 @@ impl Tickets {
     fn track_remote_nodes(&mut self, cx: &Context<impl LogStore>) {
         let (before, now) = (std::mem::take(&mut self.remote_delays), cx.now.moment);
         self.overdue_on_remotes.clear();
-        let Some(table) = cx.state.instance_table().filter(|_| cx.state.remotes().len() > 0) else {
+        if !(cx.state.remotes().len() > 0) {
             return;
-        };
+        }
+        let table = cx.state.instance_table();
         for dependent in &self.dependents {
             let is_uncommitted = self.uncommitted_losses.contains(&dependent.ticket);
             if !is_uncommitted && is_granted(&dependent.ticket, cx) {
@@ -195,7 +187,7 @@ impl Tickets {
         node: NodeId,
         cx: &Context<impl LogStore>,
     ) -> bool {
-        let (cib, Some(table)) = (&cx.state.cib, cx.state.instance_table()) else { return false };
+        let (cib, table) = (&cx.state.cib, cx.state.instance_table());
         if is_granted(&dependent.ticket, cx)
             || !may_be_active_on(dependent, node, cx)
             || self.unmanaged.contains(&dependent.resource)
@@ -233,7 +225,7 @@ impl Tickets {
                 && pending_expiries(cx).all(|pending| pending != id)
                 && let Some(expiry) = cib::ticket(&cx.state.cib, id).and_then(|it| it.expires())
             {
-                cx.propose(Extension::TicketExpired(id.clone(), expiry));
+                cx.propose(Entry::TicketExpired(id.clone(), expiry));
             }
         }
     }
@@ -251,7 +243,7 @@ impl Tickets {
         if !newly_lost.is_empty() {
             self.enforced.extend(newly_lost);
             let graph = deps.execution.plan_ticket_loss(&self.enforced, cx);
-            self.transition = graph.map(|graph| LocalTransition::from_graph(graph, false, cx));
+            self.transition = Some(LocalTransition::from_graph(graph, false, cx));
         }
         if let Some(transition) = &mut self.transition {
             transition.run_due_actions(cx, deps.execution);
@@ -261,12 +253,12 @@ impl Tickets {
 
 /// Withdraws what a client's revocation supersedes. Resent proposals can overtake each other, so an earlier grant could
 /// otherwise be committed after it. Dropping the revocations that are already answered bounds their number.
-pub(crate) fn withdraw_superseded(entry: &ExtendedEntry, cx: &mut Context<impl LogStore>) {
-    let Some((id, false)) = requested_grant(&entry.base, entry.extension.as_ref()) else { return };
-    let is_superseded = |proposal: &ExtendedProposal, purpose| {
-        requested_grant(&proposal.base.entry, proposal.extension.as_ref()).is_some_and(
-            |(ticket, grants)| ticket == id && (grants || purpose == ProposalPurpose::Plain),
-        )
+pub(crate) fn withdraw_superseded(entry: &Entry, cx: &mut Context<impl LogStore>) {
+    let Some((id, false)) = requested_grant(entry) else { return };
+    let is_superseded = |proposal: &Proposal, purpose| {
+        requested_grant(&proposal.entry).is_some_and(|(ticket, grants)| {
+            ticket == id && (grants || purpose == ProposalPurpose::Plain)
+        })
     };
     for request in cx.proposals.withdraw(is_superseded) {
         cx.refuse(request, RequestError::GrantSuperseded(id.clone()));
@@ -276,24 +268,23 @@ pub(crate) fn withdraw_superseded(entry: &ExtendedEntry, cx: &mut Context<impl L
 /// Withdraws the grants that have no expiry. By the time that quorum returns, another site may hold the ticket.
 fn withdraw_unlimited_grants(cx: &mut Context<impl LogStore>) {
     let sets_expiry = |action: &TicketAction| matches!(action, TicketAction::Attribute(name, Some(_)) if name == TicketState::EXPIRES);
-    let is_unlimited = |proposal: &ExtendedProposal, _| {
-        let extension = proposal.extension.as_ref();
-        matches!(requested_grant(&proposal.base.entry, extension), Some((_, true)))
-            && !matches!(extension, Some(Extension::Ticket(update, _)) if update.actions.iter().any(sets_expiry))
+    let is_unlimited = |proposal: &Proposal, _| {
+        matches!(requested_grant(&proposal.entry), Some((_, true)))
+            && !matches!(&proposal.entry, Entry::Ticket(update, _) if update.actions.iter().any(sets_expiry))
     };
     for request in cx.proposals.withdraw(is_unlimited) {
         cx.refuse(request, RequestError::GrantWithoutQuorum);
     }
 }
 
-fn revoked_ticket(proposal: &ExtendedProposal) -> Option<&Text> {
-    let (id, grants) = requested_grant(&proposal.base.entry, proposal.extension.as_ref())?;
+fn revoked_ticket(proposal: &Proposal) -> Option<&Text> {
+    let (id, grants) = requested_grant(&proposal.entry)?;
     (!grants).then_some(id)
 }
 
 fn pending_expiries<S: LogStore>(cx: &Context<S>) -> impl Iterator<Item = &Text> {
-    cx.proposals.iter().filter_map(|proposal| match &proposal.extension {
-        Some(Extension::TicketExpired(id, _)) => Some(id),
+    cx.proposals.iter().filter_map(|proposal| match &proposal.entry {
+        Entry::TicketExpired(id, _) => Some(id),
         _ => None,
     })
 }
@@ -309,8 +300,7 @@ fn may_be_active_on(
     cx: &Context<impl LogStore>,
 ) -> bool {
     let lowest = if dependent.promoted_only { Role::Promoted } else { Role::Started };
-    let mut rows =
-        cx.state.instance_table().into_iter().flat_map(|table| table.rows_of(&dependent.resource));
+    let mut rows = cx.state.instance_table().rows_of(&dependent.resource);
     !dependent.freezes
         && rows.any(|(key, row)| key.node == node && row.possible_roles().highest() >= lowest)
 }

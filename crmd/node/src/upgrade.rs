@@ -1,45 +1,19 @@
-//! This node's part in a rolling upgrade: announcing its feature level, mixed-release clusters, and finalizing.
+//! Finalizes a rolling upgrade, and reports when this replica no longer depends on the old rules.
 
 use std::time::Duration;
 
-use rota_cib::change::NewValue;
-use rota_ids::strip_instance_suffix;
-use rota_policy::definitions::current_rejections;
+use rota_ids::{Moment, NodeId};
 use rota_replica::LogStore;
 
-use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
-use crate::event::{Output, RequestId};
+use crate::event::RequestId;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::ExtendedEntry;
-use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, LEADER_VALIDATION};
-use crate::protocol::message::Message;
+use crate::protocol::level::FLOOR;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::{FinalizeError, RequestError};
-use crate::retries::Retry;
 
 /// How long a request to finalize an upgrade may wait, so that it does not outlive the command that made it.
 const FINALIZE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The feature level that this node has yet to announce in the Raft log.
-pub(crate) fn unannounced_level(
-    cx: &Context<impl LogStore>,
-    health: &ReplicaHealth,
-) -> Option<u32> {
-    let level = health.own_status().level.min(AUTOMATIC_MAX);
-    let is_needed =
-        cx.state.reached < LEADER_VALIDATION && !cx.state.is_unversioned() && cx.is_member();
-    (is_needed && cx.state.announced_level(&cx.config.name) != level).then_some(level)
-}
-
-pub(crate) fn announce_level(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
-    if let Some(level) = unannounced_level(cx, health)
-        && cx.claim_retry(Retry::AnnounceLevel)
-    {
-        let value = NewValue::Set(level.to_string().into());
-        cx.propose(Entry::Private { node: cx.config.name.clone(), name: ATTRIBUTE.into(), value });
-    }
-}
 
 /// Checks that the cluster's feature level can be raised to `level` now.
 pub(crate) fn check_finalize(
@@ -71,19 +45,7 @@ pub(crate) fn check_finalize(
         };
         return Err(error(node.name.clone()).into());
     }
-    check_no_rejected_parameters(cx)
-}
-
-/// Only feature level 33 keeps an instance running whose configured parameters its agent has rejected.
-fn check_no_rejected_parameters(cx: &Context<impl LogStore>) -> Result<(), RequestError> {
-    let Some(table) = cx.state.instance_table() else { return Ok(()) };
-    let validations = table.validations(|node| Some(cx.state.name_of(node)?.0.clone()));
-    match current_rejections(&cx.state.cib, cx.now.wall, &cx.zone, validations).into_keys().next() {
-        Some((instance, _)) => {
-            Err(FinalizeError::RejectedParameters(strip_instance_suffix(&instance).into()).into())
-        }
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 pub(crate) fn finalize_upgrade(
@@ -96,49 +58,73 @@ pub(crate) fn finalize_upgrade(
     match check_finalize(level, cx, health) {
         Err(error) => cx.refuse(request, error),
         Ok(()) if cx.state.reached >= level => cx.reply_done(request),
-        Ok(()) => {
-            // Every node supports the new level, and so can read the user's name.
-            let entry = ExtendedEntry::requested_by(Entry::Finalize { level }, user);
-            cx.propose_for(ProposalPurpose::Client(request), entry);
-        }
+        Ok(()) => cx.propose_request(request, Entry::Finalize { level }, user),
     }
 }
 
-/// Rewrites or withdraws the proposals that the cluster's feature level does not allow.
-pub(crate) fn fit_proposals_to_level(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
-    if cx.state.reached >= health.own_status().level {
-        return;
-    }
-    let is_finalize = |entry: &Entry| matches!(entry, Entry::Finalize { .. });
-    for request in cx
-        .proposals
-        .withdraw_requests(|it, at| is_finalize(it) && cx.now.moment.since(at) >= FINALIZE_TIMEOUT)
-    {
+pub(crate) fn expire_finalize_requests(cx: &mut Context<impl LogStore>) {
+    let is_expired = |entry: &Entry, at| {
+        matches!(entry, Entry::Finalize { .. }) && cx.now.moment.since(at) >= FINALIZE_TIMEOUT
+    };
+    for request in cx.proposals.withdraw_requests(is_expired) {
         cx.refuse(request, RequestError::FinalizeTimedOut);
     }
-    if cx.state.is_unversioned() {
-        let is_too_new = |entry: &Entry| !entry.is_unversioned() && !is_finalize(entry);
-        for request in cx.proposals.replace(is_too_new, |it| cx.state.unversioned_equivalent(it)) {
-            cx.refuse(request, RequestError::NotFinalized);
-        }
-    }
 }
 
-/// Rewrites or drops the outgoing messages that a peer of release bbe5289 cannot decode.
-pub(crate) fn fit_messages_to_level(
-    outputs: &mut Vec<Output>,
-    cx: &Context<impl LogStore>,
-    health: &ReplicaHealth,
-) {
-    if !cx.state.is_unversioned() {
-        return;
+/// The feature level of this replica's snapshot. A store needs the rules of every level from that one on, so each replica
+/// writes a snapshot when the level rises, and the command that has raised it waits for them all.
+#[derive(Default)]
+pub(crate) struct SnapshotLevel {
+    level: u32,
+    /// The sync after which the snapshot is durable.
+    pending_sync: Option<u64>,
+    waiting: Vec<(RequestId, Moment)>,
+}
+
+impl SnapshotLevel {
+    pub const fn is_outdated(&self, cx: &Context<impl LogStore>) -> bool {
+        self.level < cx.state.reached
     }
-    outputs.retain_mut(|output| {
-        let Output::Peer { to, message } = output else { return true };
-        if let Message::Ask(bytes) = message {
-            *message = Message::Propose(std::mem::take(bytes));
+
+    /// Records that the store has got a snapshot of the current state.
+    pub fn snapshot_stored(&mut self, cx: &Context<impl LogStore>) {
+        if std::mem::replace(&mut self.level, cx.state.reached) != self.level && self.level > FLOOR
+        {
+            self.pending_sync = Some(cx.replica.store().sync_progress().requested);
         }
-        let is_informational = matches!(message, Message::Doings(_) | Message::Planned(_));
-        !is_informational || health.peer_status(*to, cx).is_some()
-    });
+    }
+
+    /// Answers a request once every node has stored a snapshot at the current level.
+    pub fn await_all(&mut self, request: RequestId, now: Moment) {
+        self.waiting.push((request, now));
+    }
+
+    pub fn advance(&mut self, cx: &mut Context<impl LogStore>, health: &mut ReplicaHealth) {
+        if self
+            .pending_sync
+            .take_if(|it| cx.replica.store().sync_progress().completed >= *it)
+            .is_some()
+        {
+            health.update_status(|own| own.snapshot_level = self.level);
+        }
+        if self.waiting.is_empty() {
+            return;
+        }
+        let statuses = health.statuses(cx);
+        let is_behind = |node: &NodeId| {
+            statuses.get(node).is_none_or(|it| it.snapshot_level < cx.state.reached)
+        };
+        let behind =
+            cx.state.roster.values().find(|it| is_behind(&it.id)).map(|it| it.name.clone());
+        let now = cx.now.moment;
+        for (request, _) in self
+            .waiting
+            .extract_if(.., |(_, at)| behind.is_none() || now.since(*at) >= FINALIZE_TIMEOUT)
+        {
+            match &behind {
+                Some(node) => cx.refuse(request, RequestError::SnapshotMissing(node.clone())),
+                None => cx.reply_done(request),
+            }
+        }
+    }
 }

@@ -4,7 +4,6 @@ mod expiry;
 
 use std::time::Duration;
 
-use rota_executor::action_request::ActionRequest;
 use rota_ids::{Moment, Text};
 use rota_replica::LogStore;
 
@@ -15,8 +14,7 @@ use crate::event::Output;
 use crate::execution::Execution;
 use crate::limits::WATCHDOG_RESET_GRACE;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::Extension;
-use crate::protocol::level::{RELEASE_0_5, WATCHDOGS};
+use crate::protocol::level::RELEASE_0_5;
 use crate::protocol::watchdog::{
     self, ArmedDevice, ArmedWatchdogRecord, Lease, WatchdogReport, lease_duration,
 };
@@ -35,8 +33,6 @@ pub(crate) struct Watchdog {
     device_state: Option<Result<ArmedDevice, Text>>,
     /// Whether the watchdog is fed without a lease because no resource runs here. Starts then wait for a lease.
     is_fed_without_lease: bool,
-    /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
-    held_requests: Vec<ActionRequest>,
     /// `stonith-watchdog-timeout`, as last read.
     fencing_timeout: Option<Duration>,
 }
@@ -48,7 +44,7 @@ impl Watchdog {
             fed_at: now,
             device_state: None,
             is_fed_without_lease: false,
-            held_requests: Vec::new(),
+
             fencing_timeout: None,
         }
     }
@@ -84,14 +80,6 @@ impl Watchdog {
     /// The device's actual timeout, which may be shorter than the one requested.
     pub fn armed_timeout(&self) -> Option<Duration> {
         self.device_timeout_s().map(|seconds| Duration::from_secs(seconds.into()))
-    }
-
-    pub fn hold_request(&mut self, request: ActionRequest) {
-        self.held_requests.push(request);
-    }
-
-    pub fn take_held_requests(&mut self) -> Vec<ActionRequest> {
-        std::mem::take(&mut self.held_requests)
     }
 
     /// Records the result of feeding the watchdog device.
@@ -130,30 +118,27 @@ impl Watchdog {
     }
 
     /// Feeds the watchdog under a lease, by which the leader confirms that this node was still a member after it asked.
-    /// Returns whether the lease is valid.
     pub fn accept_lease(
         &mut self,
         lease: Lease,
         cx: &mut Context<impl LogStore>,
         shutdown: &Shutdown,
-    ) -> bool {
+    ) {
         // During a log replay, the watchdog's recorded state is not known yet.
         if lease.boot != cx.config.life.boot || !cx.is_member() || shutdown.is_done() {
-            return false;
+            return;
         }
         // Never exceed the committed or proposed timeout.
         let committed = logged_watchdog(cx).map(|armed| armed.timeout_s);
         let proposed =
             self.fed_timeout_s.filter(|_| cx.proposals.has_pending(ProposalPurpose::Watchdog));
         let timeouts = [self.wanted_timeout_s(cx, shutdown), committed, proposed];
-        let Some(timeout_s) = timeouts.into_iter().flatten().min() else { return false };
+        let Some(timeout_s) = timeouts.into_iter().flatten().min() else { return };
         let until = Moment::since_origin(lease.asked.saturating_add(lease_duration(timeout_s)));
-        let is_valid = cx.now.moment <= until;
-        if is_valid {
+        if cx.now.moment <= until {
             self.is_fed_without_lease = false;
             self.feed(timeout_s, until, cx);
         }
-        is_valid
     }
 
     /// Disarms the watchdog of a node that is shutting down, and returns whether the node may exit. The disarming must
@@ -198,7 +183,6 @@ impl Watchdog {
     fn wanted_timeout_s(&self, cx: &Context<impl LogStore>, shutdown: &Shutdown) -> Option<u32> {
         let timeout = self.fencing_timeout?;
         let is_useful = !shutdown.is_departing()
-            && cx.state.feature_level() >= WATCHDOGS
             && cx.state.supports_watchdogs(cx.replica.members().voters.len())
             && !cx.state.is_witness(cx.config.me)
             && !cib::is_in_maintenance(&cx.state.cib, &cx.config.name)
@@ -268,7 +252,7 @@ impl Watchdog {
         match (report, driver) {
             (WatchdogReport::Armed(timeout_s), Some(driver)) => cx.propose_for(
                 ProposalPurpose::Watchdog,
-                Extension::WatchdogArmed(node, boot, ArmedDevice { timeout_s, driver }),
+                Entry::WatchdogArmed(node, boot, ArmedDevice { timeout_s, driver }),
             ),
             (word, _) => {
                 cx.propose_for(ProposalPurpose::Watchdog, Entry::Watchdog { node, boot, word })
@@ -300,7 +284,7 @@ fn quorum_survives_shutdowns(cx: &Context<impl LogStore>) -> bool {
 /// Whether no resource can be running on this node.
 fn is_node_empty(cx: &Context<impl LogStore>, execution: &Execution) -> bool {
     !execution.may_run_a_service()
-        && !execution.needs_reprobe(cx)
+        && !execution.needs_reprobe()
         && (cx.state.is_witness(cx.config.me)
             || !watchdog::may_run_untracked_resources(&cx.state.cib, &cx.config.name))
         && cx.state.unprobed_instances(cx.config.me).next().is_none()

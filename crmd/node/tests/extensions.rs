@@ -5,7 +5,8 @@ use rota_fencing::{
 };
 use rota_ids::{Moment, NodeId};
 use rota_node::entry::{Entry, ProposalId};
-use rota_node::extension::{ConfirmStopped, ExtendedProposal, Extension};
+use rota_node::entry::ConfirmStopped;
+use rota_node::entry::Proposal;
 use rota_node::{ExtendedRequest, Input, Now, Output, RequestId};
 
 use crate::single_node::{NOW, SingleNodeCluster, incarnation};
@@ -19,11 +20,11 @@ fn released_entries_keep_their_encoding_and_extensions_round_trip() {
     let id = ProposalId { node: NodeId(1), life: incarnation(1), number: 1 };
     let links = vec![([10, 0, 0, 2], 7610).into()];
     let entry = Entry::Admitted { digest: [2; 32], name: "n2".into(), links, witness: false };
-    let old = ExtendedProposal::new(id, NOW, entry);
+    let old = Proposal::new(id, NOW, entry);
     assert_eq!(old.encode().unwrap(), old.base.encode().unwrap());
-    for proposal in [old, ExtendedProposal::new(id, NOW, Extension::ConfirmStopped(confirmation()))]
+    for proposal in [old, Proposal::new(id, NOW, Entry::ConfirmStopped(confirmation()))]
     {
-        assert_eq!(ExtendedProposal::decode(&proposal.encode().unwrap()).unwrap(), proposal);
+        assert_eq!(Proposal::decode(&proposal.encode().unwrap()).unwrap(), proposal);
     }
 }
 

@@ -1,29 +1,19 @@
 //! Scheduler input: the agents and parameters that the instances of a live cluster run with.
 
-use std::collections::BTreeMap;
-
 use rota_cib::Text;
 use rota_ids::{OpKind, strip_instance_suffix};
 use rota_instance::identity::{Claim, DefinitionStatus, Service};
-use rota_instance::lifecycle::Validation;
 use rota_transition::Params;
 use rustc_hash::FxHashMap;
 
 use crate::deleted::RetainedOrdering;
 use crate::model::{NodeIdx, ResourceIdx, WorkingSet};
 
-pub use crate::level_33::rejections::current_rejections;
-
-/// The validations of changed parameters, by instance name and node name.
-pub type Validations = BTreeMap<(Text, Text), Validation>;
-
 /// The definitions in use.
 #[derive(Clone, Debug, Default)]
 pub struct Definitions {
     /// Each definition that an instance may be running with.
     pub active: Vec<ActiveDefinition>,
-    /// The known validations, at feature level 33. If `None`, committed changes are applied without validation.
-    pub validations: Option<Validations>,
     /// The orderings of the deleted resources that have not stopped yet.
     pub retained_orderings: Vec<RetainedOrdering>,
 }
@@ -62,7 +52,6 @@ impl WorkingSet<'_> {
         self.mark_deleted();
         self.retained_orderings.clone_from(&definitions.retained_orderings);
         self.retired_definitions = self.find_retired(&definitions.active);
-        self.pin_rejected(definitions);
     }
 
     /// The digest of the parameters that a start on this node would use.

@@ -3,7 +3,6 @@
 mod apply;
 mod failure;
 mod instance_table;
-pub(crate) mod marks;
 mod match_resource;
 mod migration;
 pub(crate) mod multiple_active;

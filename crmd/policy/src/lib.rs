@@ -17,7 +17,7 @@ mod graph;
 mod history;
 mod input;
 pub mod left_running;
-mod level_33;
+
 pub mod lifecycle;
 mod limits;
 mod management;

@@ -64,6 +64,6 @@ pub(crate) fn schedule_actions(world: Assignment<'_>) -> (Assignment<'_>, Action
     acts.refine_start_reasons(&world);
     pseudo_actions::adjust_pseudo_actions(&world, &mut acts);
     handovers.order_activations(&world, &mut acts);
-    crate::level_33::validation::create(&world, &mut acts);
+
     (world, acts)
 }

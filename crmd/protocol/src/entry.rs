@@ -3,22 +3,35 @@
 //! Entries are MessagePack with field names, so that fields can be added: an older node skips unknown fields, and a
 //! newer one uses defaults for missing ones.
 
+mod codec;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use rota_cib::change::{Change, Lifetime, NewValue};
+use rota_cib::change::{Change, Edit, Lifetime, NewValue};
+pub use rota_fencing::FenceCause;
 use rota_fencing::{HistoryEntry, Verdict};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_instance::management::Management;
 use rota_membership::View;
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub use super::intent::{DispatchRequest, ExecutorEvent};
+use crate::api_token::ApiTokenChange;
+use crate::cluster_settings::ClusterSetting;
+use crate::command::CommandRecord;
 use crate::keys::{KeySet, RotationStep};
+use crate::level::{FLOOR, RELEASE_0_5};
 use crate::limits::{CLOCK_TOLERANCE_S, PROPOSAL_HEAD_BYTES};
 use crate::links::LinkChangeRequest;
-use crate::watchdog::WatchdogReport;
+use crate::observations::{Interruption, PowerReading};
+use crate::promotion_hold::HoldUpdate;
+use crate::quorum_device::QuorumDevice;
+use crate::remote::RemoteEvent;
+use crate::ticket::TicketUpdate;
+use crate::watchdog::{ArmedDevice, WatchdogReport};
 use rota_executor::action_request::ActionRequestId;
 pub use rota_executor::{OperationResult, Report};
 
@@ -34,7 +47,7 @@ pub struct ProposalId {
 }
 
 /// An entry that is proposed for the Raft log, with its ID and time.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Proposal {
     /// The proposal's unique ID.
     pub id: ProposalId,
@@ -44,20 +57,27 @@ pub struct Proposal {
     pub at: WallTime,
     /// The proposed state change.
     pub entry: Entry,
+    /// The user who requested the entry, for the history. It does not change the entry's effect.
+    pub requested_by: Option<Text>,
+    /// What the entry does to the configuration. The leader adds this to each entry that may change it.
+    pub outcome: Option<Box<ConfigOutcome>>,
+}
+
+/// What an entry does to the configuration, so that a later release can read the log without this release's rules.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ConfigOutcome {
+    /// Whether the entry takes effect. A refused entry and a duplicate do not.
+    pub is_accepted: bool,
+    /// The `admin_epoch` and the `epoch` after the entry.
+    pub version: (u64, u64),
+    /// The edits that follow from an entry other than a client's change, such as the scores that a promotion deletes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub edits: Vec<Edit>,
 }
 
 /// A change of the cluster state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Entry {
-    /// The first node creates the cluster.
-    Found {
-        /// The cluster's name.
-        cluster: Text,
-        /// The first node.
-        member: Member,
-        /// The first node's incarnation.
-        life: Incarnation,
-    },
     /// A change of configuration or status.
     Change(Change),
     /// A write of a private attribute (`attrd_updater --private`).
@@ -76,7 +96,7 @@ pub enum Entry {
         /// The dampened attribute's name.
         name: Text,
     },
-    /// An operation ended on a node.
+    /// An operation ended on a node. Only releases without the instance table write this.
     Result(Box<OperationResult>),
     /// A recurring operation was cancelled.
     Cancelled {
@@ -91,8 +111,7 @@ pub enum Entry {
         /// The cancelled operation's interval in milliseconds.
         interval: u32,
     },
-    /// A resource is about to migrate: from now on it may be active on the target, whose own
-    /// history does not say so.
+    /// A resource is about to migrate. Only releases without the instance table write this.
     Migrating {
         /// The migrating resource.
         resource: Text,
@@ -189,7 +208,7 @@ pub enum Entry {
     /// Sets the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<Duration>),
     /// Changes a cluster-wide setting.
-    Agreed(crate::cluster_settings::ClusterSetting),
+    Agreed(ClusterSetting),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
         /// The new feature level.
@@ -213,7 +232,59 @@ pub enum Entry {
         event: ExecutorEvent,
     },
     /// A batch of events about remote and guest nodes.
-    Remote(Vec<crate::remote::RemoteEvent>),
+    Remote(Vec<RemoteEvent>),
+    /// Changes to a ticket, and the user who made them.
+    Ticket(TicketUpdate, Text),
+    /// A ticket has reached this expiry time on the proposer's clock. It is revoked unless it was renewed meanwhile.
+    TicketExpired(Text, WallTime),
+    /// A ticket was revoked without quorum, while it had this `last-granted`. A later grant is not affected.
+    TicketRevoked(Text, Option<Text>),
+    /// A change to the hold on the resources that this node of a pair had promoted.
+    PromotionHold(NodeId, HoldUpdate),
+    /// What the cluster manages now. Whatever it manages again is probed.
+    Management(Box<Management>),
+    /// The only member has asked the fence devices about its offline remote hosts, and these are powered on.
+    PoweredRemotes(Vec<NodeId>),
+    /// A change to the API tokens, and the user who made it.
+    ApiToken(ApiTokenChange, Text),
+    /// An administrator confirms that a resource is stopped on a node.
+    ConfirmStopped(ConfirmStopped),
+    /// An entry for the fencing history, with its cause.
+    FencingResult(Box<HistoryEntry>, FenceCause),
+    /// These nodes left gracefully, and are absent after a cold start. They become unclean, with this incarnation.
+    AbsentAtColdStart(Vec<NodeId>, Incarnation),
+    /// Adds the tie-breaker of a pair, or removes it. The text names the user.
+    QuorumDevice(Option<Box<QuorumDevice>>, Text),
+    /// Members were silent, and were reachable again before they were lost.
+    Interruptions(Vec<Interruption>),
+    /// Fence devices have reported another power status for running nodes than the log records.
+    PowerReadings(Vec<PowerReading>),
+    /// This boot of a node has armed its watchdog.
+    WatchdogArmed(NodeId, BootId, ArmedDevice),
+    /// A write of a host's private attribute during its fencing. The attribute outlives the host's incarnation.
+    LastingAttribute(NodeName, Text, rota_cib::change::NewValue),
+    /// A fence device took this long to power a member off.
+    PowerOffTime(NodeId, std::time::Duration),
+    /// Asks an instance's agent to validate parameters that are not committed yet. Any member may propose this.
+    Validation(Box<DispatchRequest>),
+    /// A change to the job of a rolling maintenance, and the user who made it.
+    Rolling(Box<crate::rolling::RollingUpdate>, Text),
+    /// A command has begun or ended. This is only for the history, and changes no state.
+    Command(Box<CommandRecord>),
+    /// The leader's whole state, encoded. It replaces the state of every replica, so that those with an old store need
+    /// not agree on what that store means.
+    Import(#[serde(with = "serde_bytes")] Vec<u8>),
+}
+
+/// An administrator's confirmation that a resource is stopped on a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfirmStopped {
+    /// The resource's ID.
+    pub resource: Text,
+    /// The node.
+    pub node: NodeName,
+    /// The administrator.
+    pub by: Text,
 }
 
 /// A dampened attribute write (`attrd_updater --delay`).
@@ -264,6 +335,46 @@ pub fn decode_change(bytes: &[u8]) -> Result<Change, rota_cib::codec::DecodeErro
 }
 
 impl Entry {
+    /// The lowest feature level at which this entry may be written.
+    pub const fn level(&self) -> u32 {
+        match self {
+            Self::TicketRevoked(..)
+            | Self::PromotionHold(..)
+            | Self::Management(_)
+            | Self::PoweredRemotes(_)
+            | Self::WatchdogArmed(..)
+            | Self::LastingAttribute(..) => RELEASE_0_5,
+            _ => FLOOR,
+        }
+    }
+
+    /// Whether applying this entry may change the configuration or its version.
+    pub fn may_change_configuration(&self) -> bool {
+        match self {
+            Self::Change(Change::SetAttribute(write)) => write.lifetime == Lifetime::Forever,
+            Self::Change(change) => {
+                change.edits_configuration() || matches!(change, Change::RaiseAdminEpoch(_))
+            }
+            Self::Admitted { .. }
+            | Self::Removed { .. }
+            | Self::Agreed(ClusterSetting::Name(_)) => true,
+            Self::Remote(events) => events
+                .iter()
+                .any(|it| matches!(it, RemoteEvent::Added(_) | RemoteEvent::Removed(_))),
+            // A promotion deletes the permanent scores of offline nodes.
+            _ => self.result().is_some_and(|it| it.record.kind() == rota_ids::OpKind::Promote),
+        }
+    }
+
+    /// The fencing job whose result this entry records, if any.
+    pub fn fencing_job(&self) -> Option<&HistoryEntry> {
+        match self {
+            Self::FencingNote(job) => Some(job),
+            Self::FencingResult(job, _) => Some(job),
+            _ => None,
+        }
+    }
+
     /// The operation result that this entry carries, if any.
     pub fn result(&self) -> Option<&OperationResult> {
         match self {
@@ -300,6 +411,11 @@ impl Entry {
 }
 
 impl Proposal {
+    /// A proposal that has not been sent yet.
+    pub const fn new(id: ProposalId, at: WallTime, entry: Entry) -> Self {
+        Self { id, settled_below: 0, at, entry, requested_by: None, outcome: None }
+    }
+
     /// The node and resource that this proposal reports a result or a cancellation for, if any.
     pub fn reported_instance(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
@@ -310,21 +426,13 @@ impl Proposal {
         }
     }
 
-    /// Encodes the proposal as MessagePack.
-    ///
-    /// # Errors
-    /// Does not fail in practice, because all fields can be encoded.
-    pub fn encode(&self) -> Result<Vec<u8>, CodecError> {
-        Ok(rmp_serde::to_vec_named(self)?)
-    }
-
     /// Shifts the times of a received proposal to the leader's clock, which the scheduler uses. If the sender's clock
     /// is behind, its failures would otherwise arrive expired, and the resource would be probed forever instead of
-    /// recovered. Returns whether anything changed.
-    pub fn adjust_to_leader_clock(&mut self, now: WallTime) -> bool {
+    /// recovered.
+    pub fn adjust_to_leader_clock(&mut self, now: WallTime) {
         let clock_lag_s = now.0.saturating_sub(self.at.0);
         if clock_lag_s.unsigned_abs() <= CLOCK_TOLERANCE_S {
-            return false;
+            return;
         }
         self.at = now;
         let shift = |time: &mut i64| *time = time.saturating_add(clock_lag_s);
@@ -337,14 +445,5 @@ impl Proposal {
             Entry::TokenMade { expires, .. } => shift(&mut expires.0),
             _ => {}
         }
-        true
-    }
-
-    /// Decodes a proposal without its extension; see [`crate::extension::ExtendedProposal::decode`].
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a proposal that this release can read.
-    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        Ok(rmp_serde::from_slice(bytes)?)
     }
 }

@@ -7,7 +7,7 @@ pub mod cluster_settings;
 pub mod command;
 pub mod disk;
 pub mod entry;
-pub mod extension;
+
 mod intent;
 pub mod keys;
 pub mod level;

@@ -222,6 +222,12 @@ pub struct ReplicaStatus {
     /// What decides between the histories of two nodes that have both continued alone.
     #[serde(default, skip_serializing_if = "is_default")]
     pub history: rota_membership::survival::History,
+    /// Whether the sender's store is below the lowest supported feature level, so that it has no usable state yet.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_importing: bool,
+    /// The feature level of the sender's durable snapshot, once that is above the previous release's.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub snapshot_level: u32,
 }
 
 impl ReplicaStatus {
@@ -245,6 +251,8 @@ impl ReplicaStatus {
             quorum_device: None,
             introduction: None,
             history: Default::default(),
+            is_importing: false,
+            snapshot_level: 0,
         }
     }
 }

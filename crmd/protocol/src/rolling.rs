@@ -9,9 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::entry::CodecError;
 
-/// From this feature level on, a rolling maintenance has a [`RollingJob`].
-pub const ROLLING_JOBS: u32 = 34;
-
 /// The node attribute that holds a node's phase.
 pub const ROLLING_ATTRIBUTE: &str = "rota-rolling";
 

@@ -5,7 +5,6 @@ use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
 use crate::entry::Entry;
-use crate::extension::Extension;
 
 /// The changes of one `crm_ticket` call, which take effect together.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -35,16 +34,11 @@ pub fn resulting_grant(actions: &[TicketAction]) -> Option<bool> {
 }
 
 /// The ticket that a log entry grants (`true`) or revokes (`false`) on a client's request.
-pub fn requested_grant<'a>(
-    entry: &'a Entry,
-    extension: Option<&'a Extension>,
-) -> Option<(&'a Text, bool)> {
-    match (entry, extension) {
-        (_, Some(Extension::Ticket(update, _))) => {
-            Some((&update.id, resulting_grant(&update.actions)?))
-        }
-        (_, Some(Extension::TicketRevoked(id, _))) => Some((id, false)),
-        (Entry::Change(Change::Ticket { id, action }), _) => {
+pub fn requested_grant(entry: &Entry) -> Option<(&Text, bool)> {
+    match entry {
+        Entry::Ticket(update, _) => Some((&update.id, resulting_grant(&update.actions)?)),
+        Entry::TicketRevoked(id, _) => Some((id, false)),
+        Entry::Change(Change::Ticket { id, action }) => {
             Some((id, resulting_grant(std::slice::from_ref(action))?))
         }
         _ => None,

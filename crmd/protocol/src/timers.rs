@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use rota_membership::Timing;
 
-use crate::level::SUSPICION;
 pub use rota_fencing::two_node::WINDOW as FENCE_RACE_WINDOW;
 
 /// How long a former member is waited for after a cold start. Pacemaker's `dc-deadtime` is the same.
@@ -39,9 +38,9 @@ impl Timers {
         Self { detection }
     }
 
-    /// The timers for the configured detection time, if there is one, at a feature level.
-    pub fn configured(detection: Option<Duration>, level: u32) -> Self {
-        detection.map_or(if level >= SUSPICION { Self::DEFAULT } else { Self::SHORT }, Self::new)
+    /// The timers for the configured detection time, if there is one.
+    pub fn configured(detection: Option<Duration>) -> Self {
+        detection.map_or(Self::DEFAULT, Self::new)
     }
 
     /// The silence after which a node is lost, without evidence of its death.

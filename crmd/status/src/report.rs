@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{NodeName, Text};
-use rota_protocol::extension::FenceCause;
+use rota_protocol::entry::FenceCause;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use rota_events::history::{HistoryRecorder, Record, RecordTimes};
 use rota_events::{LocalNode, LogWatcher};
 use rota_node::ObserverEvent;
-use rota_node::extension::Extension;
+use rota_node::entry::Entry;
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND, Time, wall_clock};
 use rota_sim::operator::Cause;
@@ -52,15 +52,15 @@ impl History {
         history
     }
 
-    fn record(&mut self, at: Time, event: ObserverEvent, extension: Option<&Extension>) {
-        let Some(update) = self.watcher.process_extended(event, extension) else { return };
+    fn record(&mut self, at: Time, event: ObserverEvent) {
+        let Some(update) = self.watcher.process(event) else { return };
         let (state, clock) =
             (self.watcher.state(), RecordTimes { now_ms: wall_ms(at), awake_ms: None });
-        self.records.extend(self.recorder.records_for_extended(&update, extension, state, clock));
+        self.records.extend(self.recorder.records_for(&update, state, clock));
     }
 
     fn catch_up(&mut self, world: &mut World) {
-        for (at, host, event, extension) in world.observed.replace(Vec::new()).unwrap() {
+        for (at, host, event) in world.observed.replace(Vec::new()).unwrap() {
             if host == READER {
                 self.record(at, event, extension.as_deref());
             }

@@ -67,7 +67,7 @@ pub fn assert_replays_exactly(name: &str, level: u32, digest: &str) {
         assert_eq!(shown.header.version, expected.header.version, "{node}");
         assert_eq!(shown.config, expected.config, "{node}");
         assert_eq!(shown.status, expected.status, "{node}");
-        assert_eq!(state.feature_level(), level);
+        assert_eq!(state.reached, level);
         assert!(state.encode().unwrap() == reference.encode().unwrap(), "{node} differs from n4");
     }
     assert_eq!(digest_of(reference), digest);

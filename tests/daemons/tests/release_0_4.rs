@@ -4,7 +4,7 @@ use rota_cib::Config;
 use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_protocol::entry::Entry;
-use rota_protocol::extension::ExtendedProposal;
+use rota_protocol::entry::Proposal;
 
 use crate::cluster::{Cluster, wait_until};
 use crate::fixtures::{
@@ -16,7 +16,7 @@ fn snapshot_levels(name: &str) -> [u32; 3] {
     let (cluster, _) = unpack_fixture(name);
     NODES.map(|node| {
         let log = rota_replica::salvage(&cluster.store(node)).unwrap();
-        ClusterState::replay_log(&log.snapshot, &[]).unwrap().feature_level()
+        ClusterState::replay_log(&log.snapshot, &[]).unwrap().reached
     })
 }
 
@@ -52,7 +52,7 @@ fn a_promotion_without_a_scored_node_and_a_refused_removal_replay_exactly() {
     assert_replays_exactly("d5a97af0-offline", 34, "5b26cb167965ab3259c148050c6565e0");
     let (cluster, _) = unpack_fixture("d5a97af0-offline");
     let log = rota_replica::salvage(&cluster.store("n2")).unwrap();
-    let mut entries = log.entries.iter().map(|it| ExtendedProposal::decode(it).unwrap().base.entry);
+    let mut entries = log.entries.iter().map(|it| Proposal::decode(it).unwrap().base.entry);
     assert!(entries.any(|entry| matches!(entry, Entry::Removed { .. })));
     let nodes = cluster.replay("n2").cib.config.nodes.clone();
     let score = |name| {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use rota_ids::Text;
 use rota_node::ClientRequest;
-use rota_node::level::SUSPICION;
 use rota_node::report::full_status;
 use rota_node::status_snapshot::StatusSnapshot;
 

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use rota_node::ClientRequest;
-use rota_node::level::SUSPICION;
 
 use crate::chaos::FaultProfile;
 use crate::checks::Violation;

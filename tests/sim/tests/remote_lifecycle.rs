@@ -344,7 +344,7 @@ fn an_imported_guest_is_probed_during_maintenance() {
     }
     let state = dc_snapshot(&world).state;
     assert!(
-        state.instance_table().unwrap().rows_of("in1").any(|(_, row)| row.may_be_active()),
+        state.instance_table().rows_of("in1").any(|(_, row)| row.may_be_active()),
         "{}",
         log_tail(&world)
     );

@@ -180,7 +180,7 @@ fn a_resource_with_a_container_starts_and_survives_a_refresh() {
 /// The number of instances of `web` that the instance table has as active.
 fn active_web_instances(world: &World) -> usize {
     let state = world.hosts[0].daemon.as_ref().unwrap().node.state();
-    state.instance_table().unwrap().rows_of("web").filter(|(_, row)| row.may_be_active()).count()
+    state.instance_table().rows_of("web").filter(|(_, row)| row.may_be_active()).count()
 }
 
 /// A clone that was made anonymous while its only instance, `web:0`, was running.

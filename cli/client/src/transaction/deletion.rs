@@ -7,7 +7,6 @@ use rota_edit::Outcome;
 use rota_edit::desired::preliminary_stop;
 use rota_edit::error::Error;
 use rota_edit::goal::{Goal, Intended};
-use rota_protocol::level::ORDERED_DELETION;
 use rota_status::Status;
 
 use crate::client::Client;
@@ -38,10 +37,8 @@ impl Deletion {
         let status = if is_checked { check_stoppable(client, ids)? } else { None };
         if status.is_some() {
             wait_for_probes(client, ids, super::wait_timeout(outcome))?;
-            // A user whose ACLs hide the feature level gets the method that is safe at every level.
-            let retains_ordering =
-                client.cluster_settings().is_ok_and(|it| it.level >= ORDERED_DELETION);
-            if let Some(stop) = preliminary_stop(&cib.config, outcome, retains_ordering)
+
+            if let Some(stop) = preliminary_stop(&cib.config, outcome)
                 && stop_before_delete(
                     client,
                     &stopped(&stop.ids),

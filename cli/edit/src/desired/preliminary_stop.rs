@@ -19,12 +19,8 @@ pub struct PreliminaryStop {
 }
 
 /// The part of `outcome` that has to stop before the commit, if any. Remote nodes, guests and bundles do, because their
-/// nodes leave the cluster with their definition. Unless the cluster `retains_ordering`, every deleted resource does.
-pub fn preliminary_stop(
-    current: &Config,
-    outcome: &Outcome,
-    retains_ordering: bool,
-) -> Option<PreliminaryStop> {
+/// nodes leave the cluster with their definition.
+pub fn preliminary_stop(current: &Config, outcome: &Outcome) -> Option<PreliminaryStop> {
     let defines_node =
         |it: &Primitive| is_remote(it) || first_value(&it.meta, "remote-node").is_some();
     let deleted: BTreeSet<&str> = outcome.deleted.iter().map(Text::as_str).collect();
@@ -35,7 +31,7 @@ pub fn preliminary_stop(
                 .iter()
                 .any(|it| deleted.contains(it.id.as_str()) && defines_node(it))
     };
-    let early = current.resources.iter().filter(|it| !retains_ordering || loses_node(it));
+    let early = current.resources.iter().filter(|it| loses_node(it));
     let early: BTreeSet<Text> =
         early.flat_map(Resource::ids).filter(|id| deleted.contains(id)).map(Text::from).collect();
     if early.is_empty() || outcome.skips_stop {

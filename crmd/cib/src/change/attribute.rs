@@ -116,7 +116,7 @@ pub(super) fn apply_change(
             }
         }
         // Deleting a missing attribute must not create a node state.
-        Lifetime::UntilReboot if rules != Rules::Unversioned && change.is_unset_already(cib) => {
+        Lifetime::UntilReboot if change.is_unset_already(cib) => {
             return Ok(false);
         }
         Lifetime::UntilReboot => {

@@ -79,7 +79,7 @@ fn has_matching_records(state: &NodeState, resource: &str, filter: &OperationFil
         history: histories.cloned().collect(),
         ..NodeState::default()
     };
-    delete_node_operations(&mut part, resource, filter, super::Rules::Live)
+    delete_node_operations(&mut part, resource, filter)
 }
 
 fn is_attribute_noop(cib: &Cib, request: &AttributeChange) -> bool {

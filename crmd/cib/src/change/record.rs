@@ -3,7 +3,6 @@
 use rota_ids::{OpKind, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
-use super::Rules;
 use super::text_validation::sanitize_exit_reason;
 use crate::failures;
 use crate::nvset::NvPair;
@@ -163,13 +162,7 @@ pub(super) fn remove_node_state(cib: &mut Cib, node: &str) -> bool {
 }
 
 /// Deletes a node's transient attributes, its history, or both. Histories with a shutdown lock are kept.
-pub(super) fn clear_transient(
-    cib: &mut Cib,
-    node: &str,
-    attributes: bool,
-    history: bool,
-    rules: Rules,
-) -> bool {
+pub(super) fn clear_transient(cib: &mut Cib, node: &str, attributes: bool, history: bool) -> bool {
     let Some(state) = existing_node_state(cib, node) else { return false };
     let mut changed = false;
     if attributes && state.attributes_id.is_some() {
@@ -181,7 +174,7 @@ pub(super) fn clear_transient(
     if history && state.history_id.is_some() {
         let before = state.history.len();
         state.history.retain(|one| one.shutdown_lock.is_some());
-        changed |= state.history.len() != before || rules == Rules::Unversioned;
+        changed |= state.history.len() != before;
         if state.history.is_empty() {
             state.history_id = None;
             state.history_other.clear();
@@ -193,7 +186,7 @@ pub(super) fn clear_transient(
 }
 
 /// Records a pending or completed operation.
-pub(super) fn record_operation(cib: &mut Cib, recorded: &RecordedOperation, rules: Rules) -> bool {
+pub(super) fn record_operation(cib: &mut Cib, recorded: &RecordedOperation) -> bool {
     let state = ensure_node_state(cib, &recorded.node);
     let resource = &recorded.resource;
     if state.history_id.is_none() {
@@ -210,32 +203,29 @@ pub(super) fn record_operation(cib: &mut Cib, recorded: &RecordedOperation, rule
     history.container.clone_from(&resource.container);
     history.shutdown_lock = resource.shutdown_lock;
     let mut record = recorded.record.clone();
-    if rules != Rules::Unversioned {
-        record.exit_reason = record.exit_reason.as_deref().map(sanitize_exit_reason);
-    }
-    add_record(history, &record, rules);
+    record.exit_reason = record.exit_reason.as_deref().map(sanitize_exit_reason);
+    add_record(history, &record);
     true
 }
 
-fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Rules) {
+fn add_record(history: &mut ResourceHistory, record: &OperationRecord) {
     let operations = &mut history.operations;
     if record.op_status == CANCELLED && record.interval_ms > 0 {
         let slot = crate::status::operation_key(&history.id, &record.operation, record.interval_ms);
         operations.retain(|old| old.id != slot);
         return;
     }
-    let stopped =
-        record.kind() == OpKind::Stop && record.op_status == DONE && !rules.has_failed(record);
+    let stopped = record.kind() == OpKind::Stop && record.op_status == DONE && !record.has_failed();
     if stopped {
         // A stop ends the recurring operations. Keep the last failure, unless it is a failed stop, which would get the
         // node fenced for a resource that has since stopped.
         let is_obsolete = |old: &OperationRecord| match old.kind() {
-            OpKind::Stop if rules != Rules::Unversioned => rules.has_failed(old),
-            _ => old.interval_ms > 0 && !rules.has_failed(old),
+            OpKind::Stop => old.has_failed(),
+            _ => old.interval_ms > 0 && !old.has_failed(),
         };
         operations.retain(|old| !is_obsolete(old));
     }
-    for slot in record.record_ids_for_outcome(&history.id, rules.has_failed(record)) {
+    for slot in record.record_ids_for_outcome(&history.id, record.has_failed()) {
         let new = OperationRecord { id: slot, ..record.clone() };
         match operations.iter_mut().find(|old| old.id == new.id) {
             Some(old) => *old = new,
@@ -250,12 +240,11 @@ pub(super) fn delete_operations(
     resource: &str,
     node: Option<&str>,
     filter: &OperationFilter,
-    rules: Rules,
 ) -> bool {
     let mut changed = false;
     for state in &mut cib.status.nodes {
         if node.is_none_or(|node| state.id == node) {
-            changed |= delete_node_operations(state, resource, filter, rules);
+            changed |= delete_node_operations(state, resource, filter);
         }
     }
     changed
@@ -266,7 +255,6 @@ pub(super) fn delete_node_operations(
     state: &mut NodeState,
     resource: &str,
     filter: &OperationFilter,
-    rules: Rules,
 ) -> bool {
     let matches_resource = |id: &str| id == resource || strip_instance_suffix(id) == resource;
     let mut changed = false;
@@ -278,7 +266,7 @@ pub(super) fn delete_node_operations(
         }
         OperationFilter::Failed => {
             let has_failed = |history: &ResourceHistory| {
-                history.operations.iter().any(|record| record_matches(record, filter, rules))
+                history.operations.iter().any(|record| record_matches(record, filter))
             };
             let before = state.history.len();
             state.history.retain(|history| !(matches_resource(&history.id) && has_failed(history)));
@@ -289,7 +277,7 @@ pub(super) fn delete_node_operations(
         | OperationFilter::Repeated { .. } => {
             for history in state.history.iter_mut().filter(|history| matches_resource(&history.id))
             {
-                changed |= delete_records(&mut history.operations, filter, rules);
+                changed |= delete_records(&mut history.operations, filter);
             }
             // Drop histories that are now empty, because they would imply that the resource was probed.
             let before = state.history.len();
@@ -308,16 +296,12 @@ pub(super) fn delete_node_operations(
 /// Deletes the matching records of one history. If the newest was a failed action, the state is unknown, so all are
 /// deleted to force a probe (as for `--cleanup` in crm_resource(8)). After a failed monitor the earlier records stay,
 /// because a repeated failure will be reported.
-fn delete_records(
-    records: &mut Vec<OperationRecord>,
-    filter: &OperationFilter,
-    rules: Rules,
-) -> bool {
+fn delete_records(records: &mut Vec<OperationRecord>, filter: &OperationFilter) -> bool {
     let before = records.len();
     let mut last_failed_call = None;
     records.retain(|record| {
-        let is_deleted = record_matches(record, filter, rules);
-        if is_deleted && record.kind() != OpKind::Monitor && rules.has_failed(record) {
+        let is_deleted = record_matches(record, filter);
+        if is_deleted && record.kind() != OpKind::Monitor && record.has_failed() {
             last_failed_call = last_failed_call.max(Some(record.call_id));
         }
         !is_deleted
@@ -329,23 +313,22 @@ fn delete_records(
     records.len() != before
 }
 
-fn record_matches(record: &OperationRecord, filter: &OperationFilter, rules: Rules) -> bool {
+fn record_matches(record: &OperationRecord, filter: &OperationFilter) -> bool {
     match filter {
         OperationFilter::All => true,
         // Older versions also stored successes as `last_failure`.
         OperationFilter::Failures | OperationFilter::Failed => {
-            rules.has_failed(record)
-                || rules != Rules::Unversioned && record.id.ends_with("_last_failure_0")
+            record.has_failed() || record.id.ends_with("_last_failure_0")
         }
         OperationFilter::FailuresOf { operation, interval_ms } => {
-            rules.has_failed(record)
+            record.has_failed()
                 && record.operation == *operation
                 && interval_ms.is_none_or(|interval| record.interval_ms == interval)
         }
         OperationFilter::Repeated { operation, interval_ms } => {
             record.operation == *operation
                 && record.interval_ms == *interval_ms
-                && !rules.has_failed(record)
+                && !record.has_failed()
         }
     }
 }
@@ -372,7 +355,6 @@ pub(super) fn apply_ticket_action(
     id: &Text,
     action: &TicketAction,
     now: WallTime,
-    rules: Rules,
 ) -> bool {
     let tickets = &mut cib.status.tickets;
     if *action == TicketAction::Forget {
@@ -386,7 +368,7 @@ pub(super) fn apply_ticket_action(
         tickets.len() - 1
     });
     let ticket = &mut tickets[position];
-    let before = (!is_new || rules == Rules::Unversioned).then(|| ticket.clone());
+    let before = (!is_new).then(|| ticket.clone());
     match action {
         TicketAction::Grant => {
             ticket.granted = Some(true);

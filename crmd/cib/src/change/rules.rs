@@ -2,7 +2,6 @@
 
 use super::{Change, ChangeError};
 use crate::Config;
-use crate::status::{CANCELLED, DONE, OperationRecord, PENDING};
 use crate::validate::{Finding, errors, frozen, unsupported::unsupported_features};
 
 /// Selects the validation and the release's semantics with which a CIB change is applied.
@@ -17,9 +16,9 @@ pub enum Rules {
     Live,
     /// A committed change that the leader validated. Only its preconditions are checked.
     Validated,
-    /// A change committed at feature level 29 or below, where every replica validates the change itself.
+    /// For the importer: a change committed at feature level 29 or below, where every replica validates the change itself.
     Level29,
-    /// A committed change of release bbe5289, which had no feature levels.
+    /// For the importer: a committed change of release bbe5289, which had no feature levels.
     Unversioned,
 }
 
@@ -52,15 +51,6 @@ impl Rules {
             Self::Validated => return Ok(()),
         };
         reject_new_findings(check, before, after).map_err(ChangeError::Invalid)
-    }
-
-    /// Whether an operation record counts as a failure.
-    pub(super) fn has_failed(self, record: &OperationRecord) -> bool {
-        match (self, record.op_status) {
-            (Self::Unversioned, PENDING | CANCELLED) => false,
-            (Self::Unversioned, status) => status != DONE || record.rc != record.expected_rc(),
-            _ => record.has_failed(),
-        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Rejects text that XML cannot represent, which would make the CIB permanently unreadable for every tool.
 
 use super::record::{apply_ticket_action, record_operation, update_node};
-use super::{AttributeChange, Change, ChangeError, Rules, attribute, edit};
+use super::{AttributeChange, Change, ChangeError, attribute, edit};
 use crate::node::Node;
 use crate::xml::{UnwritableText, find_unwritable, find_unwritable_in_config};
 use crate::{Cib, Config, Text};
@@ -47,12 +47,12 @@ pub(super) fn check(cib: &Cib, change: &Change) -> Result<(), ChangeError> {
             find_unwritable(&scratch)
         }
         Change::RecordOperation(recorded) => {
-            record_operation(&mut scratch, recorded, Rules::File);
+            record_operation(&mut scratch, recorded);
             find_unwritable(&scratch)
         }
         Change::SetAttribute(request) => find_unwritable_in_attribute(request),
         Change::Ticket { id, action } => {
-            apply_ticket_action(&mut scratch, id, action, WallTime(0), Rules::File);
+            apply_ticket_action(&mut scratch, id, action, WallTime(0));
             find_unwritable(&scratch)
         }
         Change::RaiseAdminEpoch(_)
@@ -71,7 +71,7 @@ pub(super) fn find_unwritable_in_attribute(request: &AttributeChange) -> Option<
     let mut scratch = Cib::default();
     scratch.config.nodes.push(Node { id: request.node.clone(), ..Node::default() });
     // Cannot fail: the node was just added.
-    let _ = attribute::apply_change(&mut scratch, request, Rules::File);
+    let _ = attribute::apply_change(&mut scratch, request, super::Rules::File);
     find_unwritable(&scratch)
 }
 

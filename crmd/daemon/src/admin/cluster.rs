@@ -7,7 +7,7 @@ use std::time::Duration;
 use rota_cib::remote::Kind;
 use rota_ids::{NodeId, NodeName};
 use rota_node::cluster_settings::{ClusterSetting, LinkMode};
-use rota_node::level::{KEY_ROTATION, LATEST};
+use rota_node::level::LATEST;
 use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{ClientRequest, Node};
@@ -110,11 +110,9 @@ pub fn cluster_settings_reply(
             .map(|(link, priority)| (link.0.into(), (*priority).into()))
             .collect(),
         lost_after_ms: state.lost_after.map(millis),
-        own_lost_after_ms: millis(
-            Timers::configured(local_lost_after, state.feature_level()).detection(),
-        ),
+        own_lost_after_ms: millis(Timers::configured(local_lost_after).detection()),
         watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
-        level: state.feature_level(),
+        level: state.reached,
         nodes: nodes.collect(),
         quorum: node.is_quorate(),
     }
@@ -136,30 +134,14 @@ fn parse_addresses(
         .collect()
 }
 
-/// Waits briefly for recently started members to report the feature level or state that `request` depends on.
-pub async fn await_member_readiness(inputs: &InputSender, request: &ClientRequest) {
-    if *request != ClientRequest::Finalize {
-        return drop(inputs.await_feature_level(KEY_ROTATION).await);
-    }
+/// Waits briefly until the members that have just started have compared their states.
+pub async fn await_comparison(inputs: &InputSender) {
     let deadline = tokio::time::Instant::now() + COMPARISON_TIMEOUT;
     while tokio::time::Instant::now() < deadline
         && inputs.query(|node| node.finalize_blocker(LATEST)).await.flatten().is_some()
     {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-/// Returns a warning if members with too low a feature level prevent a key rotation; otherwise an empty string.
-pub async fn key_rotation_warning(inputs: &InputSender) -> String {
-    let older = inputs.await_feature_level(KEY_ROTATION).await;
-    if older.is_empty() {
-        return String::new();
-    }
-    format!(
-        "the keys were not rotated: the feature level on {} is too low. Finish the upgrade ('rota \
-         upgrade status'), then run 'rota cluster keys rotate'",
-        older.join(", ")
-    )
 }
 
 /// Waits until all members have validated a link change.

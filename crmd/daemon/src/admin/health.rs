@@ -38,7 +38,7 @@ impl StatusReporter {
             let (cib, now) = (snapshot.cib(), now().wall);
             let mut check = Assessment::from_status(&status, &cib, now, &snapshot.zone);
             check.fencing = fencing_abilities(&snapshot, &status, reporter.checker.results(), now);
-            check.feature_level = snapshot.state.feature_level();
+
             let stalled = snapshot.replicas.iter().filter(|(_, replica)| replica.disk_stalled);
             check.stalled_nodes =
                 stalled.filter_map(|(id, _)| snapshot.state.name_of(*id).cloned()).collect();

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use rota_host::clock::now;
-use rota_node::state::ClusterState;
 use rota_settings::ConfigDir;
 use rota_wire::storage::storage_client::StorageClient;
 use rota_wire::storage::storage_server::Storage;
@@ -65,7 +64,7 @@ impl Storage for RestoreService {
         let (copy, state) = run_blocking(move || {
             let none = "this node has no intact saved configuration; 'rota status' names a node that has one";
             let copy = saved.newest().ok_or_else(|| Status::failed_precondition(none))?;
-            let state = ClusterState::decode(&copy.encoded_state).map_err(|it| Status::data_loss(it.to_string()))?;
+            let state = rota_node::import::replay(&copy.encoded_state, &[]).map_err(|it| Status::data_loss(it.to_string()))?;
             Ok((copy, state))
         })
         .await?;

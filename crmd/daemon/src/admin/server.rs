@@ -420,14 +420,10 @@ impl Admin for AdminService {
         let name = fence::resolve_node_name(self.inputs(), request.into_inner().node).await?;
         // The removed node still holds the keys, so they are rotated.
         let keys = Some(cluster::generate_keys(&self.settings.cluster)?);
-        let older = cluster::key_rotation_warning(self.inputs()).await;
-        let (done, message) = match cluster::success_and_reason(
+        let (done, message) = cluster::success_and_reason(
             self.submit_with_timeout(user.request(ClientRequest::Remove { node: name, keys }))
                 .await?,
-        ) {
-            (true, _) => (true, older),
-            refused => refused,
-        };
+        );
         Ok(Response::new(RemoveNodeReply { done, message }))
     }
 
@@ -436,7 +432,9 @@ impl Admin for AdminService {
         let mut request = request.into_inner();
         cluster::resolve_nodes(self.inputs(), &mut request).await?;
         let client_request = cluster::parse_alter_request(request, &self.settings.cluster)?;
-        cluster::await_member_readiness(self.inputs(), &client_request).await;
+        if client_request == ClientRequest::Finalize {
+            cluster::await_comparison(self.inputs()).await;
+        }
         let needs_trial = matches!(client_request, ClientRequest::Links(_));
         let (done, message) = match cluster::success_and_reason(
             self.submit_with_timeout(user.request(client_request)).await?,

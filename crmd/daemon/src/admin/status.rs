@@ -245,7 +245,7 @@ fn compute_stop_reasons(
         expected: Vec::new(),
         lost: lost.cloned().collect(),
         left_behind: state.resources_left_running(),
-        doubted: context.doubted,
+
         spared: context.spared,
         needed: context.needed,
         now: now().wall,

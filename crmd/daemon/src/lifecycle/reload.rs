@@ -125,7 +125,9 @@ pub async fn save_state(
     };
     inputs.send(LoopInput::Node(Input::TakeSnapshot));
     let is_pending = move |node: &Node<BackgroundLog>| {
-        !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
+        !node.is_diverged()
+            && !node.is_importing()
+            && node.replica().store().snapshot_meta().index < applied
     };
     while inputs.query(is_pending).await == Some(true) {
         sleep(POLL_INTERVAL).await;

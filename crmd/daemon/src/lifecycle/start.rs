@@ -9,11 +9,12 @@ use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
 use rota_monitoring::metrics::Counters;
-use rota_node::level::LATEST;
+use rota_node::import::{KnownVersions, WAYS_FORWARD};
+use rota_node::level::{FLOOR, LATEST};
 use rota_node::{Config, Input, Node};
 use rota_replica::Replica;
 use rota_settings::{ConfigDir, Settings, permissions};
-use rota_store::BackgroundLog;
+use rota_store::{BackgroundLog, OpenOutcome};
 
 use crate::effects::EffectDispatcher;
 use crate::event_loop::EventLoop;
@@ -25,7 +26,8 @@ use crate::lifecycle::{backoff, components};
 use crate::peer::keys::KeyManager;
 use crate::peer::{exclusion, heartbeat};
 use crate::storage::health::DiskHealth;
-use crate::storage::{consistency, store, versions};
+use crate::storage::saved_configs::SavedConfigurations;
+use crate::storage::{consistency, import, store, versions};
 use crate::{config, priority};
 use rota_host::clock::now;
 use rota_host::{incarnation, runtime, systemd};
@@ -79,6 +81,12 @@ fn run_and_handle_store_errors(
             versions::mark_unreadable(state_dir)?;
             Ok(report_permanent_error(&error))
         }
+        Err(error) if matches!(error.downcast_ref(), Some(rota_node::Error::OldCluster { .. })) => {
+            Ok(report_permanent_error(&error))
+        }
+        Err(error) if matches!(error.downcast_ref(), Some(rota_node::Error::Resynchronize)) => {
+            import::discard_old_store(state_dir).and(Err(error))
+        }
         Err(error) => store::set_aside_on_conflict(&error, state_dir).and(Err(error)),
         result => result,
     }
@@ -92,6 +100,12 @@ pub fn check_startup(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> 
             "the installed Rota version {} is too old and would not start: the cluster is at feature level \
              {level}, and this version supports only level {LATEST}. Reinstall the newer version before this host \
              restarts",
+            rota_version::current()
+        );
+    }
+    if let Some(level) = level.filter(|level| *level < FLOOR) {
+        bail!(
+            "Rota {} cannot take over a running cluster that is at feature level {level}. {WAYS_FORWARD}",
             rota_version::current()
         );
     }
@@ -177,6 +191,10 @@ fn run_node(directory: ConfigDir, settings: Settings, signals: Signals) -> Resul
     let files = FileQueue::start()?;
     files.submit(move || start.persist_or_log());
     let opened = opened.map_or_else(|| store::open(&directory, &settings), Ok)?;
+    let old_snapshot = match &opened {
+        OpenOutcome::Ready(log) => import::keep_old_store(&settings.state_dir, log.content())?,
+        OpenOutcome::Fresh(_) | OpenOutcome::Damaged { .. } => None,
+    };
     let (disk_health, counters) = (DiskHealth::default(), Arc::<Counters>::default());
     let replica = store::open_replica(&directory, &settings, incarnation, opened, |log| {
         let prepare = || priority::raise_thread_priority("Raft log writer");
@@ -205,7 +223,11 @@ fn run_node(directory: ConfigDir, settings: Settings, signals: Signals) -> Resul
     };
     signals::handle(signals, daemon);
 
-    let mut node = build_node(directory, settings, incarnation, replica)?;
+    let saved = SavedConfigurations::from_directory(directory)?;
+    let known =
+        old_snapshot.map(|at| import::known_versions(at, &effects.observer.history(), &saved));
+    let mut node =
+        build_node(directory, settings, incarnation, replica, known.unwrap_or_default())?;
     node.resume(now(), &agents.resource_agents.known_runs());
     agents.resource_agents.adopt_recovered();
     agents.watch_units();
@@ -221,6 +243,7 @@ fn build_node(
     settings: &Settings,
     incarnation: Incarnation,
     replica: Replica<BackgroundLog>,
+    known_versions: KnownVersions,
 ) -> Result<Node<BackgroundLog>> {
     let config = Config {
         me: settings.node_id,
@@ -230,6 +253,7 @@ fn build_node(
         cluster: directory.cluster_id()?.into(),
     };
     let mut node = Node::new(config, replica, now());
+    node.set_known_versions(known_versions);
     node.set_version(rota_version::current().into());
     node.set_diverged(consistency::is_diverged(&settings.state_dir));
     if settings.run_dir.join(rota_settings::markers::SHUTDOWN_MARKER).exists() {

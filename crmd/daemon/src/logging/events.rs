@@ -139,7 +139,7 @@ fn describe_active_resources(
     cluster: &ClusterState,
 ) -> Option<String> {
     const SHOWN: usize = 12;
-    let table = cluster.instance_table()?;
+    let table = cluster.instance_table();
     let instances = nodes.into_iter().flat_map(|node| table.services_on(node));
     let names: BTreeSet<&str> = instances.map(|(key, _)| key.name.as_str()).collect();
     let shown = names.iter().take(SHOWN).copied().collect::<Vec<_>>().join(", ");

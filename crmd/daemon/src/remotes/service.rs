@@ -198,12 +198,11 @@ impl Authenticate for GatewayEndpoint {
     async fn identify_caller(&self, extensions: &Extensions) -> Result<RemoteNode, Status> {
         if let AuthMethod::Socket { name, host } = self.auth_method.clone() {
             let runs_here = move |state: &ClusterState, remote: &RemoteNode| {
-                let (Kind::Replica(container), Some(table)) =
-                    (&remote.kind, state.instance_table())
-                else {
-                    return false;
-                };
-                table.rows_of(container).any(|(key, row)| key.node == host && row.may_be_active())
+                let Kind::Replica(container) = &remote.kind else { return false };
+                state
+                    .instance_table()
+                    .rows_of(container)
+                    .any(|(key, row)| key.node == host && row.may_be_active())
             };
             let reason = "the cluster has not started this container on this host";
             return self

@@ -5,14 +5,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, ensure};
-use rota_node::state::ClusterState;
 use rota_replica::SalvagedLog;
 use rota_settings::ConfigDir;
 
 use crate::storage::saved_configs::SavedConfigurations;
-use crate::storage::store;
-
-const STORE_FILE: &str = "log.redb";
+use crate::storage::store::{self, STORE_FILE};
 
 /// Prints the CIB. The store is not changed.
 pub fn run(config: &Path, path: &Path) -> Result<ExitCode> {
@@ -25,7 +22,7 @@ pub fn run(config: &Path, path: &Path) -> Result<ExitCode> {
         }
         opened => rota_replica::salvage(opened?.content())?,
     };
-    let state = ClusterState::replay_log(&log.snapshot, &log.entries)?;
+    let state = rota_node::import::replay(&log.snapshot, &log.entries)?;
     let xml = rota_cib::xml::write(&state.cib);
     std::io::stdout().write_all(xml.as_ref()).context("could not print the CIB")?;
     Ok(ExitCode::SUCCESS)

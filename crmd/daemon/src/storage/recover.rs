@@ -11,6 +11,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use rota_ids::Term;
+use rota_node::import;
 use rota_node::report::removed_node_settings;
 use rota_node::state::{ClusterState, RemovedNode};
 use rota_replica::{LogIndex, LogStore as _, Replica, SalvagedLog};
@@ -54,8 +55,8 @@ pub fn run(config: &Path, options: RecoverOptions) -> Result<ExitCode> {
     };
     drop(store);
     let (me, at) = (settings.node_id, now().wall);
-    let (state, removed) =
-        ClusterState::recover_single_node(&salvaged.snapshot, &salvaged.entries, me, at)?;
+    let current = import::replay(&salvaged.snapshot, &salvaged.entries)?;
+    let (state, removed) = current.clone().recover_single_node(me, at);
     if !options.force {
         ensure_peers_stopped(&removed)?;
     }
@@ -75,7 +76,7 @@ pub fn run(config: &Path, options: RecoverOptions) -> Result<ExitCode> {
     }
     if !options.confirmed {
         // Show the version before the nodes are removed, so that hosts can be compared.
-        let current = ClusterState::replay_log(&salvaged.snapshot, &salvaged.entries)?;
+
         println!("{}", render_preview(&settings.node, &current, &removed));
         return Ok(ExitCode::FAILURE);
     }
@@ -106,7 +107,7 @@ fn from_saved_configuration(directory: &ConfigDir) -> Result<SalvagedLog> {
         saved.path.display()
     );
     let end = rota_node::beyond_lost_log(saved.log_position);
-    let state = ClusterState::decode(&saved.encoded_state)?.resume_with_members(
+    let state = import::replay(&saved.encoded_state, &[])?.resume_with_members(
         Default::default(),
         end.index.0,
         now().wall,

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use rota_ids::{Incarnation, NodeName, Text};
-use rota_node::entry::{Entry, Member};
+use rota_node::entry::Member;
 use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_replica::Error::{Diverged, Inconsistent};
@@ -17,6 +17,9 @@ use rota_store::{BackgroundLog, LoadedLog, OpenOutcome};
 use crate::storage::consistency;
 use rota_host::clock::now;
 use rota_host::files;
+
+/// The file in a store's directory that holds its data.
+pub const STORE_FILE: &str = "log.redb";
 
 /// The directory of the Raft store that the daemon uses.
 pub fn active_store_dir(state_dir: &Path) -> PathBuf {
@@ -88,7 +91,7 @@ pub fn open_replica(
 
 /// Whether `state_dir` holds a store that was set aside, which shows that its disk is mounted.
 fn has_store_set_aside(state_dir: &Path) -> bool {
-    let prefixes = ["log.damaged-", "log.diverged-", "log.forked-"];
+    let prefixes = ["log.damaged-", "log.diverged-", "log.forked-", super::import::KEPT_STORE];
     let is_set_aside = |name: &str| prefixes.iter().any(|prefix| name.starts_with(*prefix));
     let mut entries = std::fs::read_dir(state_dir).into_iter().flatten().flatten();
     entries.any(|entry| entry.file_name().to_str().is_some_and(is_set_aside))
@@ -102,8 +105,7 @@ fn initial_state(settings: &Settings, incarnation: Incarnation) -> Result<Vec<u8
         links: settings.links.clone(),
     };
     let cluster = settings.cluster.as_str().into();
-    let entry = Entry::Found { cluster, member, life: incarnation };
-    Ok(ClusterState::bootstrap_at_level(&entry, now().wall, LATEST).encode()?)
+    Ok(ClusterState::bootstrap(cluster, member, incarnation, now().wall, LATEST).encode()?)
 }
 
 /// Sets the store aside if `error` shows that its log contradicts the leader's; the next daemon

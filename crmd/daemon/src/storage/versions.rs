@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use rota_node::extension::ExtendedProposal;
+use rota_node::entry::Proposal;
 use rota_node::state::ClusterState;
 use rota_replica::LogStore;
 use rota_replica::record::EntryType;
@@ -115,7 +115,7 @@ fn decode_committed(store: &impl LogStore) -> Result<()> {
             let is_normal = entry.entry_type == i32::from(EntryType::Normal);
             let is_proposal = is_normal && !entry.data.is_empty();
             if is_proposal {
-                ExtendedProposal::decode(&entry.data).map_err(rota_node::Error::from)?;
+                Proposal::decode(&entry.data).map_err(rota_node::Error::from)?;
             }
         }
     }

@@ -3,8 +3,8 @@
 use rota_cib::change::{Change, OperationFilter, TicketAction};
 use rota_cib::date::format_iso8601;
 use rota_ids::{NodeId, Text};
+use rota_node::api_token::ApiTokenChange;
 use rota_node::entry::Entry;
-use rota_node::extension::{ApiTokenChange, Extension};
 use rota_node::remotes::RemoteEvent;
 use rota_node::rolling::RollingUpdate;
 use rota_node::state::ClusterState;
@@ -12,36 +12,28 @@ use rota_node::state::ClusterState;
 use super::HistoryEvent;
 use crate::watcher::{AppliedEntry, AttributeUpdate};
 
-/// The user that an entry's extension names.
-pub(super) fn requester(extension: Option<&Extension>) -> Option<&Text> {
-    match extension? {
-        Extension::RequestedBy(user)
-        | Extension::ApiToken(_, user)
-        | Extension::Rolling(_, user) => Some(user),
-        _ => None,
+/// The user who requested an entry.
+pub(super) fn requester(applied: &AppliedEntry) -> Option<&Text> {
+    match &applied.proposal.entry {
+        Entry::ApiToken(_, user) | Entry::Rolling(_, user) => Some(user),
+        _ => applied.proposal.requested_by.as_ref(),
     }
 }
 
 /// The record of a command that has begun or ended.
-pub(super) fn command_event(
-    applied: &AppliedEntry,
-    extension: Option<&Extension>,
-    state: &ClusterState,
-) -> Option<HistoryEvent> {
-    let Extension::Command(command) = extension.filter(|_| applied.is_done)? else { return None };
+pub(super) fn command_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
+    let (Entry::Command(command), true) = (&applied.proposal.entry, applied.is_done) else {
+        return None;
+    };
     Some(HistoryEvent::command(state.name_of(applied.proposal.id.node)?.clone(), command))
 }
 
 /// The audit record of an entry that took effect.
-pub(super) fn audit_event(
-    applied: &AppliedEntry,
-    extension: Option<&Extension>,
-    state: &ClusterState,
-) -> Option<HistoryEvent> {
-    let user = requester(extension).filter(|_| applied.is_done)?;
-    let action = match extension {
-        Some(Extension::ApiToken(change, _)) => Some(describe_token_change(change)),
-        Some(Extension::Rolling(update, _)) => describe_rolling_update(update),
+pub(super) fn audit_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
+    let user = requester(applied).filter(|_| applied.is_done)?;
+    let action = match &applied.proposal.entry {
+        Entry::ApiToken(change, _) => Some(describe_token_change(change)),
+        Entry::Rolling(update, _) => describe_rolling_update(update),
         _ => describe_entry(&applied.proposal.entry, state)
             .or_else(|| applied.attributes.iter().find_map(|it| describe_attribute(it, user))),
     };

@@ -12,8 +12,8 @@ use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::TransitionSummary;
+use rota_node::entry::ConfirmStopped;
 use rota_node::entry::Entry;
-use rota_node::extension::{ConfirmStopped, Extension};
 use rota_node::links::LinkChangeRequest;
 use rota_node::promotion_hold::HoldUpdate;
 use rota_node::state::{ClusterState, StateChange};
@@ -93,19 +93,8 @@ impl HistoryRecorder {
         state: &ClusterState,
         clock: RecordTimes,
     ) -> Vec<Record> {
-        self.records_for_extended(update, None, state, clock)
-    }
-
-    /// Like [`Self::records_for`], for an entry that may have an extension.
-    pub fn records_for_extended(
-        &mut self,
-        update: &LogUpdate,
-        extension: Option<&Extension>,
-        state: &ClusterState,
-        clock: RecordTimes,
-    ) -> Vec<Record> {
         match update {
-            LogUpdate::Step(applied) => self.record_entry(applied, extension, state, clock),
+            LogUpdate::Step(applied) => self.record_entry(applied, state, clock),
             LogUpdate::CaughtUp { before, .. } => {
                 self.record_catch_up(before.as_deref(), state, clock)
             }
@@ -176,7 +165,6 @@ impl HistoryRecorder {
     fn record_entry(
         &mut self,
         applied: &AppliedEntry,
-        extension: Option<&Extension>,
         state: &ClusterState,
         clock: RecordTimes,
     ) -> Vec<Record> {
@@ -193,7 +181,7 @@ impl HistoryRecorder {
         let mut lost_ms = at_ms;
         let mut all: Vec<HistoryEvent> = Vec::new();
         if let Some(before) = &applied.before {
-            let author = entry_author(applied, extension, state);
+            let author = entry_author(applied, state);
             all.extend(config_change_event(before, &state.cib, author, false));
         }
         // A change must be its entry's first record, whose number is the same on every node.
@@ -225,11 +213,11 @@ impl HistoryRecorder {
             }
             all.extend(self.operation_events(operation, entry, &state.cib));
         }
-        all.extend(fencing_or_admin_event(applied, extension, state));
-        all.extend(interruption_events(extension.filter(|_| applied.is_done), state));
-        all.extend(command_event(applied, extension, state));
-        all.extend(audit_event(applied, extension, state));
-        all.extend(self.tickets.record(applied, extension, &state.cib));
+        all.extend(fencing_or_admin_event(applied, state));
+        all.extend(interruption_events(applied, state));
+        all.extend(command_event(applied, state));
+        all.extend(audit_event(applied, state));
+        all.extend(self.tickets.record(applied, &state.cib));
         all.extend(applied.attributes.iter().filter_map(attribute_event));
         let via = state.name_of(applied.proposal.id.node).cloned();
         let record = |history_event| {
@@ -418,16 +406,12 @@ fn config_change_event(
     Some(HistoryEvent::Configured(Box::new(change)))
 }
 
-fn entry_author(
-    applied: &AppliedEntry,
-    extension: Option<&Extension>,
-    state: &ClusterState,
-) -> Author {
+fn entry_author(applied: &AppliedEntry, state: &ClusterState) -> Author {
     let origin = state.name_of(applied.proposal.id.node).map(|it| it.0.clone()).unwrap_or_default();
     match &applied.proposal.entry {
         Entry::Change(Change::Configure(request)) => request.author.clone(),
         Entry::Change(Change::ReplaceConfig(request)) => request.author.clone(),
-        _ => requester(extension)
+        _ => requester(applied)
             .map(|user| Author { user: user.clone(), origin, client: Text::default() })
             .unwrap_or_default(),
     }
@@ -445,8 +429,10 @@ fn transition_id(entry: &Entry) -> Option<TransitionId> {
 }
 
 /// The records of the members that were silent without being lost.
-fn interruption_events(extension: Option<&Extension>, state: &ClusterState) -> Vec<HistoryEvent> {
-    let Some(Extension::Interruptions(all)) = extension else { return Vec::new() };
+fn interruption_events(applied: &AppliedEntry, state: &ClusterState) -> Vec<HistoryEvent> {
+    let (Entry::Interruptions(all), true) = (&applied.proposal.entry, applied.is_done) else {
+        return Vec::new();
+    };
     all.iter()
         .filter_map(|it| {
             Some(HistoryEvent::interruption(state.name_of(it.node)?.clone(), it.count, it.longest))
@@ -455,22 +441,18 @@ fn interruption_events(extension: Option<&Extension>, state: &ClusterState) -> V
 }
 
 /// The record for a fencing event or an administrative request.
-fn fencing_or_admin_event(
-    applied: &AppliedEntry,
-    extension: Option<&Extension>,
-    state: &ClusterState,
-) -> Option<HistoryEvent> {
-    if let Some(words) = extension.and_then(|it| describe_extension(it, state)) {
+fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
+    if let Some(words) = describe_decision(&applied.proposal.entry, state) {
         return applied.is_done.then(|| HistoryEvent::Altered { words: words.into() });
     }
     let altered = |action: &str| {
-        let by = requester(extension).map(|user| format!(", by {user}")).unwrap_or_default();
+        let by = requester(applied).map(|user| format!(", by {user}")).unwrap_or_default();
         HistoryEvent::Altered { words: format!("{action}{by}").into() }
     };
     Some(match &applied.proposal.entry {
         _ if !applied.is_done => return None,
-        Entry::FencingNote(fencing_entry) if !applied.is_repeated => {
-            fencing_event(fencing_entry, state)
+        entry @ (Entry::FencingNote(_) | Entry::FencingResult(..)) if !applied.is_repeated => {
+            fencing_event(entry.fencing_job()?, state)
         }
         Entry::FenceAsked { target, by: requester, .. } => {
             HistoryEvent::FenceAsked { target: target.clone(), by: requester.clone() }
@@ -500,17 +482,17 @@ fn fencing_or_admin_event(
     })
 }
 
-/// The history's text for an extension that has no other record.
-fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<String> {
-    Some(match extension {
-        Extension::ConfirmStopped(ConfirmStopped { resource, node, by, .. }) => {
+/// The history's text for an entry that names its own user, or has none.
+fn describe_decision(entry: &Entry, state: &ClusterState) -> Option<String> {
+    Some(match entry {
+        Entry::ConfirmStopped(ConfirmStopped { resource, node, by, .. }) => {
             format!("{by} confirmed that {resource} is stopped on {node}")
         }
-        Extension::QuorumDevice(Some(device), by) => {
+        Entry::QuorumDevice(Some(device), by) => {
             format!("tie-breaker added ({}), by {by}", device.store)
         }
-        Extension::QuorumDevice(None, by) => format!("tie-breaker removed, by {by}"),
-        Extension::PromotionHold(node, HoldUpdate::Begin(resources)) if !resources.is_empty() => {
+        Entry::QuorumDevice(None, by) => format!("tie-breaker removed, by {by}"),
+        Entry::PromotionHold(node, HoldUpdate::Begin(resources)) if !resources.is_empty() => {
             let (node, resources) =
                 (state.name_of(*node)?, Vec::from_iter(resources.iter().cloned()));
             format!(
@@ -518,10 +500,10 @@ fn describe_extension(extension: &Extension, state: &ClusterState) -> Option<Str
                 resources.join(", ")
             )
         }
-        Extension::PromotionHold(node, HoldUpdate::Confirmed(by)) => {
+        Entry::PromotionHold(node, HoldUpdate::Confirmed(by)) => {
             format!("{by} permitted promotions without the data of {}", state.name_of(*node)?)
         }
-        Extension::AbsentAtColdStart(nodes, _) => {
+        Entry::AbsentAtColdStart(nodes, _) => {
             let names: Vec<&str> =
                 nodes.iter().filter_map(|it| Some(state.name_of(*it)?.as_str())).collect();
             format!("absent after a cold start, and therefore unclean: {}", names.join(", "))

@@ -174,7 +174,7 @@ impl ServiceRecorder {
             return Vec::new();
         }
         self.note_activity(now_ms);
-        let mut rows = state.instance_table().into_iter().flat_map(|table| table.rows());
+        let mut rows = state.instance_table().rows();
         if rows.any(|(_, instance)| instance.next_intent().is_some()) {
             return Vec::new();
         }

@@ -8,7 +8,6 @@ use rota_cib::date::format_iso8601;
 use rota_cib::status::TicketState;
 use rota_ids::Text;
 use rota_node::entry::Entry;
-use rota_node::extension::Extension;
 use rota_node::ticket::{TicketUpdate, resulting_grant};
 
 use super::HistoryEvent;
@@ -32,33 +31,28 @@ impl GrantedTickets {
     }
 
     /// The records for an entry that `cib` already includes.
-    pub fn record(
-        &mut self,
-        applied: &AppliedEntry,
-        extension: Option<&Extension>,
-        cib: &Cib,
-    ) -> Vec<HistoryEvent> {
+    pub fn record(&mut self, applied: &AppliedEntry, cib: &Cib) -> Vec<HistoryEvent> {
         let before = std::mem::replace(self, Self::from_cib(cib)).0;
         let revoked = before.difference(&self.0);
-        let lines: Vec<String> = match (extension, &applied.proposal.entry) {
-            (Some(Extension::Ticket(..)), _) if !applied.is_done => Vec::new(),
-            (Some(Extension::Ticket(update, user)), _) => {
+        let lines: Vec<String> = match &applied.proposal.entry {
+            Entry::Ticket(..) if !applied.is_done => Vec::new(),
+            Entry::Ticket(update, user) => {
                 vec![format!(
                     "{user} {}",
                     describe_update(update, before.contains(&update.id), cib)
                 )]
             }
-            (Some(Extension::TicketExpired(_, at)), _) => {
+            Entry::TicketExpired(_, at) => {
                 let at = format_iso8601(at.0).unwrap_or_default();
                 revoked
                     .map(|id| format!("ticket {id} was revoked, because it expired at {at}"))
                     .collect()
             }
-            (Some(Extension::TicketRevoked(..)), _) => revoked
+            Entry::TicketRevoked(..) => revoked
                 .map(|id| format!("ticket {id} was revoked while there was no quorum"))
                 .collect(),
             // The audit trail describes these.
-            (_, Entry::Change(Change::Ticket { .. })) => Vec::new(),
+            Entry::Change(Change::Ticket { .. }) => Vec::new(),
             _ => revoked
                 .map(|id| {
                     format!("ticket {id} was revoked, because the whole cluster was restarted")

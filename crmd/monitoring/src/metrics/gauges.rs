@@ -163,7 +163,7 @@ fn add_replica_gauges(gauges: &mut GaugeRegistry, snapshot: &StatusSnapshot) {
     gauges.add_gauge(
         "feature_level",
         "The feature level of the cluster",
-        snapshot.state.feature_level().into(),
+        snapshot.state.reached.into(),
     );
     let by_node = |value: fn(&ReplicaStatus) -> i64| {
         snapshot.replicas.iter().filter_map(move |(node, status)| {

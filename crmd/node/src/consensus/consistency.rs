@@ -13,7 +13,6 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::Members;
 
 use crate::event::Output;
-use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
 pub use crate::protocol::message::{ReplicaStatus, StateDigest};
 use crate::state::ClusterState;
@@ -96,12 +95,16 @@ impl Consistency {
 
     /// Whether decisions may be based on this replica's state.
     pub const fn is_trusted(&self) -> bool {
-        self.own_status.level < LEADER_VALIDATION || self.was_compared && !self.own_status.diverged
+        self.was_compared && !self.own_status.diverged
     }
 
     /// Whether the last status of any node, reachable or not, reports a stalled disk.
     pub fn has_stalled_disk(&self) -> bool {
         self.own_status.disk_stalled || self.peers.values().any(|status| status.disk_stalled)
+    }
+
+    pub fn has_importing_peer(&self) -> bool {
+        self.peers.values().any(|status| status.is_importing)
     }
 
     /// The status of this incarnation of a peer.
@@ -205,14 +208,7 @@ impl Consistency {
             Some((node, Ballot { digest, diverged: status.diverged, leads: node == round.leader }))
         };
         let ballots: BTreeMap<NodeId, Ballot> = self.statuses(all).filter_map(ballot).collect();
-        // Peers of an older release never answer.
-        let is_older = |peer| {
-            let status =
-                all.get(&peer).and_then(|incarnation| self.peer_status(peer, *incarnation));
-            state.reached < LEADER_VALIDATION && status.is_none()
-        };
-        let has_answered =
-            |node| node == self.own_id || ballots.contains_key(&node) || is_older(node);
+        let has_answered = |node| node == self.own_id || ballots.contains_key(&node);
         let all_answered = all.keys().copied().all(has_answered);
         let is_complete = all_answered || now.since(round.began) >= COMPARE_TIMEOUT;
         let own = ballots.get(&self.own_id).map(|own| own.digest);
@@ -224,9 +220,7 @@ impl Consistency {
             None => has_answered(node),
         };
         let is_decided = all_answered && diverged.is_some() && voters.is_quorum(has_answered);
-        // In a mixed-version cluster, older peers count as agreeing; newer peers must answer first.
-        let is_confirmed = voters.is_quorum(agrees)
-            && (state.reached >= LEADER_VALIDATION || all_answered || diverged.is_some());
+        let is_confirmed = voters.is_quorum(agrees);
         self.was_compared |= is_decided || is_confirmed;
         self.peers_at_verdict = (self.was_compared && is_complete).then(|| all.clone());
         if let Some(round) = self.round.as_mut().filter(|it| it.phase == Phase::Collecting)

@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{Incarnation, Moment, NodeId};
+use rota_ids::{Incarnation, Moment, NodeId, Text};
 use rota_replica::{LogStore, Replica};
 use rota_transition::ActionId;
 
+use crate::consensus::appender::Appender;
 use crate::consensus::validation::ValidationQueue;
 use crate::event::{Now, Output, RequestId};
 use crate::limits::RESEND_PROPOSAL;
+use crate::protocol::entry::Proposal;
 use crate::protocol::entry::{Entry, ProposalId};
-use crate::protocol::extension::{ExtendedEntry, ExtendedProposal};
 use crate::protocol::message::Message;
+use crate::state::ClusterState;
 use rota_executor::action_request::ActionRequestId;
 
 /// Why a Raft proposal was made, which determines what happens when it is committed.
@@ -26,15 +28,7 @@ pub enum ProposalPurpose {
         /// The action that the commit completes.
         action: ActionId,
     },
-    /// The proposal is a prerequisite of an action, which may start once it is committed.
-    Before {
-        /// The number of the transition that contains the action.
-        transition: u64,
-        /// The action that waits for the commit.
-        action: ActionId,
-    },
-    /// The proposal deletes the operation history that an action request concerns; the request is then abandoned.
-    Void(ActionRequestId),
+
     /// The proposal writes the given action request to the Raft log.
     Dispatch(ActionRequestId),
     /// The proposal declares a lost node down without fencing it.
@@ -47,7 +41,7 @@ pub enum ProposalPurpose {
     Management,
     /// The proposal installs a new cluster membership.
     View,
-    /// The proposal deletes this node's operation history, because the node has lost its runtime state.
+    /// The proposal registers this daemon as its node's executor.
     Itself,
     /// The proposal reports the state of this node's watchdog.
     Watchdog,
@@ -60,7 +54,7 @@ pub enum ProposalPurpose {
 }
 
 struct PendingProposal {
-    proposal: ExtendedProposal,
+    proposal: Proposal,
     purpose: ProposalPurpose,
     submitted_at: Moment,
     sent_at: Option<Moment>,
@@ -82,21 +76,25 @@ impl Proposals {
     }
 
     /// Makes a proposal; it is sent by the next [`Self::send`].
-    pub fn submit(&mut self, now: Now, entry: impl Into<ExtendedEntry>, purpose: ProposalPurpose) {
+    pub fn submit(
+        &mut self,
+        now: Now,
+        entry: Entry,
+        requested_by: Option<Text>,
+        purpose: ProposalPurpose,
+    ) {
         let number = self.next_number;
         self.next_number += 1;
         let id = ProposalId { node: self.own_id, life: self.incarnation, number };
-        let proposal = ExtendedProposal::new(id, now.wall, entry);
-        self.pending.insert(
-            number,
-            PendingProposal {
-                proposal,
-                purpose,
-                submitted_at: now.moment,
-                sent_at: None,
-                send_count: 0,
-            },
-        );
+        let proposal = Proposal { requested_by, ..Proposal::new(id, now.wall, entry) };
+        let pending = PendingProposal {
+            proposal,
+            purpose,
+            submitted_at: now.moment,
+            sent_at: None,
+            send_count: 0,
+        };
+        self.pending.insert(number, pending);
     }
 
     /// Removes a committed proposal. Returns its purpose if it was pending here.
@@ -143,8 +141,6 @@ impl Proposals {
         self.pending.retain(|_, pending| match pending.purpose {
             ProposalPurpose::View
             | ProposalPurpose::Action { .. }
-            | ProposalPurpose::Before { .. }
-            | ProposalPurpose::Void(_)
             | ProposalPurpose::Dispatch(_)
             | ProposalPurpose::AssumeDown(_)
             | ProposalPurpose::Remotes
@@ -161,8 +157,7 @@ impl Proposals {
 
     /// Withdraws the client proposals that `select` selects by entry and submission time. Returns their requests.
     pub fn withdraw_requests(&mut self, select: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
-        let is_selected =
-            |_, it: &PendingProposal| select(&it.proposal.base.entry, it.submitted_at);
+        let is_selected = |_, it: &PendingProposal| select(&it.proposal.entry, it.submitted_at);
         self.remove_requests(is_selected).into_iter().map(|(request, _)| request).collect()
     }
 
@@ -171,7 +166,7 @@ impl Proposals {
         &mut self,
         select: impl Fn(RequestId, &Entry) -> bool,
     ) -> Vec<(RequestId, Entry)> {
-        self.remove_requests(|request, it| select(request, &it.proposal.base.entry))
+        self.remove_requests(|request, it| select(request, &it.proposal.entry))
     }
 
     fn remove_requests(
@@ -182,7 +177,7 @@ impl Proposals {
         self.pending.retain(|_, pending| {
             let ProposalPurpose::Client(request) = pending.purpose else { return true };
             let is_selected = select(request, pending);
-            requests.extend(is_selected.then(|| (request, pending.proposal.base.entry.clone())));
+            requests.extend(is_selected.then(|| (request, pending.proposal.entry.clone())));
             !is_selected
         });
         requests
@@ -192,19 +187,16 @@ impl Proposals {
     pub(crate) fn requests(&self) -> impl Iterator<Item = (&Entry, Moment)> {
         let all =
             self.pending.values().filter(|it| matches!(it.purpose, ProposalPurpose::Client(_)));
-        all.map(|it| (&it.proposal.base.entry, it.submitted_at))
+        all.map(|it| (&it.proposal.entry, it.submitted_at))
     }
 
     /// The pending proposals, oldest first.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &ExtendedProposal> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Proposal> {
         self.pending.values().map(|pending| &pending.proposal)
     }
 
     /// Returns the client requests of the selected proposals, for an early answer. The proposals stay pending.
-    pub(crate) fn detach_requests(
-        &mut self,
-        select: impl Fn(&ExtendedProposal) -> bool,
-    ) -> Vec<RequestId> {
+    pub(crate) fn detach_requests(&mut self, select: impl Fn(&Proposal) -> bool) -> Vec<RequestId> {
         let mut requests = Vec::new();
         for pending in self.pending.values_mut().filter(|it| select(&it.proposal)) {
             if let ProposalPurpose::Client(request) = pending.purpose {
@@ -218,7 +210,7 @@ impl Proposals {
     /// Withdraws the selected proposals. Returns the requests that still wait for them.
     pub(crate) fn withdraw(
         &mut self,
-        select: impl Fn(&ExtendedProposal, ProposalPurpose) -> bool,
+        select: impl Fn(&Proposal, ProposalPurpose) -> bool,
     ) -> Vec<RequestId> {
         let mut requests = Vec::new();
         self.pending.retain(|_, pending| {
@@ -231,52 +223,24 @@ impl Proposals {
         requests
     }
 
-    /// Rewrites the pending proposals that match `select`, withdrawing those for which `replacement` returns `None`.
-    /// Returns the withdrawn client requests.
-    pub fn replace(
-        &mut self,
-        select: impl Fn(&Entry) -> bool,
-        replacement: impl Fn(&Entry) -> Option<Entry>,
-    ) -> Vec<RequestId> {
-        let mut withdrawn = Vec::new();
-        self.pending.retain(|_, PendingProposal { proposal, purpose, .. }| {
-            if !select(&proposal.base.entry) {
-                return true;
-            }
-            let new = replacement(&proposal.base.entry);
-            if let (None, ProposalPurpose::Client(request)) = (&new, purpose) {
-                withdrawn.push(*request);
-            }
-            new.map(|new| proposal.base.entry = new).is_some()
-        });
-        withdrawn
-    }
-
     /// The submission time of the oldest uncommitted action request or operation result.
     pub fn oldest_recovery_step(&self) -> Option<Moment> {
         let is_step = |it: &&PendingProposal| {
             matches!(it.purpose, ProposalPurpose::Dispatch(_))
-                || it.proposal.base.reported_instance().is_some()
+                || it.proposal.reported_instance().is_some()
         };
         self.pending.values().find(is_step).map(|pending| pending.submitted_at)
     }
 
-    /// Whether any operation result is waiting to be committed.
-    pub fn has_results(&self) -> bool {
-        self.pending.values().any(|pending| pending.proposal.base.reported_instance().is_some())
-    }
-
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
     /// appended to the local log.
-    ///
-    /// Operation results and history resets wait until this node's feature level is in the Raft log (`is_introduced`),
-    /// because earlier entries are applied under the rules of the oldest feature level.
-    pub fn send<S: LogStore>(
+
+    pub(crate) fn send<S: LogStore>(
         &mut self,
         now: Now,
         replica: &mut Replica<S>,
-        validation: &mut ValidationQueue,
-        is_introduced: bool,
+        (validation, appender): (&mut ValidationQueue, &mut Appender),
+        state: &ClusterState,
         outputs: &mut Vec<Output>,
     ) -> bool {
         let Some(leader) = replica.leader() else { return false };
@@ -289,39 +253,32 @@ impl Proposals {
                 pending.sent_at.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
             let is_next = pending
                 .proposal
-                .base
                 .reported_instance()
                 .is_none_or(|(node, id)| seen_resources.insert((node.clone(), id.clone())));
             if !is_due || (!is_next && leader != self.own_id) {
                 continue;
             }
-            let concerns_past = pending.purpose == ProposalPurpose::Itself
-                || pending.proposal.base.reported_instance().is_some();
-            if concerns_past && !is_introduced {
-                continue;
-            }
-            pending.proposal.base.settled_below = settled_below;
-            pending.proposal.base.at = now.wall;
-            if leader == self.own_id
-                && ValidationQueue::is_required_for(&pending.proposal.base.entry)
-            {
+
+            pending.proposal.settled_below = settled_below;
+            pending.proposal.at = now.wall;
+            if leader == self.own_id && ValidationQueue::is_required_for(&pending.proposal.entry) {
                 validation.enqueue(pending.proposal.clone());
                 pending.sent_at = Some(now.moment);
                 pending.send_count += 1;
                 continue;
             }
-            // Encoding cannot fail. If it did, the proposal would stay pending and show in the status.
-            let Ok(bytes) = pending.proposal.encode() else { continue };
             if leader == self.own_id {
                 // If the leader is busy or deposed, the proposal is retried later.
-                if replica.propose(bytes).is_ok() {
+                if appender.append(pending.proposal.clone(), state, replica).is_some() {
                     pending.sent_at = Some(now.moment);
                     pending.send_count += 1;
                     proposed = true;
                 }
             } else {
+                // Encoding cannot fail. If it did, the proposal would stay pending and show in the status.
+                let Ok(bytes) = pending.proposal.encode() else { continue };
                 let may_be_no_op = matches!(
-                    pending.proposal.base.entry,
+                    pending.proposal.entry,
                     Entry::Change(_) | Entry::Private { .. } | Entry::Dampened(_)
                 );
                 let is_change =

@@ -9,9 +9,9 @@ use rota_cib::{Cib, change};
 use rota_ids::{WallTime, strip_instance_suffix};
 use rota_replica::{LogIndex, LogStore, Replica};
 
+use super::appender::Appender;
+use crate::protocol::entry::Proposal;
 use crate::protocol::entry::{Entry, ProposalId};
-use crate::protocol::extension::ExtendedProposal;
-use crate::protocol::level::LEADER_VALIDATION;
 use crate::state::{ApplyError, ClusterState};
 
 /// The capacity of the validation queue. Excess proposals are dropped, and their proposers resend them.
@@ -20,7 +20,7 @@ const QUEUE_MAX: usize = 1_024;
 /// Proposals that wait for validation on the leader.
 #[derive(Default)]
 pub(crate) struct ValidationQueue {
-    queue: VecDeque<ExtendedProposal>,
+    queue: VecDeque<Proposal>,
     /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
     /// that are each valid may be invalid together.
     barrier: u64,
@@ -38,10 +38,10 @@ impl ValidationQueue {
     }
 
     /// Queues a proposal, unless it is queued or appended already.
-    pub fn enqueue(&mut self, proposal: ExtendedProposal) {
+    pub fn enqueue(&mut self, proposal: Proposal) {
         if self.queue.len() < QUEUE_MAX
-            && self.appended != Some(proposal.base.id)
-            && self.queue.iter().all(|other| other.base.id != proposal.base.id)
+            && self.appended != Some(proposal.id)
+            && self.queue.iter().all(|other| other.id != proposal.id)
         {
             self.queue.push_back(proposal);
         }
@@ -56,25 +56,26 @@ impl ValidationQueue {
     }
 
     /// The next proposal, once all earlier ones are applied.
-    pub fn next(&mut self, applied: LogIndex) -> Option<ExtendedProposal> {
+    pub fn next(&mut self, applied: LogIndex) -> Option<Proposal> {
         if applied.0 >= self.barrier { self.queue.pop_front() } else { None }
     }
 
     /// Validates a proposal and appends it, or its rejection, to the Raft log. Returns whether the append succeeded.
     pub fn append<S: LogStore>(
         &mut self,
-        mut proposal: ExtendedProposal,
+        mut proposal: Proposal,
         state: &ClusterState,
         replica: &mut Replica<S>,
+        appender: &mut Appender,
     ) -> bool {
-        if let Entry::Change(change) = &proposal.base.entry
-            && state.reached >= LEADER_VALIDATION
-            && let Err(why) = validate(state, change, proposal.base.at)
+        if let Entry::Change(change) = &proposal.entry
+            && let Err(why) = validate(state, change, proposal.at)
         {
-            proposal.base.entry = Entry::Rejected { why: truncate_reason(&why.to_string()) };
+            proposal.entry = Entry::Rejected { why: truncate_reason(&why.to_string()) };
         }
-        let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
-        self.appended = position.map(|_| proposal.base.id);
+        let id = proposal.id;
+        let position = appender.append(proposal, state, replica);
+        self.appended = position.map(|_| id);
         position.inspect(|position| self.barrier = position.index.0).is_some()
     }
 }

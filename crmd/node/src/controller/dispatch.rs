@@ -53,7 +53,6 @@ impl Dispatcher {
         context: &DcContext<'_>,
     ) -> Option<Entry> {
         Some(match &action_request.task {
-            _ if context.state.instance_table().is_none() => return None,
             RequestedAction::Leave => return None,
             RequestedAction::Cancel { resource, operation, interval } => Entry::Cancelled {
                 node: member.name.clone(),
@@ -86,11 +85,8 @@ impl Dispatcher {
         context: &DcContext<'_>,
     ) -> Vec<(Text, NodeName)> {
         let request = self.build_request(node, request, None, zone, context);
-        let Some((DispatchRequest { key, limits, .. }, table)) =
-            request.zip(context.state.instance_table())
-        else {
-            return Vec::new();
-        };
+        let Some(DispatchRequest { key, limits, .. }) = request else { return Vec::new() };
+        let table = context.state.instance_table();
         let is_missing = |node: &NodeId| {
             table.get(&key.with_node(*node)).is_none_or(|it| it.probe_due.is_some())
         };
@@ -160,9 +156,8 @@ impl Dispatcher {
             !state.is_online(it.node.id) && (it.is_being_recovered() || !state.is_lost(it.node.id))
         };
         let remotes = state.remotes().take_while(|_| is_exclusive).filter(is_absent);
-        let remotes = remotes
-            .map(|it| it.node.id)
-            .filter(|it| state.instance_table().is_some_and(|table| table.has_host(*it)));
+        let remotes =
+            remotes.map(|it| it.node.id).filter(|it| state.instance_table().has_host(*it));
         let mut disregarded: Vec<NodeId> = absent.filter(|_| is_exclusive).chain(remotes).collect();
         if !disregarded.is_empty()
             && (configured.requires_fencing || op == Op::Promote)
@@ -183,7 +178,7 @@ impl Dispatcher {
                     .name_of(*node)
                     .is_some_and(|it| self.limits.requires_probe(configured, it.as_str()))
                 && !renamed.contains(node)
-                && state.instance_table().is_some_and(|table| table.is_present(*node))
+                && state.instance_table().is_present(*node)
                 && !state.is_witness(*node)
                 && !disregarded.contains(node)
         };
@@ -208,7 +203,7 @@ fn probed_remotes(target: NodeId, all_hosts: bool, state: &ClusterState) -> Vec<
 /// those instances, and a second probe there could find the same service twice.
 fn nodes_active_under_other_names(key: &Key, state: &ClusterState) -> Vec<NodeId> {
     let resource = rota_ids::strip_instance_suffix(&key.name);
-    let rows = state.instance_table().into_iter().flat_map(|table| table.rows_of(resource));
+    let rows = state.instance_table().rows_of(resource);
     rows.filter(|(other, row)| {
         other.name != key.name && other.node != key.node && row.may_be_active()
     })

@@ -7,7 +7,7 @@ use rota_executor::action_request::{ActionRequest, RequestedAction};
 use rota_executor::notifications::PostNotifications;
 use rota_ids::{OpKind, Text};
 use rota_transition::executor::{Effect as Step, Input as StepInput};
-use rota_transition::{AbortReason, Action, ActionId, Executor, FenceAction, ResourceOp, Task};
+use rota_transition::{AbortReason, Action, ActionId, Executor, FenceAction, Task};
 
 use super::lost_dependencies::LostDependencies;
 use super::requests::InFlightRequest;
@@ -160,8 +160,7 @@ impl Controller {
             if is_current {
                 executor
                     .set_external_load(self.requests.load_outside_transition(transition, state));
-                migration_targets =
-                    planner::migration_targets(self.requests.operations(), executor, state);
+                migration_targets = planner::migration_targets(self.requests.operations());
             }
             let conditions = WaitConditions {
                 other_transitions: others,
@@ -228,15 +227,7 @@ impl Controller {
         let ActionRef { transition, action: id } = action_ref;
         let message = match &action.task {
             Task::Pseudo { .. } => return,
-            Task::Resource(op) => match self.migration_entry(op, action, action_ref, context.state)
-            {
-                Some(entry) => {
-                    let purpose = ProposalPurpose::Before { transition, action: id };
-                    context.requests.push(ControllerRequest::Propose(Box::new(entry), purpose));
-                    return;
-                }
-                None => RequestedAction::Run(op.clone()),
-            },
+            Task::Resource(op) => RequestedAction::Run(op.clone()),
             Task::Cancel { resource, operation, interval } => RequestedAction::Cancel {
                 resource: resource.clone(),
                 operation: operation.clone(),
@@ -263,15 +254,10 @@ impl Controller {
                 });
                 return;
             }
-            Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource }
-                if context.state.instance_table().is_some() =>
-            {
+            Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource } => {
                 return self.delete_history(resource, action, action_ref, context);
             }
-            Task::ClearFailures { .. }
-            | Task::DeleteHistory { .. }
-            | Task::Maintenance { .. }
-            | Task::LiftShutdownLock { .. } => {
+            Task::ClearFailures { .. } | Task::Maintenance { .. } => {
                 let purpose = ProposalPurpose::Action { transition, action: id };
                 let node = action.node.as_ref().and_then(|name| context.state.node_named(name));
                 let node = node.map(|member| member.id);
@@ -337,14 +323,8 @@ impl Controller {
                 context.requests.push(ControllerRequest::Propose(entry, ProposalPurpose::Plain));
             }
         }
-        // Requests in the Raft log arrive in order, so only directly sent ones can be superseded.
-        let superseded = if state.instance_table().is_some() {
-            Vec::new()
-        } else {
-            self.requests.superseded_by(&task, member.id)
-        };
+
         self.issue_request(member, task, Some((action, action_ref)), context);
-        superseded.into_iter().for_each(|message| self.on_request_abandoned(message, context));
     }
 
     /// Issues an action request to a member. `origin` is the action behind it, if that is in a transition of this term.
@@ -383,7 +363,6 @@ impl Controller {
             self.dispatcher.log_entry(member, &message, migrate_from, &self.time_zone, context);
         let is_local = member.id == self.local_node && entry.is_none();
         if let Some(entry) = entry {
-            self.requests.mark_logged(id);
             context
                 .requests
                 .push(ControllerRequest::Propose(Box::new(entry), ProposalPurpose::Dispatch(id)));
@@ -401,28 +380,6 @@ impl Controller {
     fn abandon_action(&mut self, action_ref: ActionRef, context: &mut DcContext<'_>) {
         self.abort(AbortReason::Membership, context);
         self.finish_action(Some(action_ref), StepInput::WriteOff, context);
-    }
-
-    /// The entry to commit before a migration begins. If the source is lost midway, the target's own history would not
-    /// show that the resource may be active there.
-    fn migration_entry(
-        &self,
-        op: &ResourceOp,
-        action: &Action,
-        action_ref: ActionRef,
-        state: &ClusterState,
-    ) -> Option<Entry> {
-        let target = op
-            .migrate_target
-            .clone()
-            .filter(|_| op.kind() == OpKind::MigrateTo && state.instance_table().is_none())?;
-        let (resource, source) = (op.key.resource.clone(), action.node.clone()?);
-        let arrival = self
-            .transitions
-            .find_migrate_from(&resource, action_ref)
-            .filter(|_| state.feature_level() >= crate::protocol::level::MIGRATION_PARAMETERS);
-        let arrival = arrival.cloned().map(Box::new);
-        Some(Entry::Migrating { resource, source, target, arrival })
     }
 
     /// Sends the post-notifications that no transition will send, because an earlier DC began the action or the

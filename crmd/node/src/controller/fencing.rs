@@ -261,7 +261,7 @@ impl QuorumGuard {
 
 /// A resource whose failed stop on this node calls for fencing.
 fn failed_stop_on(node: &NodeName, state: &ClusterState) -> Option<rota_ids::Text> {
-    let (table, exempt) = (state.instance_table()?, state.fencing_exemptions());
+    let (table, exempt) = (state.instance_table(), state.fencing_exemptions());
     let failed = table.rows_on(state.node_named(node)?.id).filter(|(key, row)| {
         table.records(key).open_failures(row).any(|it| it.kind() == rota_ids::OpKind::Stop)
     });

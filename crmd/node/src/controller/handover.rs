@@ -40,7 +40,7 @@ impl<'a> ServiceAccess<'a> {
 
     /// Whether the action must wait for the stop of this resource on this node.
     pub fn follows_stop_of(&self, resource: &str, node: NodeId) -> bool {
-        let mut rows = self.state.instance_table().into_iter().flat_map(|it| it.rows_of(resource));
+        let mut rows = self.state.instance_table().rows_of(resource);
         self.state.is_online(node)
             && rows.any(|(key, _)| key.node == node && self.conflict(key) != Conflict::None)
     }
@@ -59,7 +59,7 @@ impl<'a> ServiceAccess<'a> {
     /// release all of its new values. A refresh would adopt that resource's service, and lose track of its own.
     pub fn probe_definition(&self) -> Option<Arc<Definition>> {
         let (op, node) = (self.op, self.node);
-        let table = self.state.instance_table().filter(|_| self.access == Access::Probe)?;
+        let table = (self.access == Access::Probe).then_some(self.state.instance_table())?;
         let in_use = table.get(&Key { node, name: op.resource.clone() })?.definitions.first()?;
         let mut new_values = Definition::from_op(op).params;
         new_values.retain(|it| !in_use.params.contains(it));
@@ -80,11 +80,10 @@ impl<'a> ServiceAccess<'a> {
     fn conflict(&self, other: &Key) -> Conflict {
         let (op, state) = (self.op, self.state);
         let is_other = strip_instance_suffix(&other.name) != op.primitive_id();
-        let Some((table, node)) =
-            state.instance_table().zip(state.name_of(other.node)).filter(|_| is_other)
-        else {
+        let Some(node) = state.name_of(other.node).filter(|_| is_other) else {
             return Conflict::None;
         };
+        let table = state.instance_table();
         let service = Service::new((&op.class, op.provider.as_deref(), &op.agent), &op.params);
         let conflicts = table.claimed_definitions(other).into_iter().map(|it| {
             let status = self.limits.definition_status(&other.name, &node.0, &it.digest);

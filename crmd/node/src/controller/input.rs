@@ -48,8 +48,6 @@ pub(crate) enum Input<'a> {
     OperationEnded { id: Option<ActionRequestId>, key: &'a Text, outcome: OperationOutcome },
     /// The Raft log entry that performs a transition's action was committed.
     ActionCommitted { transition: u64, action: ActionId },
-    /// The Raft log entry that must precede a transition's action was committed.
-    PrerequisiteCommitted { transition: u64, action: ActionId },
     /// The recorded state of resource instances (the instance table) has changed on these nodes.
     TableChanged(&'a [NodeId]),
     /// A daemon has registered, so deferred actions may begin.
@@ -123,12 +121,10 @@ impl Controller {
             Input::ActionCommitted { transition, action } => {
                 self.on_action_committed(transition, action, context)
             }
-            Input::PrerequisiteCommitted { transition, action } => {
-                self.on_prerequisite_committed(transition, action, context)
-            }
+
             Input::TableChanged(nodes) => self.reconcile_with_table(nodes, context),
             Input::DaemonRegistered => self.start_ready_actions(context),
-            Input::DaemonRestarted(node) => self.handle_daemon_restart(node, context.state),
+            Input::DaemonRestarted(node) => self.handle_daemon_restart(node),
             Input::NodeLost(node) => self.on_node_lost(node, context),
             Input::NodeDown(node) => self.on_node_down(node, context),
             Input::NodeFenced { name, id } => self.on_node_fenced(name, id, context),

@@ -13,7 +13,6 @@ use super::scheduling::InputChange;
 use super::{Controller, ControllerRequest, DcContext};
 use crate::planner::DisplacedAddresses;
 use crate::state::{ClusterState, FIRST_REMOTE_ID};
-use crate::table::InstanceTable;
 
 impl Controller {
     /// Adopts the in-flight actions that a member reports, in reply to a new DC or after acting without quorum.
@@ -48,16 +47,14 @@ impl Controller {
 
     /// Adopts the pending operation requests that earlier DCs wrote to the Raft log for `node`.
     pub(crate) fn adopt_intents(&mut self, node: NodeId, state: &ClusterState) {
-        for (_, instance) in
-            state.instance_table().into_iter().flat_map(|table| table.rows_on(node))
-        {
+        for (_, instance) in state.instance_table().rows_on(node) {
             self.adopt_requests(node, pending_requests(instance));
         }
     }
 
     /// Adopts the logged operation requests of all remote nodes, which a new DC does not query.
     pub(crate) fn adopt_remote_intents(&mut self, state: &ClusterState) {
-        let rows = state.instance_table().into_iter().flat_map(InstanceTable::rows);
+        let rows = state.instance_table().rows();
         for (key, instance) in rows.filter(|(key, _)| key.node >= FIRST_REMOTE_ID) {
             let is_lost_guest = state.is_lost(key.node)
                 && state.remote(key.node).is_some_and(|it| it.kind.parent().is_some());
@@ -66,10 +63,7 @@ impl Controller {
     }
 
     /// Handles a daemon restart. Logged requests stay pending; the node is asked again for other in-flight actions.
-    pub(crate) fn handle_daemon_restart(&mut self, node: NodeId, state: &ClusterState) {
-        if state.instance_table().is_none() {
-            return self.resend_after_restart(node);
-        }
+    pub(crate) fn handle_daemon_restart(&mut self, node: NodeId) {
         if node != self.local_node {
             let is_logged = |order: &ActionRequest| {
                 !order.id.is_local() && order.task != RequestedAction::Leave
@@ -77,11 +71,6 @@ impl Controller {
             self.requests.retain(|request| request.node != node || is_logged(&request.message));
             self.handshake.forget_answer(node);
         }
-    }
-
-    /// Resends the requests of a node whose daemon has restarted.
-    pub fn resend_after_restart(&mut self, node: NodeId) {
-        self.requests.resend_after_restart(node);
     }
 
     /// Handles a lost node. Its actions may be in flight until it is fenced, but it starts no more. Its notifications

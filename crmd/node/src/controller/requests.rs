@@ -65,19 +65,12 @@ impl InFlightRequest {
 pub(super) struct Requests {
     in_flight: BTreeMap<ActionRequestId, InFlightRequest>,
     last_request_number: u64,
-    /// The id of this term's first request that went through the Raft log. Earlier ones were sent as peer messages.
-    first_logged_id: Option<ActionRequestId>,
 }
 
 impl Requests {
     pub fn allocate_id(&mut self, term: Term) -> ActionRequestId {
         self.last_request_number += 1;
         ActionRequestId { term, number: self.last_request_number }
-    }
-
-    /// Records that a request goes through the Raft log.
-    pub fn mark_logged(&mut self, id: ActionRequestId) {
-        self.first_logged_id.get_or_insert(id);
     }
 
     /// Tracks a request that this DC has just issued.
@@ -126,26 +119,12 @@ impl Requests {
         }
     }
 
-    /// Resends the requests of a node whose daemon has restarted. A shutdown request is dropped: it was for the
-    /// previous incarnation, and the new one might obey it while a resource is starting there.
-    pub fn resend_after_restart(&mut self, node: NodeId) {
-        let is_obsolete = |request: &InFlightRequest| {
-            request.node == node && request.message.task == RequestedAction::Leave
-        };
-        self.in_flight.retain(|_, request| !is_obsolete(request));
-        for request in self.in_flight.values_mut().filter(|request| request.node == node) {
-            request.is_acknowledged = false;
-            request.sent_at = None;
-        }
-    }
-
     pub fn resend_unacknowledged(&mut self, token: FencingToken, context: &mut DcContext<'_>) {
         let now = context.now;
         for request in self.in_flight.values_mut() {
             let is_due =
                 request.sent_at.is_none_or(|at| now.moment.since(at) >= RESEND_ACTION_REQUEST);
-            let is_sent = context.state.instance_table().is_none()
-                || request.message.task == RequestedAction::Leave;
+            let is_sent = request.message.task == RequestedAction::Leave;
             if !request.is_acknowledged && is_due && is_sent {
                 request.sent_at = Some(now.moment);
                 // Resend with the current fencing token, because the current transition also relies on the request.
@@ -161,7 +140,7 @@ impl Requests {
         let mut overdue = Vec::new();
         for (id, request) in &mut self.in_flight {
             // Requests in the Raft log need no deadline, because the executor always reports their result.
-            let is_logged = state.instance_table().is_some() && !id.is_local();
+            let is_logged = !id.is_local();
             if !request.is_acknowledged || is_logged || !state.is_online(request.node) {
                 request.result_deadline = None;
             } else if now
@@ -184,10 +163,7 @@ impl Requests {
         changed: &[NodeId],
     ) -> Vec<ActionRequestId> {
         let is_gone = |InFlightRequest { message, node, is_acknowledged, .. }: &InFlightRequest| {
-            let is_proposed = !is_acknowledged
-                && self.first_logged_id.is_some_and(|first| {
-                    message.id.term == first.term && message.id.number >= first.number
-                });
+            let is_proposed = !is_acknowledged;
             let row =
                 || table.get(&Key { node: *node, name: message.operation()?.resource.clone() });
             !is_proposed
@@ -344,27 +320,6 @@ impl Requests {
                 if request.action_ref.is_some() && stops.contains(&(request.node, op.key.resource.clone())))
         };
         self.in_flight.values().filter(is_match).collect()
-    }
-
-    /// Unacknowledged requests for the monitor that this task starts. If resent, they would cancel the new monitor or
-    /// restore old parameters.
-    pub fn superseded_by(&self, task: &RequestedAction, node: NodeId) -> Vec<ActionRequestId> {
-        let RequestedAction::Run(op) = task else { return Vec::new() };
-        if op.interval == 0 {
-            return Vec::new();
-        }
-        let OpKey { resource, operation, interval } = op.key.clone();
-        let cancel = RequestedAction::Cancel { resource, operation, interval };
-        let open = self
-            .in_flight
-            .values()
-            .filter(|request| request.node == node && !request.is_acknowledged);
-        let is_match = |task: &RequestedAction| {
-            *task == cancel || matches!(task, RequestedAction::Run(older) if older.key == op.key)
-        };
-        open.filter(|request| is_match(&request.message.task))
-            .map(|request| request.message.id)
-            .collect()
     }
 
     /// Whether `op` starts a single-instance resource while another node has an action in flight for it.

@@ -1,19 +1,14 @@
 //! Handles acknowledgements, committed results, and requests that end without a result.
-
-use rota_cib::change::{Change, OperationFilter};
 use rota_executor::action_request::{ActionRequestId, FencingToken, RequestedAction};
 use rota_ids::{NodeId, OpKind, Text};
 use rota_transition::executor::Input as StepInput;
-use rota_transition::{AbortReason, ActionId, Task};
+use rota_transition::{AbortReason, ActionId};
 
 use super::requests::{InFlightRequest, is_probe};
-use super::transitions::ActionRef;
-use super::{Controller, ControllerRequest, DcContext};
+use super::{Controller, DcContext};
 use crate::cib;
-use crate::consensus::proposals::ProposalPurpose;
 use crate::event::Output;
 use crate::log_event::LogEvent;
-use crate::protocol::entry::Entry;
 use crate::state::{OperationOutcome, ProposalOutcome};
 
 impl Controller {
@@ -165,29 +160,13 @@ impl Controller {
         }
     }
 
-    /// Requests an action now that the Raft log entry that must precede it is committed.
-    pub(crate) fn on_prerequisite_committed(
-        &mut self,
-        transition: u64,
-        action: ActionId,
-        context: &mut DcContext<'_>,
-    ) {
-        let action_ref = ActionRef { transition, action };
-        // Check that the action is still in flight, because its node may have left in the meantime.
-        if let Some(action) = self.transitions.in_flight_action(action_ref).cloned()
-            && let Task::Resource(op) = &action.task
-        {
-            self.request_action(RequestedAction::Run(op.clone()), &action, action_ref, context);
-        }
-    }
-
     /// Stops waiting for requests that were removed from the instance table without a result.
     pub(crate) fn reconcile_with_table(
         &mut self,
         changed_nodes: &[NodeId],
         context: &mut DcContext<'_>,
     ) {
-        let Some(table) = context.state.instance_table() else { return };
+        let table = context.state.instance_table();
         for request_id in self.requests.missing_from_table(table, changed_nodes) {
             self.withdraw_request(request_id, context);
         }
@@ -202,37 +181,6 @@ impl Controller {
             self.on_operation_result(Some(request_id), &key, OperationOutcome::Cancelled, context);
         } else {
             self.on_request_abandoned(request_id, context);
-        }
-    }
-
-    /// Abandons a request. If it may have changed the resource's state, the history on that node is deleted first,
-    /// which forces a probe.
-    pub(super) fn abandon_overdue_request(
-        &mut self,
-        request_id: ActionRequestId,
-        context: &mut DcContext<'_>,
-    ) {
-        let Some(request) = self.requests.get(request_id) else { return };
-        match &request.message.task {
-            RequestedAction::Run(op)
-                if context.state.instance_table().is_none()
-                    && op.interval == 0
-                    && !op.is_monitor()
-                    && !op.is_notification() =>
-            {
-                let delete_history = Entry::Change(Change::ForgetOperations {
-                    resource: op.resource.clone(),
-                    node: Some(cib::node_uuid(request.node)),
-                    filter: OperationFilter::All,
-                });
-                context.requests.push(ControllerRequest::Propose(
-                    Box::new(delete_history),
-                    ProposalPurpose::Void(request_id),
-                ));
-            }
-            RequestedAction::Run(_) | RequestedAction::Cancel { .. } | RequestedAction::Leave => {
-                self.on_request_abandoned(request_id, context);
-            }
         }
     }
 }

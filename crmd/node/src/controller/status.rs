@@ -122,10 +122,9 @@ impl Controller {
             let message = Message::Planned(Box::new(plan.clone()));
             Output::Peer { to: *to, message }
         }));
-        context.outputs.push(Output::Observe(
-            ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) },
-            None,
-        ));
+        context
+            .outputs
+            .push(Output::Observe(ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) }));
     }
 
     /// Whether the current transition is a fallback for one that the transition checker rejected.

@@ -184,12 +184,6 @@ impl Transitions {
         })
     }
 
-    pub fn in_flight_action(&self, action_ref: ActionRef) -> Option<&Action> {
-        let executor = self.executor_of(action_ref.transition)?;
-        let action = executor.graph().action(self.executor_action_id(action_ref)?)?;
-        (executor.progress(action.id) == Some(ActionState::InFlight)).then_some(action)
-    }
-
     /// The in-flight fencing actions of the current transition.
     pub fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
         let in_flight = self.current.iter().flat_map(Executor::fencing_in_flight);

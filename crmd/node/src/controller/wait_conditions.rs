@@ -104,18 +104,10 @@ impl WaitConditions<'_> {
         let id_of = |name: &NodeName| Some(self.state.node_named(name)?.id);
         let access = id_of(node).and_then(|id| ServiceAccess::new(op, id, self.limits, self.state));
         let Some(access) = access.filter(|_| op.class != "stonith") else { return false };
-        let mut concurrent = self.concurrent_operations.iter();
-        // Without an instance table, any orphan may be the probed service.
-        if self.state.instance_table().is_none() {
-            return op.is_probe
-                && concurrent.any(|other| {
-                    (other.node == *node || other.kind() == OpKind::MigrateTo)
-                        && other.kind() != OpKind::Monitor
-                        && !self.other_transitions.relations().is_configured(&other.resource)
-                });
-        }
-        let concurrent =
-            concurrent.filter_map(|it| Some((it.kind(), &it.resource, id_of(&it.node)?)));
+        let concurrent = self
+            .concurrent_operations
+            .iter()
+            .filter_map(|it| Some((it.kind(), &it.resource, id_of(&it.node)?)));
         let requested = self.requests.iter().filter_map(|request| {
             request.message.operation().map(|op| (op.kind(), &op.resource, request.node))
         });
@@ -162,9 +154,6 @@ fn waits_for_guest_stop(
     let stops = in_flight.iter().filter(|it| it.kind() == OpKind::Stop);
     stops.filter_map(|it| state.guest_of_resource(&it.resource)).any(|node| {
         let key = Key { node, name: op.resource.clone() };
-        state
-            .instance_table()
-            .and_then(|table| table.get(&key))
-            .is_some_and(Instance::may_be_active)
+        state.instance_table().get(&key).is_some_and(Instance::may_be_active)
     })
 }

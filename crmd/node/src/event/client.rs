@@ -6,8 +6,8 @@ use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, Text, WallTime};
 
 use crate::protocol::api_token::ApiTokenChange;
+use crate::protocol::entry::ConfirmStopped;
 use crate::protocol::entry::{DampenedWrite, Member};
-use crate::protocol::extension::ConfirmStopped;
 use crate::protocol::keys::KeySet;
 use crate::protocol::links::LinkChangeRequest;
 use crate::protocol::quorum_device::QuorumDevice;

@@ -9,8 +9,7 @@ use crate::protocol::entry::Proposal;
 pub use crate::protocol::message::TransitionSummary;
 use crate::state::ClusterState;
 
-/// A Raft log event for observers. Applying all such events in order, with their
-/// [extensions](crate::event_loop::Environment::observe_extended), reproduces the node's state.
+/// A Raft log event for observers. Applying all such events in order reproduces the node's state.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ObserverEvent {
     /// A snapshot has replaced the state.

@@ -13,7 +13,6 @@ use crate::log_event::LogEvent;
 use crate::peers::Suspicion;
 use crate::planner::SchedulerJob;
 use crate::protocol::entry::Member;
-use crate::protocol::extension::Extension;
 use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
 use crate::protocol::message::{FenceDeviceRequest, Message};
@@ -142,6 +141,6 @@ pub enum Output {
     LogNotice(Text),
     /// Write a step of the failure detection to the daemon log.
     LogSuspicion(NodeName, Suspicion),
-    /// Notify the observers of the Raft log, without waiting for them. An applied entry may have an extension.
-    Observe(ObserverEvent, Option<Box<Extension>>),
+    /// Notify the observers of the Raft log, without waiting for them.
+    Observe(ObserverEvent),
 }

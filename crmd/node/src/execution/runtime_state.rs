@@ -41,8 +41,8 @@ pub(super) struct RuntimeState<'a> {
 }
 
 impl RuntimeState<'_> {
-    pub fn decode(bytes: &[u8]) -> Option<Self> {
-        rmp_serde::from_slice(bytes).ok()
+    pub fn decode(bytes: &[u8]) -> Result<Self, rmp_serde::decode::Error> {
+        rmp_serde::from_slice(bytes)
     }
 
     pub fn encode(&self) -> Option<Vec<u8>> {

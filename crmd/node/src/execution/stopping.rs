@@ -50,7 +50,7 @@ fn worst_case_cib(memory: &PersistentState, cx: &Context<impl LogStore>) -> Cib 
     let state = &cx.state;
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);
-    let own = state.instance_table().zip(state.node_named(&cx.config.name).map(|member| member.id));
+    let own = state.node_named(&cx.config.name).map(|member| (state.instance_table(), member.id));
     if let Some((table, node)) = own {
         for (key, row) in table.services_on(node) {
             // The CIB has no history of a node that has left, although it may have left resources running.

@@ -19,8 +19,7 @@ use crate::cib;
 use crate::context::Context;
 use crate::event::Now;
 use crate::log_event::LogEvent;
-use crate::protocol::extension::Extension;
-use crate::protocol::level::SUSPICION;
+use crate::protocol::entry::Entry;
 use crate::protocol::message::{FenceDeviceRequest, Message};
 use crate::replica_health::ReplicaHealth;
 use crate::state::ClusterState;
@@ -145,7 +144,6 @@ impl DeviceRunner {
         self.power_ons.record_leader_request(&request, cx.now.moment);
         let target = cx.state.node_named(&request.target).map(|it| it.id);
         if request.action == Action::Off
-            && cx.state.reached >= SUSPICION
             && let Some(node) = target.filter(|it| is_sending_heartbeats(*it, cx))
         {
             let now = cx.now.moment;
@@ -218,7 +216,7 @@ impl DeviceRunner {
         self.timed_power_offs.retain(|node, (began, deadline)| {
             let is_silent = !is_sending_heartbeats(*node, cx);
             if is_silent && now < *deadline {
-                cx.propose(Extension::PowerOffTime(*node, now.since(*began)));
+                cx.propose(Entry::PowerOffTime(*node, now.since(*began)));
             }
             !is_silent && now < *deadline
         });

@@ -51,7 +51,7 @@ pub(crate) fn request_entry(
 pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context<impl LogStore>) {
     let is_request = |entry: &Entry| matches!(entry, Entry::FenceAsked { target: it, by, wish, .. } if it == target && by == user && wish.needs_off());
     // The leader may have received a request that is withdrawn here, so the cancellation follows it in any case.
-    let uncommitted = cx.proposals.withdraw(|proposal, _| is_request(&proposal.base.entry));
+    let uncommitted = cx.proposals.withdraw(|proposal, _| is_request(&proposal.entry));
     let is_committed =
         cx.state.fence_request(target).is_some_and(|it| it.by == *user && it.wish.needs_off());
     if (is_committed || !uncommitted.is_empty())
@@ -65,10 +65,9 @@ pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context<
 /// The entry that cancels the request against `target`, if that is still possible.
 fn cancellation(target: &NodeName, by: Text, state: &ClusterState) -> Option<Entry> {
     let entry = Entry::FenceTakenBack { target: target.clone(), by };
-    let is_supported =
-        !state.is_unversioned() && state.members_below_level(entry.level()).is_empty();
+
     let is_too_late = state.watchdog_of(target).is_some_and(|it| it.is_doomed);
-    (is_supported && !is_too_late).then_some(entry)
+    (!is_too_late).then_some(entry)
 }
 
 fn is_unclean(target: &NodeName, state: &ClusterState) -> bool {

@@ -15,8 +15,7 @@ use super::devices::{configured_devices, is_sending_heartbeats};
 use super::wrong_target::device_fingerprint;
 use crate::context::Context;
 use crate::event::{MonitoredPower, ObservedPowerStatus};
-use crate::protocol::extension::Extension;
-use crate::protocol::level::SUSPICION;
+use crate::protocol::entry::Entry;
 use crate::protocol::observations::PowerReading;
 use crate::remote::Remotes;
 
@@ -179,8 +178,8 @@ fn withdraw(mut targets: Vec<NodeName>, device: &DeviceId, cx: &mut Context<impl
 
 fn propose_changes(mut readings: Vec<PowerReading>, cx: &mut Context<impl LogStore>) {
     readings.retain(|it| reported_on_with(&it.target, &it.device, cx) != it.on_with);
-    if cx.state.reached >= SUSPICION && !readings.is_empty() {
-        cx.propose(Extension::PowerReadings(readings));
+    if !readings.is_empty() {
+        cx.propose(Entry::PowerReadings(readings));
     }
 }
 
@@ -195,8 +194,8 @@ fn reported_on_with(
     device: &DeviceId,
     cx: &Context<impl LogStore>,
 ) -> Option<u64> {
-    let proposed = cx.proposals.iter().flat_map(|proposal| match &proposal.extension {
-        Some(Extension::PowerReadings(readings)) => readings.as_slice(),
+    let proposed = cx.proposals.iter().flat_map(|proposal| match &proposal.entry {
+        Entry::PowerReadings(readings) => readings.as_slice(),
         _ => &[],
     });
     let latest = proposed.filter(|it| it.target == *target && it.device == *device).last();

@@ -8,18 +8,16 @@ use super::configured;
 use super::devices::configured_devices;
 use crate::context::Context;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::Extension;
-use crate::protocol::level::EXTENSIBLE_ENTRIES;
 use crate::replica_health::ReplicaHealth;
 
-/// Proposes an entry for the fencing history, with its cause if the feature level allows that.
+/// Proposes an entry for the fencing history, with its cause if that is known.
 pub(super) fn propose_result(
     result: HistoryEntry,
     cause: Option<FenceCause>,
     cx: &mut Context<impl LogStore>,
 ) {
-    match cause.filter(|_| cx.state.reached >= EXTENSIBLE_ENTRIES) {
-        Some(cause) => cx.propose(Extension::FencingResult(Box::new(result), cause)),
+    match cause {
+        Some(cause) => cx.propose(Entry::FencingResult(Box::new(result), cause)),
         None => cx.propose(Entry::FencingNote(result)),
     }
 }

@@ -50,7 +50,6 @@ pub(super) struct TwoNode {
     last_fenced: Option<(NodeId, Incarnation)>,
     /// Devices that have powered off the wrong host, or report a running node as off.
     miswired_devices: Vec<WrongTargetDevice>,
-    last_leader: Option<NodeId>,
 }
 
 /// A lost peer whose fencing is not confirmed yet.
@@ -76,10 +75,6 @@ pub(crate) struct RaceTarget {
 }
 
 impl TwoNode {
-    pub fn leader_changed(&mut self, leader: Option<NodeId>) {
-        self.last_leader = leader.or(self.last_leader);
-    }
-
     pub fn arp_checked(&mut self, now: Moment, id: AttemptId, result: IsolatedHost) {
         if result == IsolatedHost::Caller {
             self.arp_failed_at = Some(now);
@@ -126,8 +121,7 @@ impl TwoNode {
     }
 
     pub fn turns_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Turns {
-        let was_dc = self.last_leader == Some(cx.config.me);
-        Turns::against(peer, was_dc, |it| self.trusted_devices(it, cx), cx)
+        Turns::against(peer, |it| self.trusted_devices(it, cx), cx)
     }
 
     fn is_device_working(&self) -> bool {

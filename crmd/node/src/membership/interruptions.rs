@@ -7,8 +7,7 @@ use rota_ids::{Moment, NodeId};
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::protocol::extension::Extension;
-use crate::protocol::level::SUSPICION;
+use crate::protocol::entry::Entry;
 use crate::protocol::observations::Interruption;
 use crate::retries::Retry;
 
@@ -26,7 +25,7 @@ impl Interruptions {
     pub fn record(&mut self, node: NodeId, silence: Duration, cx: &Context<impl LogStore>) {
         let is_member =
             cx.peers.incarnation_of(node).is_some_and(|it| cx.state.is_member(node, it));
-        if is_member && cx.state.reached >= SUSPICION {
+        if is_member {
             let new = Interruption { node, count: 0, longest: silence };
             let (known, at) = self.0.entry(node).or_insert((new, cx.now.moment));
             (known.count, known.longest) = (known.count + 1, known.longest.max(silence));
@@ -46,7 +45,7 @@ impl Interruptions {
             self.0.clear();
         } else if cx.claim_retry(Retry::RecordInterruptions) {
             let all = std::mem::take(&mut self.0).into_values().map(|(it, _)| it);
-            cx.propose(Extension::Interruptions(all.collect()));
+            cx.propose(Entry::Interruptions(all.collect()));
         }
     }
 }

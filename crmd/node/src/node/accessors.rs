@@ -15,6 +15,7 @@ use crate::consensus::stall::CommitStall;
 use crate::controller::Controller;
 use crate::event::Now;
 use crate::execution::Execution;
+use crate::import::{ImportWait, KnownVersions};
 use crate::protocol::disk::DiskReport;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
@@ -97,10 +98,23 @@ impl<S: LogStore> Node<S> {
         self.execution.next_wake()
     }
 
-    /// Records that the previous daemon of this boot shut down cleanly, which releases before 0.2 did not save in
-    /// [`crate::Output::SaveRuntimeState`].
+    /// Records that the previous daemon of this boot shut down cleanly, whether or not its runtime state is readable.
     pub fn started_after_shutdown(&mut self) {
-        self.execution.started_after_shutdown();
+        self.execution.record_shutdown();
+    }
+
+    /// Sets the versions that the import of an old store must reproduce. Call it before the first iteration.
+    pub fn set_known_versions(&mut self, versions: KnownVersions) {
+        self.import.set_known_versions(versions);
+    }
+
+    /// Whether this replica has an old store, and no usable state yet.
+    pub const fn is_importing(&self) -> bool {
+        self.import.is_pending()
+    }
+
+    pub(crate) fn import_wait(&self) -> Option<ImportWait> {
+        self.import.wait(&self.cx, &self.health)
     }
 
     /// Whether this node's shutdown has been requested.
@@ -214,7 +228,7 @@ impl<S: LogStore> Node<S> {
         self.health.is_diverged()
     }
 
-    /// The statuses of this node and of its reachable peers. Releases before 0.2 send none.
+    /// The statuses of this node and of its reachable peers.
     pub fn replica_statuses(&self) -> BTreeMap<NodeId, ReplicaStatus> {
         self.health.statuses(&self.cx)
     }

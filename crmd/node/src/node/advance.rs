@@ -14,15 +14,13 @@ use crate::protocol::message::Message;
 use crate::protocol::watchdog::{self, Lease};
 use crate::retries::Retry;
 use crate::voting::Voting;
-use crate::{
-    controller, controller_inputs, fencing, membership, quorum_loss, remote, upgrade, voting,
-};
+use crate::{controller, controller_inputs, fencing, membership, quorum_loss, remote, voting};
 
 impl<S: LogStore> Node<S> {
     pub(super) fn advance(&mut self) {
         self.detect_loop_stall();
         let quorate = self.is_quorate();
-        self.execution.select_backend(&mut self.cx);
+
         self.advance_suspicion();
         self.advance_health();
         self.step_membership(membership::Input::CheckFollowers);
@@ -40,7 +38,9 @@ impl<S: LogStore> Node<S> {
         self.advance_quorum_loss(quorate);
         self.advance_tickets(quorate);
         self.advance_restarts(quorate);
-        self.execution.advance(quorate, self.shutdown.is_departing(), &mut self.cx);
+        if !self.shutdown.is_departing() {
+            self.execution.register(&mut self.cx);
+        }
         if self.controller.is_some() {
             controller_inputs::assume_lost_nodes_down(&mut self.cx);
         }
@@ -51,7 +51,7 @@ impl<S: LogStore> Node<S> {
             self.allow_shutdown(transition);
         }
         self.idle_waiters.resend_queries(&mut self.cx);
-        upgrade::announce_level(&mut self.cx, &self.health);
+
         self.host_settings.advance(&mut self.cx);
         if self.cx.claim_retry(Retry::FeedWatchdog) {
             self.advance_watchdogs();
@@ -59,6 +59,16 @@ impl<S: LogStore> Node<S> {
         if self.shutdown.is_departing() && !self.shutdown.is_done() {
             self.advance_handover();
         }
+    }
+
+    /// What runs instead of [`Self::advance`] while this replica has no usable state.
+    pub(super) fn advance_import(&mut self) -> Result<(), super::Error> {
+        self.detect_loop_stall();
+        self.advance_suspicion();
+        self.health.check_disks(&mut self.cx);
+        self.import.advance(&mut self.cx, &mut self.health)?;
+        self.health.publish_status(&mut self.cx);
+        Ok(())
     }
 
     pub(super) fn run_executor(&mut self) {
@@ -71,17 +81,12 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn allow_shutdown(&mut self, transition: FencingToken) {
-        let must_wait = self.fencing.delays_shutdown(&mut self.cx)
-            || self
-                .execution
-                .delays_shutdown(self.shutdown.is_deferred(transition), &self.cx.state);
+        let must_wait = self.fencing.delays_shutdown(&mut self.cx);
         self.shutdown.allow(transition, must_wait, self.cx.now.moment);
     }
 
     pub(super) fn route_lease(&mut self, lease: Lease) {
-        if self.watchdog.accept_lease(lease, &mut self.cx, &self.shutdown) {
-            self.route_held_requests();
-        }
+        self.watchdog.accept_lease(lease, &mut self.cx, &self.shutdown);
     }
 
     /// Asks the fence devices about suspects, and ends the wait for those that are evidently dead.
@@ -99,6 +104,8 @@ impl<S: LogStore> Node<S> {
         if self.health.compare_replicas(&mut self.cx) && role == Role::Leader {
             self.role_changed(Some(self.cx.config.me), self.cx.replica.term(), role);
         }
+        self.import.assist_followers(&mut self.cx, &self.health);
+        self.snapshot_level.advance(&mut self.cx, &mut self.health);
         self.fencing.publish_power_offs(&self.cx, &mut self.health);
         self.health.publish_status(&mut self.cx);
     }
@@ -143,7 +150,7 @@ impl<S: LogStore> Node<S> {
             && !self.voting.delays_actions()
             && self.provisional.count() == 0
             && !cx.proposals.has_pending(ProposalPurpose::Management)
-            && !self.execution.needs_reprobe(cx)
+            && !self.execution.needs_reprobe()
             && !self.remotes.delays_scheduling();
         let displaced = DisplacedAddresses::find(&cx.peers.silent_members(&cx.state), &cx.state);
         self.step_controller([
@@ -213,23 +220,13 @@ impl<S: LogStore> Node<S> {
         let timeout = watchdog::fencing_wait(&cx.state.cib, cx.now.wall, &cx.zone);
         self.watchdog_expiry.advance(timeout, cx, self.controller.as_ref(), &self.fencing);
         self.watchdog.set_fencing_timeout(timeout, cx, &self.shutdown);
-        self.route_held_requests();
-        let cx = &mut self.cx;
+
         match self.watchdog.renew(cx, &self.execution, &self.shutdown).zip(cx.replica.leader()) {
             Some((lease, leader)) if leader == cx.config.me => {
                 self.proposer.receive_lease_request(leader, lease, cx)
             }
             Some((lease, leader)) => cx.send(leader, Message::AskLease(lease)),
             None => {}
-        }
-    }
-
-    fn route_held_requests(&mut self) {
-        let term = self.controller.as_ref().map(|controller| controller.term());
-        for request in self.watchdog.take_held_requests() {
-            if Some(request.token.term) == term {
-                self.route_action_request(self.cx.config.me, request);
-            }
         }
     }
 

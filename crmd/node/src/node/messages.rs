@@ -9,7 +9,6 @@ use crate::context::Context;
 use crate::controller::Input as ToController;
 use crate::event::observer::ObserverEvent;
 use crate::event::{Output, RequestId};
-use crate::execution::Disposition;
 use crate::fencing::Input as ToFencing;
 use crate::membership::Input as ToMembership;
 use crate::protocol::message::Message;
@@ -26,17 +25,25 @@ impl<S: LogStore> Node<S> {
         if !is_acceptable(from, &message, &self.cx) {
             return;
         }
+        match message {
+            Message::LogState(theirs) if self.import.is_pending() => {
+                return self.import.compare_logs(from, theirs, &self.cx);
+            }
+            Message::ReplicaStatus { .. } | Message::QueryLog => {}
+            _ if self.import.is_pending() => return,
+            _ => {}
+        }
         self.step_membership(ToMembership::Received(from, &message));
         let cx = &mut self.cx;
         match message {
-            Message::Propose(bytes) => self.proposer.receive_proposal(bytes, cx, &self.health),
-            Message::Ask(bytes) => self.proposer.receive_new_change(from, bytes, cx, &self.health),
+            Message::Propose(bytes) => self.proposer.receive_proposal(&bytes, cx, &self.health),
+            Message::Ask(bytes) => self.proposer.receive_new_change(from, &bytes, cx, &self.health),
             Message::Unchanged { id, applied } => {
                 self.proposer.no_op_confirmed(id, LogIndex(applied))
             }
             Message::AskLease(lease) => self.proposer.receive_lease_request(from, lease, cx),
             Message::Leased(lease) => self.route_lease(lease),
-            Message::Order(request) => self.route_action_request(from, *request),
+            Message::Order(request) => self.route_action_request(from, &request),
             Message::OrderTaken(id) => {
                 self.step_controller([ToController::RequestAcknowledged(id)])
             }
@@ -69,9 +76,8 @@ impl<S: LogStore> Node<S> {
             Message::Doings(report) => self.activity.receive(*report, cx.now),
             Message::Planned(plan) => {
                 let dc = cx.state.name_of(from).cloned();
-                cx.outputs.extend(
-                    dc.map(|dc| Output::Observe(ObserverEvent::Planned { dc, plan }, None)),
-                );
+                cx.outputs
+                    .extend(dc.map(|dc| Output::Observe(ObserverEvent::Planned { dc, plan })));
             }
             Message::ReplicaStatus { status, wants_reply } => {
                 self.health.receive_status(from, *status, wants_reply)
@@ -95,24 +101,9 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Routes a request that the DC has sent directly, and not through the log.
-    pub(super) fn route_action_request(&mut self, from: NodeId, request: ActionRequest) {
-        let waits_for_lease = self.watchdog.waits_for_lease(&self.cx);
-        match self.execution.classify_request(from, &request, waits_for_lease, &self.cx) {
-            Disposition::Ignore => {}
-            Disposition::HoldForLease => self.watchdog.hold_request(request),
-            Disposition::ShutDown => {
-                self.execution.raise_token(request.token);
-                self.allow_shutdown(request.token);
-            }
-            Disposition::Execute => {
-                self.shutdown.cancel_handover_for_action(&request, self.execution.newest_token());
-                self.execution.execute_request(
-                    from,
-                    request,
-                    self.shutdown.is_departing(),
-                    &mut self.cx,
-                );
-            }
+    pub(super) fn route_action_request(&mut self, from: NodeId, request: &ActionRequest) {
+        if self.execution.accept_shutdown(from, request, &mut self.cx) {
+            self.allow_shutdown(request.token);
         }
     }
 

@@ -17,10 +17,9 @@ use crate::fencing::Input as ToFencing;
 use crate::log_event::LogEvent;
 use crate::membership::Input as ToMembership;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::ExtendedProposal;
+use crate::protocol::entry::Proposal;
 use crate::protocol::ticket::requested_grant;
 use crate::remote::Input as ToRemotes;
-use crate::retries::Retry;
 use crate::state::{
     ApplyError, ClusterState, OperationOutcome, ProposalOutcome, RemoteChange, StateChange,
 };
@@ -34,21 +33,11 @@ impl<S: LogStore> Node<S> {
                 self.cx.outputs.push(Output::Raft { to, message })
             }
             replica::Effect::Restore { at, snapshot } => {
-                self.restore_snapshot(at.index, &snapshot)?
+                self.restore_state(at.index, &snapshot)?;
+                self.snapshot_level.snapshot_stored(&self.cx);
             }
             replica::Effect::Committed { at, data } => {
-                let proposal = ExtendedProposal::decode(&data)?;
-                let previous = LogIndex(at.index.0.saturating_sub(1));
-                self.health.log_applied(previous, &mut self.cx);
-                self.step_fencing(ToFencing::Applied(previous));
-                self.apply(&proposal);
-                self.check_feature_level()?;
-                let extension = proposal.extension.map(Box::new);
-                let proposal = Box::new(proposal.base);
-                self.cx.outputs.push(Output::Observe(
-                    ObserverEvent::Applied { at: at.index, proposal },
-                    extension,
-                ));
+                self.entry_committed(at.index, Proposal::decode(&data)?)?
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
             replica::Effect::Members(_) => {
@@ -62,10 +51,51 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
+    fn entry_committed(&mut self, index: LogIndex, proposal: Proposal) -> Result<(), Error> {
+        if let Entry::Import(state) = &proposal.entry {
+            return self.adopt_state(index, state);
+        }
+        if self.import.is_pending() {
+            let roster = self.cx.state.roster.clone();
+            self.import.apply(index, &proposal, &mut self.cx);
+            if self.cx.state.roster != roster {
+                self.step_voting(ToVoting::RosterChanged);
+            }
+            return Ok(());
+        }
+        let previous = LogIndex(index.0.saturating_sub(1));
+        self.health.log_applied(previous, &mut self.cx);
+        self.step_fencing(ToFencing::Applied(previous));
+        self.apply(&proposal);
+        self.check_feature_level()?;
+        self.cx.outputs.push(Output::Observe(ObserverEvent::Applied {
+            at: index,
+            proposal: Box::new(proposal),
+        }));
+        Ok(())
+    }
+
+    /// Replaces the state with the one that the leader has logged.
+    fn adopt_state(&mut self, index: LogIndex, state: &[u8]) -> Result<(), Error> {
+        self.restore_state(index, state)?;
+        let notice = format!(
+            "adopted the leader's state; the cluster is at feature level {}",
+            self.cx.state.reached
+        );
+        self.cx.outputs.push(Output::LogNotice(notice.into()));
+        self.cx.outputs.extend(self.is_diverged().then_some(Output::RecordDivergence(false)));
+        self.health.set_diverged(false, &mut self.cx);
+        self.is_snapshot_requested = true;
+        self.step_controller([ToController::Invalidate]);
+
+        Ok(())
+    }
+
     pub(super) fn role_changed(&mut self, leader: Option<NodeId>, term: Term, role: Role) {
         self.cx.log(LogEvent::Leader { leader, term });
-        // A diverged replica may lead Raft to pass its log on, but it never becomes the DC.
-        let role = if self.is_diverged() { Role::Follower } else { role };
+        // A replica without a usable state may lead Raft to pass its log on, but it never becomes the DC.
+        let role =
+            if self.is_diverged() || self.import.is_pending() { Role::Follower } else { role };
         self.proposer.role_changed(role, &mut self.cx);
         let dc_term = (role == Role::Leader).then_some(term);
         if self.controller.as_ref().is_none_or(|it| Some(it.term()) != dc_term) {
@@ -76,7 +106,7 @@ impl<S: LogStore> Node<S> {
                 None => self.step_remotes(ToRemotes::Deposed),
             }
         }
-        self.step_fencing(ToFencing::LeaderChanged { leader, dc_term });
+        self.step_fencing(ToFencing::LeaderChanged { dc_term });
         self.step_membership(ToMembership::RoleChanged(role));
         self.step_voting(ToVoting::ReconcileVoters);
         // Resend the wait-for-idle queries, even if this node is the new leader: they went to the previous DC.
@@ -87,9 +117,12 @@ impl<S: LogStore> Node<S> {
     /// Writes a snapshot if one was requested or the log is long.
     pub(super) fn write_snapshot(&mut self) -> Result<(), Error> {
         let (is_requested, cx) = (std::mem::take(&mut self.is_snapshot_requested), &mut self.cx);
-        // A diverged replica keeps its log, from which the right state may still be rebuilt.
-        if (is_requested || cx.replica.wants_compaction()) && !self.health.is_diverged() {
+        let is_due =
+            is_requested || cx.replica.wants_compaction() || self.snapshot_level.is_outdated(cx);
+        // A replica without a usable state keeps its log, from which the right state may still be rebuilt.
+        if is_due && !self.health.is_diverged() && !self.import.is_pending() {
             cx.replica.compact(cx.replica.applied_index(), cx.state.encode()?)?;
+            self.snapshot_level.snapshot_stored(cx);
         }
         Ok(())
     }
@@ -110,7 +143,7 @@ impl<S: LogStore> Node<S> {
     }
 
     fn read_completed(&mut self, id: u64, index: Option<LogIndex>) {
-        if let Some(lease) = self.proposer.read_completed(id, index, &mut self.cx, &self.health) {
+        if let Some(lease) = self.proposer.read_completed(id, index, &mut self.cx) {
             self.route_lease(lease);
         }
     }
@@ -121,18 +154,32 @@ impl<S: LogStore> Node<S> {
         if reached > own { Err(Error::Level { reached, own }) } else { Ok(()) }
     }
 
-    fn restore_snapshot(&mut self, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
+    fn restore_state(&mut self, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
         let state = if snapshot.is_empty() {
             ClusterState::default()
         } else {
             ClusterState::decode(snapshot)?
         };
-        let before = std::mem::replace(&mut self.cx.state, state.clone());
+        let is_importing = state.needs_import();
+        if is_importing != self.health.own_status().is_importing {
+            self.health.update_status(|own| (own.is_importing, own.digest) = (is_importing, None));
+            self.is_role_outdated = true;
+        }
+        if is_importing {
+            self.cx.state = self.import.begin(state, snapshot)?;
+            self.step_voting(ToVoting::RosterChanged);
+            return Ok(());
+        }
+        // A mismatch in the fold says nothing about the state that replaces it.
+        if self.import.end() {
+            self.health.set_diverged(false, &mut self.cx);
+        }
+        self.cx.state = state.clone();
         self.health.snapshot_restored(at);
-        self.execution.snapshot_restored(before, &self.cx);
+        self.execution.load_rows(&self.cx);
         self.cx
             .outputs
-            .push(Output::Observe(ObserverEvent::Restored { at, state: Box::new(state) }, None));
+            .push(Output::Observe(ObserverEvent::Restored { at, state: Box::new(state) }));
         self.step_remotes(ToRemotes::Restored);
         self.step_voting(ToVoting::RosterChanged);
         self.step_fencing(ToFencing::Restored(at));
@@ -149,20 +196,18 @@ impl<S: LogStore> Node<S> {
         self.shutdown.exit_if_fenced(self.watchdog.will_reset_host(&self.execution), &mut self.cx);
     }
 
-    fn apply(&mut self, extended: &ExtendedProposal) {
-        let proposal = &extended.base;
+    fn apply(&mut self, proposal: &Proposal) {
         let entry = &proposal.entry;
-        let before = self.execution.state_to_keep(entry, &self.cx);
-        let (applied, error) =
-            self.cx.state.apply_with_error(proposal, extended.extension.as_ref());
-        self.execution.keep_old_definitions(before, &self.cx);
+
+        let (applied, error) = self.cx.state.apply_with_error(proposal);
+
         if let Some(id) = entry.request_id() {
-            self.execution.result_committed(id, proposal.id.node == self.cx.config.me);
+            self.execution.result_committed(id);
             self.activity.action_ended(id);
             self.step_controller(error.is_some().then_some(ToController::RequestAbandoned(id)));
         }
         self.dampening.entry_applied(entry);
-        if requested_grant(entry, extended.extension.as_ref()).is_some() {
+        if requested_grant(entry).is_some() {
             // A daemon that restarts without quorum must know the latest grant and its expiry.
             self.cx.replica.request_commit_save();
         }
@@ -173,7 +218,7 @@ impl<S: LogStore> Node<S> {
             &[]
         };
         self.execution.entry_applied(proposal, is_accepted, rows, &mut self.cx);
-        self.parameter_checks.entry_applied(extended, is_accepted, &mut self.cx);
+        self.parameter_checks.entry_applied(proposal, is_accepted, &mut self.cx);
         if is_accepted {
             self.delay_shutdown_for_dispatch(entry);
         }
@@ -185,7 +230,12 @@ impl<S: LogStore> Node<S> {
             self.route_change(change);
         }
         if let Some(purpose) = self.cx.proposals.mark_committed(proposal.id) {
-            self.own_proposal_committed(purpose, applied.answer, error);
+            match (purpose, entry) {
+                (ProposalPurpose::Client(request), Entry::Finalize { .. }) if is_accepted => {
+                    self.snapshot_level.await_all(request, self.cx.now.moment)
+                }
+                _ => self.own_proposal_committed(purpose, applied.answer, error),
+            }
         }
         if matches!(entry, Entry::Executor { .. }) {
             self.step_controller([ToController::DaemonRegistered]);
@@ -216,13 +266,11 @@ impl<S: LogStore> Node<S> {
             ProposalPurpose::Action { transition, action } => {
                 self.step_controller([ToController::ActionCommitted { transition, action }])
             }
-            ProposalPurpose::Before { transition, action } => {
-                self.step_controller([ToController::PrerequisiteCommitted { transition, action }])
-            }
+
             ProposalPurpose::Dispatch(id) => {
                 self.step_controller([ToController::RequestCommitted { id, answer }])
             }
-            ProposalPurpose::Void(id) => self.step_controller([ToController::RequestAbandoned(id)]),
+
             ProposalPurpose::Sessions => self.step_remotes(ToRemotes::SessionsCommitted),
             ProposalPurpose::Remotes
             | ProposalPurpose::Management
@@ -288,7 +336,6 @@ impl<S: LogStore> Node<S> {
         self.step_voting(ToVoting::ReconcileVoters);
         // Treat a daemon restart like a join, because it may have lost the latest fencing token.
         if change.joined.contains(&own) || change.restarted.contains(&own) {
-            self.cx.retries.make_due(Retry::AnnounceLevel);
             self.execution.joined(&self.cx);
             self.shutdown.repeat_request(&mut self.cx);
         }
@@ -296,7 +343,7 @@ impl<S: LogStore> Node<S> {
         if change.joined.contains(&own) {
             self.adopt_own_actions();
         }
-        self.execution.membership_changed(&mut self.cx);
+
         for &(node, incarnation) in &change.joined {
             if let Some(name) = self.cx.state.name_of(node).cloned() {
                 self.step_fencing(ToFencing::Joined(name, incarnation));

@@ -4,12 +4,12 @@ use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
 use super::Node;
-use crate::event::{ClientRequest, ExtendedRequest, RequestId};
+use crate::event::{ClientRequest, ExtendedRequest, Output, RequestId};
 use crate::fencing::Fencing;
+use crate::import::ImportWait;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
-use crate::protocol::extension::{ExtendedEntry, Extension};
-use crate::protocol::level::{EXTENSIBLE_ENTRIES, INSTANCE_TABLE, RELEASE_0_5};
+use crate::protocol::level::RELEASE_0_5;
 use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_quorum_device, check_removal, refuse_if,
@@ -21,6 +21,9 @@ use crate::{fencing, tickets, upgrade};
 impl<S: LogStore> Node<S> {
     /// Handles a local client's request. A later output has the reply.
     pub(super) fn route_client_request(&mut self, id: RequestId, request: ExtendedRequest) {
+        if let Some(wait) = self.import.wait(&self.cx, &self.health) {
+            return self.refuse_until_imported(id, &request, wait);
+        }
         let result = match request {
             ExtendedRequest::Base(request) => self.route_request(id, *request, None),
             ExtendedRequest::Attributed(request, user) => {
@@ -34,24 +37,22 @@ impl<S: LogStore> Node<S> {
                 self.parameter_checks.hold(id, calls, *request, &mut self.cx)
             }
             ExtendedRequest::RecordCommand(command) => {
-                return self.record_command(id, Extension::Command(command));
+                return self.record_command(id, Entry::Command(command));
             }
             ExtendedRequest::Ticket(update, user) => {
-                self.submit_entry(id, Extension::Ticket(update, user))
+                self.submit_entry(id, Entry::Ticket(update, user))
             }
             ExtendedRequest::ApiToken(change, user) => {
-                self.submit_entry(id, Extension::ApiToken(change, user))
+                self.submit_entry(id, Entry::ApiToken(change, user))
             }
             ExtendedRequest::Rolling(update, user) => {
-                self.submit_entry(id, Extension::Rolling(update, user))
+                self.submit_entry(id, Entry::Rolling(update, user))
             }
-            ExtendedRequest::ConfirmStopped(it) => {
-                self.submit_entry(id, Extension::ConfirmStopped(it))
-            }
+            ExtendedRequest::ConfirmStopped(it) => self.submit_entry(id, Entry::ConfirmStopped(it)),
             ExtendedRequest::QuorumDevice(device, user) => {
                 let allowed =
                     device.as_ref().map_or(Ok(()), |_| check_quorum_device(&self.cx).map(drop));
-                allowed.and_then(|()| self.submit_entry(id, Extension::QuorumDevice(device, user)))
+                allowed.and_then(|()| self.submit_entry(id, Entry::QuorumDevice(device, user)))
             }
         };
         if let Err(error) = result {
@@ -59,14 +60,29 @@ impl<S: LogStore> Node<S> {
         }
     }
 
+    /// A node without a state can only leave. The cluster keeps its record of what runs here.
+    fn refuse_until_imported(
+        &mut self,
+        id: RequestId,
+        request: &ExtendedRequest,
+        wait: ImportWait,
+    ) {
+        let is_leave = |it: &ClientRequest| *it == ClientRequest::Leave;
+        if matches!(request, ExtendedRequest::Base(it) | ExtendedRequest::Attributed(it, _) if is_leave(it))
+        {
+            self.execution.record_shutdown();
+            self.cx.reply_done(id);
+            self.cx.outputs.push(Output::Depart);
+        } else {
+            self.cx.refuse(id, RequestError::Importing(wait));
+        }
+    }
+
     /// Proposals are sent in order, so the record precedes the command's changes. A command never waits for its record,
     /// and never fails because of it: it may be the command that restores quorum.
-    fn record_command(&mut self, id: RequestId, record: Extension) {
+    fn record_command(&mut self, id: RequestId, record: Entry) {
         let cx = &mut self.cx;
-        if cx.state.reached >= record.level()
-            && cx.is_quorate()
-            && cx.proposals.iter().count() < CLIENTS_MAX
-        {
+        if cx.is_quorate() && cx.proposals.iter().count() < CLIENTS_MAX {
             cx.propose(record);
         }
         cx.reply_done(id);
@@ -80,17 +96,12 @@ impl<S: LogStore> Node<S> {
     ) -> Result<(), RequestError> {
         let cx = &mut self.cx;
         let entry = match request {
-            ClientRequest::Change(mut change) => {
-                if cx.state.feature_level() < INSTANCE_TABLE {
-                    change.modernize_roles();
-                }
-                Entry::Change(change)
-            }
+            ClientRequest::Change(change) => Entry::Change(change),
             // A fence agent's message about its target, such as a request to evacuate it, must survive the fencing.
             ClientRequest::Private { node, name, value }
                 if cx.state.reached >= RELEASE_0_5 && self.fencing.is_powering_off(&node) =>
             {
-                return self.submit_entry(id, Extension::LastingAttribute(node, name, value));
+                return self.submit_entry(id, Entry::LastingAttribute(node, name, value));
             }
             ClientRequest::Private { node, name, value } => Entry::Private { node, name, value },
             ClientRequest::Dampened(write) => Entry::Dampened(write),
@@ -143,17 +154,6 @@ impl<S: LogStore> Node<S> {
         self.submit_for_user(id, entry, user)
     }
 
-    /// Submits an entry, with the user's name if the feature level permits that.
-    fn submit_for_user(
-        &mut self,
-        id: RequestId,
-        entry: Entry,
-        user: Option<Text>,
-    ) -> Result<(), RequestError> {
-        let user = user.filter(|_| self.cx.state.reached >= EXTENSIBLE_ENTRIES);
-        self.submit_entry(id, ExtendedEntry::requested_by(entry, user))
-    }
-
     fn confirm_fencing(
         &mut self,
         id: RequestId,
@@ -190,23 +190,27 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The entry with which a confirmation permits the promotions that wait for a node, unless that node is alive.
-    fn release_of_promotions(&self, target: &NodeName, administrator: &Text) -> Option<Extension> {
+    fn release_of_promotions(&self, target: &NodeName, administrator: &Text) -> Option<Entry> {
         let (cx, node) = (&self.cx, self.cx.state.node_named(target)?.id);
         let is_held = cx.state.promotion_hold(node).is_some() || is_hold_pending(node, cx);
         let is_alive = node == cx.config.me || cx.peers.heartbeat_incarnation(node).is_some();
         let update = HoldUpdate::Confirmed(administrator.clone());
-        (is_held && !is_alive).then_some(Extension::PromotionHold(node, update))
+        (is_held && !is_alive).then_some(Entry::PromotionHold(node, update))
     }
 
-    fn submit_entry(
+    fn submit_entry(&mut self, id: RequestId, entry: Entry) -> Result<(), RequestError> {
+        self.submit_for_user(id, entry, None)
+    }
+
+    fn submit_for_user(
         &mut self,
         id: RequestId,
-        entry: impl Into<ExtendedEntry>,
+        entry: Entry,
+        user: Option<Text>,
     ) -> Result<(), RequestError> {
-        let entry = entry.into();
         check_entry(&entry, self.quorum_loss.is_alone(), &self.cx, &self.health)?;
         tickets::withdraw_superseded(&entry, &mut self.cx);
-        self.proposer.submit_for_client(id, entry, &mut self.cx, &self.health);
+        self.proposer.submit_for_client(id, (entry, user), &mut self.cx, &self.health);
         Ok(())
     }
 }

@@ -28,9 +28,10 @@ impl DisplacedAddresses {
     /// `silent` are the members whose heartbeats do not arrive.
     pub fn find(silent: &BTreeSet<NodeId>, state: &ClusterState) -> Self {
         let absent = || silent.iter().copied().chain(state.lost_nodes().map(|(node, _)| node));
-        let Some(table) = state.instance_table().filter(|_| absent().next().is_some()) else {
+        if !(absent().next().is_some()) {
             return Self::default();
-        };
+        }
+        let table = state.instance_table();
         let may_have = |node: NodeId, address: &Text| {
             table.rows_of(address).any(|(key, row)| key.node == node && row.may_be_active())
         };

@@ -93,8 +93,7 @@ fn definitions_in_use(
 ) -> Definitions {
     let names: BTreeMap<NodeId, &Text> = ids.iter().map(|(name, id)| (*id, name)).collect();
     let name_of = |node| names.get(&node).map(|name| Text::clone(name));
-    let validations = Some(committed.validations(name_of));
-    let mut definitions = Definitions { validations, ..Definitions::default() };
+    let mut definitions = Definitions::default();
     let kept = forecast.rows_with_records().map(|row| (row, false));
     let replaced = committed.rows_modified_in(forecast).map(|row| (row, true));
     for (row, is_being_released) in kept.chain(replaced) {

@@ -157,11 +157,6 @@ impl OrderingRelations {
                 && is_deactivation(in_flight.kind()))
     }
 
-    /// Whether a primitive is in the configuration.
-    pub(crate) fn is_configured(&self, resource: &str) -> bool {
-        self.top_level_resources.contains_key(resource) || self.guest_parents.contains_key(resource)
-    }
-
     /// The resources that are activated only after this one.
     pub(crate) fn ordered_after(&self, resource: &str) -> impl Iterator<Item = &Text> {
         let rules = self.rules_by_first_resource.get(resource).into_iter().flatten();

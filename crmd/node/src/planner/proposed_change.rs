@@ -11,7 +11,6 @@ use rota_ids::{Text, WallTime};
 use rota_policy::ValidationCalls;
 use rota_status::SchedulerContext;
 
-use crate::protocol::level::VALIDATION_BEFORE_COMMIT;
 use crate::state::ClusterState;
 
 /// Whether [`required_validations`] can find any for a change. This is cheap.
@@ -69,9 +68,6 @@ pub fn required_validations(
     now: WallTime,
     zone: &Zone,
 ) -> ValidationCalls {
-    if state.feature_level() < VALIDATION_BEFORE_COMMIT {
-        return Ok(Vec::new());
-    }
     let changed = redefined_primitives(&state.cib.config, Proposed::in_change(change));
     if changed.is_empty() {
         return Ok(Vec::new());

@@ -10,7 +10,7 @@ use super::ProvisionalWrites;
 use crate::cib;
 use crate::context::Context;
 use crate::event::RequestId;
-use crate::protocol::extension::Extension;
+use crate::protocol::entry::Entry;
 use crate::protocol::level::RELEASE_0_5;
 
 impl ProvisionalWrites {
@@ -47,8 +47,8 @@ impl ProvisionalWrites {
                 // A daemon that has just started may not have applied the grant yet.
                 return !cx.is_member();
             }
-            let entry = Extension::TicketRevoked(id.clone(), last_granted.clone());
-            if cx.proposals.iter().all(|it| it.extension.as_ref() != Some(&entry)) {
+            let entry = Entry::TicketRevoked(id.clone(), last_granted.clone());
+            if cx.proposals.iter().all(|it| it.entry != entry) {
                 cx.propose(entry);
             }
             true

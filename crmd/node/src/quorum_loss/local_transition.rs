@@ -30,8 +30,6 @@ pub(crate) struct LocalTransition {
     retries: Vec<(Moment, Attempt)>,
     /// Resources that are migrating to this node. Their stop is repeated, because they may arrive after it.
     incoming_migrations: BTreeSet<Text>,
-    /// Resources that cannot be on this node, according to their agents.
-    absent_resources: BTreeSet<Text>,
 }
 
 /// A running or failed stop or demotion.
@@ -68,7 +66,6 @@ impl LocalTransition {
             due_steps,
             retries: Vec::new(),
             incoming_migrations,
-            absent_resources: BTreeSet::new(),
         }
     }
 
@@ -106,13 +103,7 @@ impl LocalTransition {
         }
     }
 
-    pub fn agent_ended(
-        &mut self,
-        now: Now,
-        run: RunId,
-        outcome: &AgentOutcome,
-        execution: &Execution,
-    ) {
+    pub fn agent_ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome) {
         let Some(attempt) = self.running.remove(&run) else { return };
         if attempt.retry_count == 0 {
             // Continue even after a failure: only other nodes can fence this one, and the remaining stops are still
@@ -120,9 +111,7 @@ impl LocalTransition {
             self.executor.step(StepInput::Confirmed(attempt.action), &mut self.due_steps);
         }
         let has_failed = outcome.rc != attempt.op.expected_rc && outcome.status != ExecStatus::Lost;
-        if execution.proves_absence(run, outcome) {
-            self.absent_resources.insert(attempt.op.key.resource);
-        } else if self.incoming_migrations.contains(&attempt.op.key.resource)
+        if self.incoming_migrations.contains(&attempt.op.key.resource)
             || has_failed && !self.is_demote_before_stop(&attempt)
         {
             let delay = RETRY_STOP.saturating_mul(1 << attempt.retry_count.min(8));
@@ -161,7 +150,7 @@ impl LocalTransition {
         let Task::Resource(op) = &action.task else { return None };
         if action.node.as_ref() != Some(&cx.config.name)
             || !cib::is_stop_or_demote(op)
-            || self.absent_resources.contains(&op.key.resource)
+            
             // Skip the demote of a stopped resource, which agents would report as failed.
             || op.kind() == OpKind::Demote && execution.has_stopped(op)
         {

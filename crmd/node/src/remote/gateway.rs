@@ -237,14 +237,12 @@ impl Gateway {
                 continue;
             }
             let table = context.state.instance_table();
-            let rows = table.into_iter().flat_map(|table| table.rows_on(*node));
+            let rows = table.rows_on(*node);
             let rows: Vec<_> = rows.map(|(key, row)| (key.name.clone(), row.clone())).collect();
             let sequence = |name: &Text| {
-                table.map(|table| {
-                    table.records(&Key { node: *node, name: name.clone() }).last_report_number
-                })
+                table.records(&Key { node: *node, name: name.clone() }).last_report_number
             };
-            let sequence = rows.iter().filter_map(|(name, _)| sequence(name)).max().unwrap_or(0);
+            let sequence = rows.iter().map(|(name, _)| sequence(name)).max().unwrap_or(0);
             send(
                 stream.id,
                 DownstreamMessage::Accepted { epoch, current, sequence, rows },
@@ -298,10 +296,10 @@ impl Gateway {
         report: Option<&Report>,
         context: &mut GatewayContext<'_>,
     ) {
-        let Some(table) = context.state.instance_table().filter(|_| !self.streams.is_empty())
-        else {
+        if !(!self.streams.is_empty()) {
             return;
-        };
+        }
+        let table = context.state.instance_table();
         let reporter =
             report.and_then(|it| Some((context.state.remote_named(&it.node)?.node.id, it)));
         let mut by_node: BTreeMap<NodeId, Vec<&Key>> = BTreeMap::new();

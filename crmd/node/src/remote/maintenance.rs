@@ -32,8 +32,11 @@ impl Maintenance {
 
     /// Whether a node is in maintenance. A guest also is if its host is.
     pub fn covers(&self, remote: &RemoteNode, state: &ClusterState) -> bool {
-        let parent = remote.kind.parent().zip(state.instance_table());
-        let rows = parent.into_iter().flat_map(|(parent, table)| table.rows_of(parent));
+        let rows = remote
+            .kind
+            .parent()
+            .into_iter()
+            .flat_map(|parent| state.instance_table().rows_of(parent));
         let hosts = rows.filter(|(_, row)| row.may_be_active()).map(|(key, _)| key.node);
         self.is_cluster_wide
             || hosts.chain([remote.node.id]).any(|node| {
@@ -49,8 +52,7 @@ impl Maintenance {
 
     /// The nodes that have unmanaged resources, with those resources.
     pub fn unmanaged_by_node(&self, state: &ClusterState) -> BTreeMap<NodeId, UnmanagedResources> {
-        let tables = state.instance_table().into_iter();
-        let rows = tables.flat_map(|table| self.unmanaged.iter().flat_map(|id| table.rows_of(id)));
+        let rows = self.unmanaged.iter().flat_map(|id| state.instance_table().rows_of(id));
         let mut active: BTreeMap<NodeId, BTreeSet<Text>> = BTreeMap::new();
         for (key, _) in rows.filter(|(_, row)| row.may_be_active()) {
             active.entry(key.node).or_default().insert(key.name.clone());

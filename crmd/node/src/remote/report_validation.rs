@@ -32,7 +32,7 @@ pub fn validate_report(
         return ReportValidity::Forbidden("the remote node reported for another node");
     }
     let key = Key { node: remote.node.id, name: report.instance.clone() };
-    let Some(row) = state.instance_table().and_then(|table| table.get(&key)) else {
+    let Some(row) = state.instance_table().get(&key) else {
         return ReportValidity::Obsolete(report);
     };
     let intent = row.intent(report.order.into());

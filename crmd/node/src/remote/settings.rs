@@ -14,7 +14,6 @@ use rota_policy::lifecycle::{TicketDependent, ticket_dependents};
 use super::maintenance::Maintenance;
 use super::stop_order::StopOrder;
 use crate::cib;
-use crate::protocol::level::{REMOTES, TICKET_LIFECYCLE};
 use crate::protocol::timers::Timers;
 use crate::state::{ClusterState, RemoteNode};
 
@@ -46,7 +45,7 @@ impl RemoteSettings {
     pub fn refresh(&mut self, state: &ClusterState, now: WallTime, zone: &Zone) -> bool {
         let header = &state.cib.header;
         let version = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
-        if state.reached < REMOTES || self.version.replace(version) == Some(version) {
+        if state.roster.is_empty() || self.version.replace(version) == Some(version) {
             return false;
         }
         let definitions = remote::definitions(&state.cib.config, now, zone);
@@ -87,7 +86,7 @@ impl RemoteSettings {
             let at = granted.map_or(Some(WallTime(0)), |ticket| ticket.expires())?;
             Some(TicketDeadline::new(it.resource.clone(), it.promoted_only, at))
         });
-        (state.reached >= TICKET_LIFECYCLE).then(|| deadlines.collect())
+        Some(deadlines.collect())
     }
 
     /// How many seconds a node may be unreachable: `remote-timeout`, or its monitor's timeout if that is longer.

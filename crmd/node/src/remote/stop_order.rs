@@ -52,8 +52,10 @@ impl StopOrder {
 
     /// The stages of the resources that have been probed or started on a node. It may know of no others.
     pub fn stages_on(&self, node: NodeId, state: &ClusterState) -> BTreeMap<Text, u32> {
-        let table = state.instance_table().filter(|_| !self.stages.is_empty());
-        let rows = table.into_iter().flat_map(|table| table.rows_on(node));
+        if self.stages.is_empty() {
+            return BTreeMap::new();
+        }
+        let rows = state.instance_table().rows_on(node);
         rows.filter_map(|(key, _)| self.stages.get_key_value(strip_instance_suffix(&key.name)))
             .map(|(id, stage)| (id.clone(), *stage))
             .collect()

@@ -28,7 +28,7 @@ pub fn agent_activity(
     agent: &str,
 ) -> BTreeMap<NodeId, AgentActivity> {
     let on_node = |node: NodeId| {
-        let Some(table) = state.instance_table() else { return AgentActivity::Unknown };
+        let table = state.instance_table();
         if state.node_state(node).lost().is_some() {
             return AgentActivity::Unclean;
         }

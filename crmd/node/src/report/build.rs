@@ -152,6 +152,9 @@ fn collect_warnings(
     standby_after_failure: &BTreeSet<NodeName>,
     now: WallTime,
 ) -> Vec<Warning> {
+    if let Some(wait) = &snapshot.import_wait {
+        return vec![Warning::Importing(wait.clone())];
+    }
     let state = &snapshot.state;
     let is_maintenance_mode = cib::is_maintenance_mode(&state.cib, now, &snapshot.zone);
     // Without a log this host knows nothing about the cluster.
@@ -166,7 +169,7 @@ fn collect_warnings(
     warnings.extend(remotes::warnings(snapshot, &report.remotes, now));
     warnings.extend(masakari::warnings(state));
     warnings.extend(denials::warnings(state, now));
-    warnings.extend(remotes::unfinalized_upgrade_warning(state));
+
     let spoiling = rota_cib::validate::duplicate_findings(&state.cib.config);
     warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));
     warnings.extend(snapshot.doings.refused.clone().map(Warning::TransitionRejected));
@@ -191,7 +194,7 @@ fn collect_warnings(
     warnings.extend(degraded::degraded_warnings(cib, &report.resources));
     warnings.extend(degraded::observer_warnings(snapshot, now));
     warnings.extend(degraded::disabled_monitors_warning(cib, &report.resources));
-    warnings.extend(degraded::rejected_change_warnings(snapshot, now));
+
     warnings.extend(degraded::alert_warnings(state));
     warnings.extend(left_running_warnings(state));
     warnings

@@ -5,7 +5,6 @@ use rota_cib::options::ENABLED;
 use rota_cib::resource::Primitive;
 use rota_cib::status::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use rota_ids::{Text, WallTime, strip_instance_suffix};
-use rota_policy::definitions::current_rejections;
 use rota_policy::missing_services;
 
 use super::ResourceReport;
@@ -65,21 +64,6 @@ pub(super) fn disabled_monitors_warning(
         .map(|resource| resource.id.clone())
         .collect();
     (!ids.is_empty()).then_some(Warning::MonitorsDisabled { resources: ids })
-}
-
-/// One warning for each resource whose changed parameters have failed their validation.
-pub(super) fn rejected_change_warnings(snapshot: &StatusSnapshot, now: WallTime) -> Vec<Warning> {
-    let state = &snapshot.state;
-    let Some(table) = state.instance_table() else { return Vec::new() };
-    let validations = table.validations(|node| Some(state.name_of(node)?.0.clone()));
-    let mut rejections =
-        Vec::from_iter(current_rejections(&state.cib, now, &snapshot.zone, validations));
-    rejections.dedup_by_key(|((instance, _), _)| Text::from(strip_instance_suffix(instance)));
-    let warnings = rejections.into_iter().filter_map(|((instance, node), validation)| {
-        let resource = strip_instance_suffix(&instance).into();
-        Some(Warning::ChangeRejected { resource, node, reason: validation.rejection? })
-    });
-    warnings.collect()
 }
 
 /// Warnings for observed services that do not run. The status lists no stopped instances of a clone.

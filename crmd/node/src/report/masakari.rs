@@ -11,8 +11,7 @@ pub(super) fn warnings(state: &ClusterState) -> Vec<Warning> {
     let hosts: Vec<_> = state.unreported_fencings().into_keys().collect();
     let unreported = (!hosts.is_empty()).then_some(Warning::MasakariNotNotified { hosts });
     let instances = notifiers(&state.cib.config)
-        .filter_map(|notifier| Some(state.instance_table()?.rows_of(&notifier.id)))
-        .flatten();
+        .flat_map(|notifier| state.instance_table().rows_of(&notifier.id));
     let failed_checks = instances.filter(|(_, row)| row.may_be_active()).filter_map(|(key, _)| {
         let node = state.name_of(key.node)?.clone();
         let error = state.private.get(&node)?.get(ACCESS_ATTRIBUTE)?.clone();

@@ -10,7 +10,6 @@ use rota_ids::{NodeName, Text, WallTime};
 use rota_status::{NodeCondition, NodeReport, RemoteKind, RemoteReport};
 
 use super::warning::{RemoteProblem, Warning};
-use crate::protocol::level::REMOTES;
 use crate::protocol::remote::LossResponse;
 use crate::remote::Maintenance;
 use crate::state::{ClusterState, RemoteNode};
@@ -152,10 +151,4 @@ const fn recovery_advice(response: LossResponse) -> &'static str {
         }
         _ => "To recover its resources now, run 'rota stonith fence NODE'",
     }
-}
-
-/// A warning if the configuration, perhaps imported, defines remote nodes before the feature level supports them.
-pub(super) fn unfinalized_upgrade_warning(state: &ClusterState) -> Option<Warning> {
-    (state.reached < REMOTES && rota_cib::remote::has_remote_nodes(&state.cib.config))
-        .then_some(Warning::RemotesNotFinalized)
 }

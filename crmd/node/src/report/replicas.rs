@@ -8,7 +8,9 @@ pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (node, status) in &snapshot.replicas {
         let Some(name) = snapshot.state.name_of(*node) else { continue };
-        if status.diverged {
+        if status.is_importing {
+            warnings.push(Warning::PeerImporting { node: name.clone() });
+        } else if status.diverged {
             warnings.push(Warning::StateDiverged { node: name.clone() });
         }
         warnings.extend(
@@ -27,7 +29,7 @@ pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
 }
 
 fn upgrade_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
-    let (nodes, level) = (&snapshot.state.roster, snapshot.state.feature_level());
+    let (nodes, level) = (&snapshot.state.roster, snapshot.state.reached);
     let newest = nodes.keys().filter_map(|node| snapshot.supported_level(*node)).max()?;
     let behind = nodes.values().filter(|node| snapshot.supported_level(node.id) != Some(newest));
     let behind: Vec<_> = behind.map(|node| node.name.clone()).collect();

@@ -13,11 +13,9 @@ use crate::status_snapshot::StatusSnapshot;
 /// Nodes that have left the cluster are not considered. This may run the scheduler, so it can take long.
 pub fn are_stopped(snapshot: &StatusSnapshot, resources: &BTreeSet<Text>, now: WallTime) -> bool {
     let state = &snapshot.state;
-    let may_be_active = state.instance_table().is_some_and(|table| {
-        let mut rows = resources.iter().flat_map(|id| table.rows_of(id));
-        rows.any(|(key, _)| table.is_present(key.node) && table.may_run_service(key))
-    });
-    if may_be_active {
+    let table = state.instance_table();
+    let mut rows = resources.iter().flat_map(|id| table.rows_of(id));
+    if rows.any(|(key, _)| table.is_present(key.node) && table.may_run_service(key)) {
         return false;
     }
     // Run the scheduler to find due probes, because an unprobed instance is not in the instance table.

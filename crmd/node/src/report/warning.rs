@@ -21,6 +21,12 @@ pub(super) enum Warning {
          quorum, check the links; otherwise run 'rota status' there for the next step"
     )]
     NoRaftLog,
+    #[error("{0}")]
+    Importing(crate::import::ImportWait),
+    #[error(
+        "{node} has the Raft log of an earlier release, and runs nothing until it is imported; see 'rota status' there"
+    )]
+    PeerImporting { node: NodeName },
     #[error("a rolling maintenance ({phases}) {state}")]
     RollingRuns { phases: String, state: String },
     #[error(
@@ -145,11 +151,6 @@ pub(super) enum Warning {
     )]
     Remotes { nodes: Vec<NodeName>, problem: RemoteProblem },
     #[error(
-        "remote nodes, guest nodes and bundles that contain a resource are ignored until you run 'rota upgrade \
-         finalize'"
-    )]
-    RemotesNotFinalized,
-    #[error(
         "Masakari has not accepted a notification for {}, so no instance is evacuated from there. See \
          'journalctl -u {NOTIFIER_UNIT}' on the node that runs the notifier",
         NodeList(.hosts).format_truncated(8)
@@ -270,8 +271,6 @@ pub(super) enum Warning {
          with its peer. Repair it, or run 'rota quorum device remove'"
     )]
     TieBreakerUnusable { node: NodeName, store: Text, reason: Text },
-    #[error("no watchdog is armed until all nodes run a release that supports watchdogs")]
-    WatchdogUnsupported,
     #[error(
         "the watchdog of {node} is unusable, so the node cannot be fenced by watchdog: {reason}"
     )]
@@ -287,12 +286,6 @@ pub(super) enum Warning {
         .resources.join(" ")
     )]
     MonitorsDisabled { resources: Vec<Text> },
-    #[error(
-        "{resource} keeps running with its old parameters, because its agent rejected the new ones on {node} \
-         ({reason}). It cannot restart or fail over until you correct them. To validate them again, run 'rota \
-         resource refresh {resource}'"
-    )]
-    ChangeRejected { resource: Text, node: Text, reason: Text },
     #[error("{resource} is degraded on {node}: {reason}")]
     Degraded { resource: Text, node: Text, reason: Text },
     #[error("the service that {resource} observes does not run on {}: {reason}", .nodes.join(", "))]

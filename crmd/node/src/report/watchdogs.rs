@@ -21,9 +21,7 @@ pub(super) fn warnings(snapshot: &StatusSnapshot, now: WallTime) -> Vec<Warning>
     if !state.supports_watchdogs(snapshot.voters.len()) {
         return vec![Warning::TooFewVotesForWatchdog];
     }
-    if snapshot.quorum && state.feature_level() < crate::protocol::level::WATCHDOGS {
-        return vec![Warning::WatchdogUnsupported];
-    }
+
     let unusable = state.watchdogs.unusable.iter();
     unusable
         .filter_map(|(node, reason)| {

@@ -20,14 +20,13 @@ use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, N
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::status::{NodeState, Status};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
-use rota_membership::ViewChange;
 use serde::{Deserialize, Serialize};
 
 use super::roster::Directory;
 use super::{ApplyError, ClusterState};
 use crate::cib;
 use crate::protocol::entry::{DampenedWrite, Entry};
-use crate::protocol::level::{ATTRIBUTE, RELEASE_0_5};
+use crate::protocol::level::RELEASE_0_5;
 
 /// Stands for a host that is no node, while the value of its private attribute is computed.
 const NO_NODE: NodeId = NodeId(0);
@@ -152,18 +151,6 @@ impl<'a> Attributes<'a> {
         for attribute in self.dampened.values_mut() {
             attribute.waiting.retain(|id, _| cib::node_uuid(*id) != *node);
         }
-    }
-
-    /// Drops the announced feature level of each node with a new daemon, which may be of another release.
-    pub fn on_membership(&mut self, change: &ViewChange) {
-        for (node, _) in change.joined.iter().chain(&change.restarted) {
-            if let Some(values) =
-                self.directory.name_of(*node).and_then(|it| self.private.get_mut(it))
-            {
-                values.remove(ATTRIBUTE);
-            }
-        }
-        self.private.retain(|_, values| !values.is_empty());
     }
 
     pub fn remove_node(&mut self, node: NodeId, name: &NodeName) {

@@ -17,39 +17,34 @@ use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::cib;
 use crate::protocol::entry::Roster;
-use crate::protocol::level::LEADER_VALIDATION;
 use crate::table::{InstanceTable, Key, Role};
 
 /// The CIB, kept consistent with the roster and the instance table.
 pub(crate) struct CibStore<'a> {
     cib: &'a mut Arc<Cib>,
-    rules: Rules,
+
     roster: &'a Roster,
     remotes: &'a RemoteNodes,
     witnesses: &'a BTreeSet<NodeId>,
-    table: Option<&'a InstanceTable>,
+    table: &'a InstanceTable,
 }
 
 impl<'a> CibStore<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
             cib: &mut state.cib,
-            rules: if state.reached >= LEADER_VALIDATION {
-                Rules::Validated
-            } else {
-                Rules::Level29
-            },
+
             roster: &state.roster,
             remotes: &state.remotes,
             witnesses: &state.witnesses,
-            table: state.instances.as_deref(),
+            table: &state.instances,
         }
     }
 
     /// Applies a change, and returns whether it had an effect.
     pub fn apply(&mut self, change: &Change, at: WallTime) -> Result<bool, ApplyError> {
         let before = self.cib.header.version;
-        Ok(change::apply_with(Arc::make_mut(self.cib), change, at, self.rules)? != before)
+        Ok(change::apply_with(Arc::make_mut(self.cib), change, at, Rules::Validated)? != before)
     }
 
     /// Matches the CIB's node entries to the cluster's nodes after an edit, which may be from another cluster.
@@ -96,7 +91,7 @@ impl<'a> CibStore<'a> {
 
     /// Writes a row of the instance table into the operation history.
     pub fn write_row_to_cib_history(&mut self, key: &Key, new_lock: Option<i64>, at: WallTime) {
-        let Some(table) = self.table else { return };
+        let table = self.table;
         let (operations, identity, node) =
             (table.history(key), table.empty_history(key), cib::node_uuid(key.node));
         let is_stopped = table.get(key).is_none_or(|row| row.presumed == Role::Stopped);

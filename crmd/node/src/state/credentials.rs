@@ -8,7 +8,6 @@ use super::{ApplyError, ClusterState};
 use crate::limits::{KEYS_IN_USE_MAX, TOKENS_MAX};
 use crate::protocol::entry::Roster;
 use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
-use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
 /// The error message for an invalid join token.
 pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
@@ -20,13 +19,11 @@ pub(crate) struct Credentials<'a> {
     removed_key_holder: &'a mut Option<(NodeName, WallTime)>,
     tokens: &'a mut VecDeque<([u8; 32], WallTime)>,
     roster: &'a Roster,
-    feature_level: u32,
 }
 
 impl<'a> Credentials<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
-            feature_level: state.feature_level(),
             rotation: &mut state.keys,
             removed_key_holder: &mut state.left_with_keys,
             tokens: &mut state.tokens,
@@ -59,12 +56,7 @@ impl<'a> Credentials<'a> {
     /// Starts a requested key rotation. It may replace a rotation that waits for an offline node, so that a removed
     /// node's keys do not stay valid throughout that wait.
     pub fn request_rotation(&mut self, keys: &KeySet) -> Result<(), ApplyError> {
-        if self.feature_level >= CONFIRM_REPLACED_HOST {
-            self.check_rotation_limit()?;
-        } else if self.rotation.as_ref().is_some_and(KeyRotation::is_in_progress) {
-            let waiting_for = pending_nodes(self.rotation.as_ref(), self.roster);
-            return Err(ApplyError::RotationInProgress { waiting_for });
-        }
+        self.check_rotation_limit()?;
         self.start_rotation(keys);
         Ok(())
     }

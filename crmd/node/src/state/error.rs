@@ -23,9 +23,6 @@ pub(crate) enum ApplyError {
     /// The leader's validation failed. The log entry carries only the text.
     #[error("{0}")]
     Rejected(Text),
-    /// A refusal that only the rules below feature level 31 make.
-    #[error("{0}")]
-    FrozenRule(Text),
     #[error("the cluster already has a tie-breaker; remove it first: rota quorum device remove")]
     QuorumDeviceExists,
     #[error("the cluster has no tie-breaker")]
@@ -40,8 +37,6 @@ pub(crate) enum ApplyError {
         "cannot add a node while the cluster has a tie-breaker; remove that first: rota quorum device remove"
     )]
     JoinWithQuorumDevice,
-    #[error("the cluster already exists")]
-    ClusterExists,
     #[error("this release cannot apply the request")]
     UnsupportedEntry,
     #[error("{}", NO_SUCH_TOKEN)]
@@ -107,15 +102,8 @@ pub(crate) enum ApplyError {
          it may not have been reset"
     )]
     WatchdogWaitInterrupted,
-    #[error("a key rotation is already in progress, and is waiting for {}", comma_list(.waiting_for))]
-    RotationInProgress { waiting_for: Vec<NodeName> },
     #[error("{} has missed several key rotations: start it first", comma_list(.nodes))]
     RotationsMissed { nodes: Vec<NodeName> },
-    #[error(
-        "{node} is offline, and may run an older release that does not support this: upgrade and start it \
-         first, or remove it with 'rota cluster node remove {node}'"
-    )]
-    OfflineNodeMayBeOlder { node: NodeName },
     #[error("{name:?} is not a valid cluster name: use letters, digits, '.', '-' and '_'")]
     InvalidClusterName { name: Text },
     #[error("the failure detection time must be between {} ms and {} s", LOST_AFTER_MIN.as_millis(), LOST_AFTER_MAX.as_secs())]
@@ -137,8 +125,6 @@ pub(crate) enum ApplyError {
         "{node} is unclean and must be fenced. If it is powered off, run 'rota stonith confirm {node}'"
     )]
     NodeIsUnclean { node: NodeName },
-    #[error("the instance table is not active")]
-    TableInactive,
     #[error("it has not been probed on {}", name_or_removed(.node.as_ref()))]
     NotProbed { node: Option<NodeName> },
     #[error("it may still be {} on {}", role_adjective(*.role), name_or_removed(.node.as_ref()))]
@@ -213,19 +199,9 @@ pub(crate) enum LinkError {
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub(crate) enum RemoteError {
     #[error(
-        "the remote or guest node {name} needs a newer feature level: upgrade all nodes, then run \
-         'rota upgrade finalize'"
-    )]
-    DefinitionNeedsUpgrade { name: NodeName },
-    #[error(
         "{name} is already a node of another kind, or runs in another resource: remove it first"
     )]
     NameInUse { name: NodeName },
-    #[error(
-        "remote nodes need a newer feature level than the cluster has: upgrade Rota on \
-         all nodes, then run 'rota upgrade finalize'"
-    )]
-    NeedsUpgrade,
     #[error("there is no such remote node")]
     UnknownNode,
     #[error("the state of the remote node has changed meanwhile")]

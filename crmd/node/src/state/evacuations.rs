@@ -1,4 +1,4 @@
-//! The confirmed fencings of remote hosts, and their delivery to Masakari. They are recorded from feature level 33 on.
+//! The confirmed fencings of remote hosts, and their delivery to Masakari.
 //!
 //! A node's state does not tell whether it was fenced: it may have shut down before, or have rejoined since.
 
@@ -14,7 +14,6 @@ use rota_ids::{NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use super::{ClusterState, RemoteNode};
-use crate::protocol::level::EXTENSIBLE_ENTRIES;
 
 /// The systemd unit of the Masakari notifier.
 pub(crate) const NOTIFIER_UNIT: &str = "rota-masakari-notifier";
@@ -24,7 +23,7 @@ const NOTIFIED_ATTRIBUTE: &str = "masakari-notified";
 
 /// The latest confirmed fencing of a remote host.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct HostFencing {
+pub(crate) struct HostFencing {
     /// The host's last incarnation, which identifies the fencing to the notifier.
     incarnation: Text,
     /// The host's session epoch, which changes when it rejoins.
@@ -41,8 +40,7 @@ pub(crate) fn notifiers(config: &Config) -> impl Iterator<Item = &Primitive> {
 
 /// Records a confirmed fencing, if the node is a remote host.
 pub(super) fn record_fencing(state: &mut ClusterState, node: NodeId) {
-    let host = state.remote(node).filter(|it| it.kind == Kind::Host);
-    let Some(host) = host.filter(|_| state.reached >= EXTENSIBLE_ENTRIES) else { return };
+    let Some(host) = state.remote(node).filter(|it| it.kind == Kind::Host) else { return };
     let ended = state.node_state(node).ended();
     let fencing = HostFencing {
         incarnation: ended.map_or_else(|| "unknown".into(), |it| it.to_string().into()),

@@ -12,7 +12,6 @@ use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use super::roster::Directory;
-use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
 /// How long after causing a fencing a resource causes no further fencing. A later failed stop is a separate incident,
 /// and is recovered by fencing again.
@@ -115,15 +114,10 @@ impl FencingCosts {
 
     /// Resets a resource's record after a manual cleanup. Expired failures and automatic reprobes do not reset it, or
     /// node after node would be fenced for the same stop.
-    pub(super) fn on_cleanup(
-        &mut self,
-        change: &Change,
-        directory: Directory<'_>,
-        feature_level: u32,
-    ) {
+    pub(super) fn on_cleanup(&mut self, change: &Change, directory: Directory<'_>) {
         let Change::ForgetOperations { resource, node, filter } = change else { return };
         let is_manual = match filter {
-            OperationFilter::All => node.is_none() || feature_level < CONFIRM_REPLACED_HOST,
+            OperationFilter::All => node.is_none(),
             OperationFilter::Failed => true,
             OperationFilter::FailuresOf { operation, .. } => {
                 OpKind::from_name(operation) == OpKind::Stop
@@ -168,15 +162,6 @@ impl FencingCosts {
         }
         if !cost.is_empty() {
             self.by_resource.insert(resource.into(), cost);
-        }
-    }
-
-    /// Imports the format of older releases, which listed only resources and exempted every node with a failed stop.
-    pub fn import_old_format(&mut self, resources: &BTreeSet<Text>, cib: &Cib) {
-        for (resource, node) in failed_stops(cib) {
-            if resources.contains(&resource) {
-                self.by_resource.entry(resource).or_default().exempt_nodes.insert(node);
-            }
         }
     }
 }

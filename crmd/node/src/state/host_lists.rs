@@ -9,7 +9,6 @@ use rota_executor::{OperationResult, PlugsByNode};
 use rota_ids::Text;
 
 use super::ClusterState;
-use crate::protocol::level::HOST_LIST_RESET;
 
 /// The agents and parameters of a fence device and its template, which determine the device's host list.
 #[derive(PartialEq)]
@@ -29,16 +28,11 @@ impl DeviceDefinition {
 pub(crate) struct HostLists<'a> {
     by_device: &'a mut BTreeMap<Text, PlugsByNode>,
     config: &'a Config,
-    feature_level: u32,
 }
 
 impl<'a> HostLists<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
-        Self {
-            feature_level: state.feature_level(),
-            by_device: &mut state.listed,
-            config: &state.cib.config,
-        }
+        Self { by_device: &mut state.listed, config: &state.cib.config }
     }
 
     pub fn record_result(&mut self, device: &Text, result: &OperationResult) {
@@ -47,10 +41,6 @@ impl<'a> HostLists<'a> {
 
     /// The current definition of each fence device that has a dynamic host list.
     pub fn device_definitions(&self) -> Vec<(Text, Option<DeviceDefinition>)> {
-        // Discard nothing below `HOST_LIST_RESET`: older replicas would keep the lists, and diverge.
-        if self.by_device.is_empty() || self.feature_level < HOST_LIST_RESET {
-            return Vec::new();
-        }
         let ids = self.by_device.keys();
         ids.map(|id| (id.clone(), DeviceDefinition::from_config(self.config, id))).collect()
     }

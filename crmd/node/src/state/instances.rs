@@ -17,9 +17,6 @@ use rota_transition::{OpKey, ResourceOp};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, StateChange};
 use crate::protocol::entry::{DispatchRequest, Member};
-use crate::protocol::level::{
-    DEFINITION_LIFECYCLE, MIGRATION_ACROSS_BOOTS, STRICT_MIGRATION_PROBES, validates_after_commit,
-};
 use crate::table::{Event, InstanceTable, Key, Role};
 
 pub(crate) use reader::InstanceReader;
@@ -33,19 +30,17 @@ pub(crate) enum HostEvent {
     PoweredOff,
 }
 
-/// The instance table, if it is active.
+/// Write access to the instance table.
 pub(crate) struct Instances<'a> {
-    table: &'a mut Option<Arc<InstanceTable>>,
+    table: &'a mut Arc<InstanceTable>,
     cib: &'a Cib,
     view: &'a View,
     directory: Directory<'a>,
-    feature_level: u32,
 }
 
 impl<'a> Instances<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
-            feature_level: state.reached,
             table: &mut state.instances,
             cib: &state.cib,
             view: &state.view,
@@ -53,33 +48,28 @@ impl<'a> Instances<'a> {
         }
     }
 
-    fn reader(&self) -> Result<InstanceReader<'_>, ApplyError> {
-        let table = self.table.as_deref().ok_or(ApplyError::TableInactive)?;
-        Ok(InstanceReader::from_parts(table, self.cib, self.view, self.directory))
+    fn reader(&self) -> InstanceReader<'_> {
+        InstanceReader::from_parts(self.table, self.cib, self.view, self.directory)
     }
 
-    fn table_mut(&mut self) -> Result<&mut InstanceTable, ApplyError> {
-        self.table.as_mut().map(Arc::make_mut).ok_or(ApplyError::TableInactive)
+    fn table_mut(&mut self) -> &mut InstanceTable {
+        Arc::make_mut(self.table)
     }
 
     pub fn on_host_event(&mut self, node: NodeId, event: HostEvent) {
-        let spans_boots = self.feature_level >= MIGRATION_ACROSS_BOOTS;
-        let Ok(table) = self.table_mut() else { return };
+        let table = self.table_mut();
         let mut arrivals = Vec::new();
         match event {
             HostEvent::Joined(boot) => arrivals = table.on_node_joined(node, boot),
             HostEvent::Lost => table.on_node_lost(node),
             HostEvent::Departed => table.on_node_departed(node),
-            HostEvent::PoweredOff if spans_boots => table.on_node_fenced(node),
-            HostEvent::PoweredOff => table.on_node_powered_off(node),
+            HostEvent::PoweredOff => table.on_node_fenced(node),
         }
         debug_assert!(
             !matches!(event, HostEvent::Departed | HostEvent::PoweredOff)
                 || !table.is_present(node)
         );
-        if spans_boots {
-            arrivals.iter().for_each(|key| self.require_proof_of_absence(key));
-        }
+        arrivals.iter().for_each(|key| self.require_proof_of_absence(key));
     }
 
     /// Checks an operation request and queues it in the instance table. `is_target_lost` says whether a migration's
@@ -89,21 +79,18 @@ impl<'a> Instances<'a> {
         request: &DispatchRequest,
         is_target_lost: bool,
     ) -> Result<(), ApplyError> {
-        self.reader()?.check_admission(request, is_target_lost)?;
-        if validates_after_commit(self.feature_level) {
-            self.table_mut()?.track_validation(&request.key, &request.intent);
-        }
-        self.table_mut()?.enqueue(&request.key, request.intent.clone());
+        self.reader().check_admission(request, is_target_lost)?;
+
+        self.table_mut().enqueue(&request.key, request.intent.clone());
         if let Op::MigrateTo(target) = request.intent.op {
             self.require_proof_of_absence(&request.key.with_node(target));
         }
-        let (reader, DispatchRequest { key, intent, .. }) = (self.reader()?, request);
-        let adopters = if self.feature_level >= DEFINITION_LIFECYCLE {
-            reader.adopters_affected_by(key, intent, |claim, it| claim.suspends_monitors_of(it))
-        } else {
-            reader.adopters_of_same_agent(request)
-        };
-        adopters.iter().try_for_each(|key| self.request_probe(key, ProbeCause::Unknown))
+        let DispatchRequest { key, intent, .. } = request;
+        let adopters = self
+            .reader()
+            .adopters_affected_by(key, intent, |claim, it| claim.suspends_monitors_of(it));
+        adopters.iter().for_each(|key| self.request_probe(key, ProbeCause::Unknown));
+        Ok(())
     }
 
     /// Applies an executor's report. Returns the instance's key if the table accepted a result.
@@ -115,17 +102,17 @@ impl<'a> Instances<'a> {
     ) -> Result<Option<Key>, ApplyError> {
         let node = self.directory.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
-        let row = self.table.as_ref().and_then(|table| table.get(&key));
+        let row = self.table.get(&key);
         let intent = row.and_then(|row| row.intent(id)).cloned();
-        let intent = intent.filter(|_| self.feature_level >= DEFINITION_LIFECYCLE);
+
         let adopters = match &intent {
             Some(intent) => self
-                .reader()?
+                .reader()
                 .adopters_affected_by(&key, intent, |claim, it| claim.invalidates_probe_of(it)),
             None => Vec::new(),
         };
-        let intent = intent.filter(|_| validates_after_commit(self.feature_level));
-        let table = self.table_mut()?;
+
+        let table = self.table_mut();
         if !table.accepts_reports_from(node, report.incarnation) {
             return Err(ApplyError::OutdatedReport);
         }
@@ -133,8 +120,7 @@ impl<'a> Instances<'a> {
             table.apply_event(&key, Event::Abandoned(id));
             return Ok(None);
         };
-        let localized = intent.as_ref().and_then(|it| table.localize_rejection(&key, it, result));
-        let result = localized.as_ref().unwrap_or(result);
+
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
         if !is_pending && report.sequence <= table.records(&key).last_report_number {
@@ -155,9 +141,7 @@ impl<'a> Instances<'a> {
         adopters
             .iter()
             .for_each(|it| table.apply_event(it, Event::Invalidated(ProbeCause::Unknown)));
-        if intent.is_some_and(|intent| table.update_validations(&key, &intent, result)) {
-            state_changes.push(StateChange::Status);
-        }
+
         // Reschedule if a role change has ended a monitor that the transition may rely on, or if a probe has ruled out
         // an instance that may have blocked another resource with the same service.
         let row = table.get(&key);
@@ -167,35 +151,8 @@ impl<'a> Instances<'a> {
         Ok(Some(key))
     }
 
-    /// Applies the result of an action that began before the instance table was activated. Such a result can only widen
-    /// the set of roles that the instance may have.
-    pub fn apply_late_result(
-        &mut self,
-        key: &Key,
-        result: &OperationResult,
-    ) -> Result<(), ApplyError> {
-        let (op, role) = match result.record.kind() {
-            OpKind::Stop => (Op::Stop, Role::Stopped),
-            OpKind::Promote => (Op::Promote, Role::Promoted),
-            OpKind::Monitor => (
-                Op::Probe { at_most: Role::Started },
-                result.code().role().unwrap_or(Role::Started),
-            ),
-            _ => (Op::Start, Role::Started),
-        };
-        let table = self.table_mut()?;
-        table.apply_event(key, Event::Suspected(role, Vec::new()));
-        table.apply_event(key, Event::Invalidated(ProbeCause::Unknown));
-        if result.is_failure() {
-            table.record_result(key, op, None, result);
-        }
-
-        self.suspect_migration_target(result);
-        Ok(())
-    }
-
     /// Marks an instance as possibly active on the target of a `migrate_to` that the instance table did not track.
-    fn suspect_migration_target(&mut self, result: &OperationResult) {
+    pub fn suspect_migration_target(&mut self, result: &OperationResult) {
         let target = result
             .record
             .migrate_target
@@ -207,9 +164,8 @@ impl<'a> Instances<'a> {
             return;
         };
         let key = Key { node, name: result.resource.clone() };
-        if let Ok(table) = self.table_mut()
-            && table.is_present(node)
-        {
+        let table = self.table_mut();
+        if table.is_present(node) {
             table.apply_event(&key, Event::Suspected(Role::Started, Vec::new()));
             table.apply_event(&key, Event::Invalidated(ProbeCause::Unknown));
             self.require_proof_of_absence(&key);
@@ -219,10 +175,8 @@ impl<'a> Instances<'a> {
     /// A migration delivers a running service without any agent call on the target. A probe that cannot run there
     /// therefore does not show that the service is absent.
     fn require_proof_of_absence(&mut self, target: &Key) {
-        if self.feature_level >= STRICT_MIGRATION_PROBES
-            && let Ok(table) = self.table_mut()
-            && table.may_run_service(target)
-        {
+        let table = self.table_mut();
+        if table.may_run_service(target) {
             table.instance_mut(target).was_running = true;
         }
     }
@@ -233,32 +187,22 @@ impl<'a> Instances<'a> {
         resource: &Text,
         operation: &str,
         interval: u32,
-    ) -> Result<(), ApplyError> {
+    ) {
         if let Some(member) = self.directory.node_named(node) {
             let key = Key { node: member.id, name: resource.clone() };
-            self.table_mut()?.cancel_monitor(&key, operation, interval);
-        }
-        Ok(())
-    }
-
-    /// Discards what only the previous feature level uses.
-    pub fn on_level_raised(&mut self) {
-        if !validates_after_commit(self.feature_level)
-            && let Ok(table) = self.table_mut()
-        {
-            table.clear_validations();
+            self.table_mut().cancel_monitor(&key, operation, interval);
         }
     }
 
-    pub fn abandon_intents(&mut self, node: NodeId) -> Result<(), ApplyError> {
-        self.table_mut().map(|table| table.abandon_intents(node))
+    pub fn abandon_intents(&mut self, node: NodeId) {
+        self.table_mut().abandon_intents(node);
     }
 
     /// Deletes an instance's operation records. Returns the keys of all instances of the same resource.
-    pub fn delete_history(&mut self, key: &Key) -> Result<Vec<Key>, ApplyError> {
-        let table = self.table_mut()?;
+    pub fn delete_history(&mut self, key: &Key) -> Vec<Key> {
+        let table = self.table_mut();
         table.reset(key, ProbeCause::Unknown);
-        Ok(table.rows_of(&key.name).map(|(key, _)| key.clone()).collect())
+        table.rows_of(&key.name).map(|(key, _)| key.clone()).collect()
     }
 
     /// Registers a daemon as the node's executor, and marks the instances in `running` as possibly active.
@@ -267,8 +211,8 @@ impl<'a> Instances<'a> {
         node: NodeId,
         daemon: Incarnation,
         running: &BTreeMap<Text, Vec<Arc<Definition>>>,
-    ) -> Result<(), ApplyError> {
-        let table = self.table_mut()?;
+    ) {
+        let table = self.table_mut();
         table.register_executor(node, daemon);
         for (name, definitions) in running {
             let key = Key { node, name: name.clone() };
@@ -277,33 +221,30 @@ impl<'a> Instances<'a> {
             }
             table.apply_event(&key, Event::Suspected(Role::Started, definitions.clone()));
         }
-        Ok(())
     }
 
     /// Records a guest's connection as running, and requests the probe that creates its history.
-    pub fn adopt_connection(&mut self, key: &Key) -> Result<(), ApplyError> {
-        let table = self.table_mut()?;
+    pub fn adopt_connection(&mut self, key: &Key) {
+        let table = self.table_mut();
         table.apply_event(key, Event::Suspected(Role::Started, Vec::new()));
         table.apply_event(key, Event::Invalidated(ProbeCause::Unknown));
         table.instance_mut(key).was_running = true;
-        Ok(())
     }
 
     /// Forgets a guest's connection on all nodes.
     pub fn remove_connection(&mut self, guest: &NodeName) {
-        let Ok(table) = self.table_mut() else { return };
+        let table = self.table_mut();
         let keys: Vec<Key> = table.rows_of(guest.as_str()).map(|(key, _)| key.clone()).collect();
         keys.iter().for_each(|key| table.remove(key));
     }
 
-    pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) -> Result<(), ApplyError> {
-        let table = self.table_mut()?;
+    pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) {
+        let table = self.table_mut();
         table.apply_event(key, Event::Invalidated(cause));
         // A refresh also resets the instance's records, as after a committed node shutdown.
         if cause == ProbeCause::Refresh {
             table.reset(key, cause);
         }
-        Ok(())
     }
 
     /// Turns a client's edit of the CIB status section, such as a cleanup or refresh, into probe requests.
@@ -313,17 +254,16 @@ impl<'a> Instances<'a> {
         change: &Change,
         at: WallTime,
         is_node_unreachable: bool,
-    ) -> Result<(), ApplyError> {
+    ) {
         let is_refresh =
             matches!(change, Change::ForgetOperations { filter: OperationFilter::All, .. });
         let is_cleanup =
             matches!(change, Change::ForgetOperations { filter: OperationFilter::Failed, .. });
-        let has_rejected_probe = self.feature_level >= DEFINITION_LIFECYCLE
-            && self
-                .table_mut()?
-                .records(key)
-                .failures()
-                .any(|it| it.is_probe() && OcfCode::parse(it.rc).is_rejection());
+        let has_rejected_probe = self
+            .table_mut()
+            .records(key)
+            .failures()
+            .any(|it| it.is_probe() && OcfCode::parse(it.rc).is_rejection());
         // A rejected probe has not shown what runs, so it is repeated when its failure is cleared.
         if has_rejected_probe
             && matches!(
@@ -334,18 +274,17 @@ impl<'a> Instances<'a> {
                 }
             )
         {
-            self.request_probe(key, ProbeCause::Unknown)?;
+            self.request_probe(key, ProbeCause::Unknown);
         }
-        if is_refresh && self.reader()?.is_unmanaged_orphan(key, at) {
-            self.table_mut()?.remove(key);
+        if is_refresh && self.reader().is_unmanaged_orphan(key, at) {
+            self.table_mut().remove(key);
         } else if is_node_unreachable && (is_refresh || is_cleanup) {
             // No probe could replace the records, and an unknown state would block the resource on all nodes. Marking
             // the row as changed restores its CIB history.
-            self.table_mut()?.records_mut(key);
+            self.table_mut().records_mut(key);
         } else {
-            edit_row(self.table_mut()?, key, change);
+            edit_row(self.table_mut(), key, change);
         }
-        Ok(())
     }
 
     /// Records a resource's instances on a node as stopped, on an administrator's authority.
@@ -355,7 +294,7 @@ impl<'a> Instances<'a> {
         node: &Member,
         at: WallTime,
     ) -> Result<(), ApplyError> {
-        let table = self.table_mut()?;
+        let table = self.table_mut();
         let rows = || {
             table.rows_of(resource).filter(|(key, row)| key.node == node.id && row.may_be_active())
         };
@@ -393,7 +332,7 @@ impl<'a> Instances<'a> {
 
     /// Returns and clears the keys of the instance table rows that the current log entry has changed.
     pub fn take_changes(&mut self) -> Vec<Key> {
-        self.table_mut().map(InstanceTable::take_changes).unwrap_or_default()
+        self.table_mut().take_changes()
     }
 }
 

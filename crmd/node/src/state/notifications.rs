@@ -6,17 +6,15 @@ use rota_ids::{NodeName, OpKind, strip_instance_suffix};
 use rota_transition::ResourceOp;
 
 use super::ClusterState;
-use crate::protocol::level::NOTIFY_AFTER_FAILURE;
 
 /// The pending post-notifications.
 pub(crate) struct Notifications<'a> {
     pending: &'a mut Vec<PostNotifications>,
-    feature_level: u32,
 }
 
 impl<'a> Notifications<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
-        Self { feature_level: state.feature_level(), pending: &mut state.unheard }
+        Self { pending: &mut state.unheard }
     }
 
     /// Adds the post-notifications of a clone operation, or removes one that was delivered. `deliverable` is the
@@ -37,9 +35,7 @@ impl<'a> Notifications<'a> {
         }
         let notifies_on_failure =
             matches!(result.record.kind(), OpKind::Start | OpKind::Promote | OpKind::Demote);
-        if result.is_unexpected()
-            && !(notifies_on_failure && self.feature_level >= NOTIFY_AFTER_FAILURE)
-        {
+        if result.is_unexpected() && !notifies_on_failure {
             return;
         }
         if result.record.kind() == OpKind::Stop {

@@ -9,18 +9,15 @@ use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 
 use super::attributes::AttributeReader;
+use super::instances::InstanceReader;
 use super::roster::Directory;
 use super::{ApplyError, ClusterState, LinkError, RemoteError, RemoteNode};
 use crate::protocol::entry::{Entry, Member};
-use crate::protocol::level::{REMOTE_LIFECYCLE, REMOTES};
 use crate::protocol::links::{LinkChangeRequest, NO_LINK};
 
 impl ClusterState {
     /// Whether an entry would leave everything as it is.
     pub fn is_noop(&self, entry: &Entry) -> bool {
-        if self.is_unversioned() {
-            return false;
-        }
         let attributes = AttributeReader::new(self);
         attributes.is_noop(entry).unwrap_or_else(|| match entry {
             Entry::Dampened(request) => {
@@ -31,7 +28,7 @@ impl ClusterState {
                     })
             }
             Entry::Change(change) => {
-                !self.affects_instances(change)
+                InstanceReader::new(self).rows_affected_by(change).is_empty()
                     && !self.resets_fencing_limit(change)
                     && self.loss_cleared_by(change).is_none()
                     && change::is_noop(&self.cib, change)
@@ -44,22 +41,14 @@ impl ClusterState {
     pub(super) fn loss_cleared_by(&self, change: &change::Change) -> Option<NodeId> {
         let change::Change::ForgetOperations { resource, .. } = change else { return None };
         let remote = self.remote_named(&NodeName(resource.clone()))?;
-        (self.reached >= REMOTE_LIFECYCLE && remote.loss?.since != WallTime(0))
-            .then_some(remote.node.id)
+        (remote.loss?.since != WallTime(0)).then_some(remote.node.id)
     }
 
     /// Fencing erases the failed stop, so a later cleanup may change nothing but the limit.
     fn resets_fencing_limit(&self, change: &change::Change) -> bool {
         let mut costs = self.fencing_costs.clone();
-        costs.on_cleanup(change, Directory::new(&self.roster, &self.remotes), self.feature_level());
+        costs.on_cleanup(change, Directory::new(&self.roster, &self.remotes));
         costs != self.fencing_costs
-    }
-
-    /// Refuses an entry that needs a feature level not yet reached while a node is offline and may not support it.
-    pub(crate) fn feature_level_refusal(&self, level: u32) -> Option<ApplyError> {
-        let mut nodes = self.roster.values();
-        let offline = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
-        (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: offline.clone() })
     }
 
     /// Refuses a link address update while a node is offline. That node knows only the old addresses, and could never
@@ -92,11 +81,7 @@ impl ClusterState {
         at: WallTime,
     ) -> Option<RemoteError> {
         let edited = definitions(edited, at, &zone::UTC);
-        if self.reached < REMOTES {
-            let before = definitions(&self.cib.config, at, &zone::UTC);
-            let new = edited.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
-            return Some(RemoteError::DefinitionNeedsUpgrade { name: new.name.clone() });
-        }
+
         edited.iter().find_map(|Definition { name, kind, .. }| {
             let is_taken = self.node_named(name).is_some();
             (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind))

@@ -53,7 +53,7 @@ impl ClusterState {
 
     /// The primitives that may be promoted on a node, or in its guests.
     pub(crate) fn possibly_promoted_on(&self, host: NodeId) -> BTreeSet<Text> {
-        let rows = self.instance_table().into_iter().flat_map(|table| table.rows());
+        let rows = self.instance_table().rows();
         rows.filter(|(key, row)| {
             row.possible_roles().contains(Role::Promoted) && self.runs_on(key.node, host)
         })
@@ -128,7 +128,7 @@ impl ClusterState {
     }
 
     fn is_promoted_on(&self, resource: &str, host: NodeId) -> bool {
-        let mut rows = self.instance_table().into_iter().flat_map(|table| table.rows_of(resource));
+        let mut rows = self.instance_table().rows_of(resource);
         rows.any(|(key, row)| {
             row.possible_roles() == RoleSet::only(Role::Promoted) && self.runs_on(key.node, host)
         })
@@ -138,8 +138,10 @@ impl ClusterState {
     fn runs_on(&self, node: NodeId, host: NodeId) -> bool {
         let parent = self.remote(node).and_then(|it| it.kind.parent());
         node == host
-            || parent.zip(self.instance_table()).is_some_and(|(parent, table)| {
-                table.rows_of(parent).any(|(key, row)| key.node == host && row.may_be_active())
+            || parent.is_some_and(|parent| {
+                self.instances
+                    .rows_of(parent)
+                    .any(|(key, row)| key.node == host && row.may_be_active())
             })
     }
 }

@@ -1,8 +1,9 @@
 //! Queries on the cluster state.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::remote::Kind;
+use rota_cib::status::ResourceHistory;
 use rota_fencing::HistoryEntry;
 use rota_fencing::lifecycle::{ManualFenceRequest, NodeState, PowerState};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text};
@@ -18,7 +19,6 @@ use super::{
     fencing_history, links,
 };
 use crate::protocol::entry::Member;
-use crate::protocol::level::{ATTRIBUTE, SHUTDOWN_LOCKS};
 use crate::protocol::quorum_device::QuorumDevice;
 use crate::protocol::watchdog::{ArmedWatchdogRecord, VOTERS_MIN};
 use crate::table::InstanceTable;
@@ -114,10 +114,8 @@ impl ClusterState {
 
     /// Whether the resource that a guest runs in may be active. True for a remote host.
     pub fn may_be_powered_on(&self, remote: &RemoteNode) -> bool {
-        let Some((parent, table)) = remote.kind.parent().zip(self.instance_table()) else {
-            return true;
-        };
-        table.rows_of(parent).any(|(_, row)| row.may_be_active())
+        let Some(parent) = remote.kind.parent() else { return true };
+        self.instances.rows_of(parent).any(|(_, row)| row.may_be_active())
     }
 }
 
@@ -152,9 +150,9 @@ impl ClusterState {
         self.incarnation_of(node).is_some() && !self.is_lost(node)
     }
 
-    /// The current incarnation of the online node `target`; `None` below feature level `SHUTDOWN_LOCKS`.
+    /// The current incarnation of the online node `target`.
     pub(crate) fn member_incarnation(&self, target: &NodeName) -> Option<Incarnation> {
-        let node = self.node_named(target).filter(|_| self.feature_level() >= SHUTDOWN_LOCKS)?.id;
+        let node = self.node_named(target)?.id;
         self.incarnation_of(node)
     }
 
@@ -222,10 +220,8 @@ impl ClusterState {
     /// The incarnation with which a node left, if it left resources running.
     pub fn departed_with_resources(&self, node: NodeId) -> Option<Incarnation> {
         let incarnation = self.last_ended_incarnation(node)?;
-        let has_resources = match self.instance_table() {
-            Some(table) => table.has_departed(node) && table.services_on(node).next().is_some(),
-            None => self.resources_left_running().contains_key(self.name_of(node)?),
-        };
+        let has_resources =
+            self.instances.has_departed(node) && self.instances.services_on(node).next().is_some();
         has_resources.then_some(incarnation)
     }
 
@@ -304,7 +300,9 @@ impl ClusterState {
     /// replica take over, even a replica that came back after the failure.
     pub fn fencing_exemptions(&self) -> BTreeSet<(Text, NodeName)> {
         self.fencing_costs.exemptions(|node, resource| {
-            self.node_named(node).is_some_and(|member| self.blocks_takeover(member.id, resource))
+            self.node_named(node).is_some_and(|member| {
+                InstanceReader::new(self).blocks_takeover(member.id, resource)
+            })
         })
     }
 
@@ -321,53 +319,50 @@ impl ClusterState {
 
 /// Queries on resource instances.
 impl ClusterState {
-    /// The instance table; none below feature level 31.
-    pub fn instance_table(&self) -> Option<&InstanceTable> {
-        self.instances.as_deref()
+    /// The state of each resource on each node.
+    pub fn instance_table(&self) -> &InstanceTable {
+        &self.instances
+    }
+
+    /// The services that may still run on nodes that have left the cluster.
+    pub fn resources_left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
+        InstanceReader::new(self).resources_left_running()
+    }
+
+    /// The instances that may be active and are due a probe, whatever `resource-discovery` says.
+    pub fn instances_needing_probe(&self) -> BTreeSet<(Text, NodeName)> {
+        InstanceReader::new(self).due_probes()
+    }
+
+    /// The instances that a migration may deliver to a node at any moment.
+    pub fn incoming_migrations(&self, node: &NodeName) -> BTreeSet<Text> {
+        InstanceReader::new(self).incoming_migrations(node)
+    }
+
+    /// The services that may be active on a node.
+    pub(crate) fn services_on(&self, node: NodeId) -> Vec<&Text> {
+        self.instances.services_on(node).map(|(key, _)| &key.name).collect()
+    }
+
+    /// Whether an instance is promoted, and a monitor has reported since.
+    pub(crate) fn is_promotion_confirmed(&self, node: &NodeName, instance: &Text) -> bool {
+        InstanceReader::new(self).is_promotion_confirmed(node, instance)
     }
 
     pub(crate) fn unprobed_instances(&self, node: NodeId) -> impl Iterator<Item = &Text> {
-        let rows = self.instance_table().into_iter().flat_map(move |table| table.rows_on(node));
+        let rows = self.instance_table().rows_on(node);
         let due = rows.filter(|(_, row)| row.probe_due.is_some() && row.may_be_active());
         due.map(|(key, _)| &key.name)
     }
 
     /// The members whose daemon has yet to register its executor.
     pub(crate) fn unregistered_members(&self) -> impl Iterator<Item = NodeId> {
-        InstanceReader::new(self).into_iter().flat_map(InstanceReader::unregistered_members)
+        InstanceReader::new(self).unregistered_members()
     }
 }
 
-/// Queries on the feature level and cluster settings.
+/// Queries on cluster settings.
 impl ClusterState {
-    /// The feature level that a member has announced, or 0 if it has announced none.
-    pub fn announced_level(&self, name: &NodeName) -> u32 {
-        let announced = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
-        announced.and_then(|level| level.parse().ok()).unwrap_or(0)
-    }
-
-    /// The feature level in effect: the recorded level or, below level 9, the lowest level that a member has announced.
-    ///
-    /// The recorded level never decreases. Otherwise a member that has not announced its level yet would drop the
-    /// cluster to level 0, and a host that missed an upgrade would apply entries by older rules than its peers.
-    pub fn feature_level(&self) -> u32 {
-        if self.reached > 0 { self.reached } else { self.lowest_announced_level() }
-    }
-
-    pub(crate) fn lowest_announced_level(&self) -> u32 {
-        let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
-        names.map(|name| self.announced_level(name)).min().unwrap_or(0)
-    }
-
-    /// The members that do not support feature level `level`.
-    pub fn members_below_level(&self, level: u32) -> Vec<&NodeName> {
-        if self.reached >= level {
-            return Vec::new();
-        }
-        let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
-        names.filter(|name| self.announced_level(name) < level).collect()
-    }
-
     /// The nodes that the key rotation is waiting for.
     pub fn nodes_pending_rotation(&self) -> Vec<NodeName> {
         credentials::pending_nodes(self.keys.as_ref(), &self.roster)
@@ -390,7 +385,7 @@ impl ClusterState {
 
     /// What the loss of each member would cost: the number of its services that are promoted or run nowhere else.
     pub(crate) fn loss_costs(&self) -> LossCosts {
-        let Some(table) = self.instance_table() else { return LossCosts::new() };
+        let table = self.instance_table();
         let cost = |node: NodeId| {
             let recovered = table.services_on(node).filter(|(key, row)| {
                 row.possible_roles().contains(rota_instance::Role::Promoted)

@@ -9,14 +9,14 @@ use rota_ids::{Incarnation, NodeId, ViewId, WallTime};
 
 use super::cib_store::CibStore;
 use super::credentials::Credentials;
+use super::instances::{HostEvent, Instances};
 use super::lifecycle::Lifecycle;
 use super::remotes::LOST_SESSIONS_MAX;
 use super::rules::changes::change_cib_all;
-use super::rules::{operations, remote_nodes, tickets};
-use super::{ClusterState, ResumeError, Watchdogs};
+use super::rules::{membership, node_list, operations, remote_nodes, tickets};
+use super::{ClusterState, ResumeError, Watchdogs, release_0_4};
 use crate::cib;
-use crate::protocol::entry::{CodecError, Member};
-use crate::protocol::extension::ExtendedProposal;
+use crate::protocol::entry::Member;
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,34 +28,14 @@ pub struct RemovedNode {
 }
 
 impl ClusterState {
-    /// Rebuilds the cluster state from a Raft snapshot and the log entries after it.
-    ///
-    /// # Errors
-    /// Fails if the snapshot or an entry cannot be decoded.
-    pub fn replay_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
-        let mut state = Self::decode(snapshot)?;
-        for entry in entries {
-            let proposal = ExtendedProposal::decode(entry)?;
-            state.apply_extended(&proposal.base, proposal.extension.as_ref());
-        }
-        Ok(state)
-    }
-
-    /// Rebuilds the state from the Raft log of `survivor`, with `survivor` as the only node, and also returns the
-    /// removed nodes. The configuration is kept, and the removed nodes' resources may start on the survivor. Remote
-    /// nodes outlive the members, so their state becomes unknown.
-    ///
-    /// # Errors
-    /// Fails if the snapshot or an entry cannot be decoded.
-    pub fn recover_single_node(
-        snapshot: &[u8],
-        entries: &[Vec<u8>],
-        survivor: NodeId,
-        at: WallTime,
-    ) -> Result<(Self, Vec<RemovedNode>), CodecError> {
-        let mut state = Self::replay_log(snapshot, entries)?;
+    /// The state with `survivor` as the only node, and the removed nodes. The configuration is kept, and the removed
+    /// nodes' resources may start on the survivor. Remote nodes outlive the members, so their state becomes unknown.
+    pub fn recover_single_node(self, survivor: NodeId, at: WallTime) -> (Self, Vec<RemovedNode>) {
+        let mut state = self;
         Lifecycle::new(&mut state).reset_to_survivor(survivor);
-        state.assume_peers_off(survivor);
+        for peer in Vec::from_iter(state.roster.keys().copied().filter(|node| *node != survivor)) {
+            Instances::new(&mut state).on_host_event(peer, HostEvent::PoweredOff);
+        }
         let last_epoch = state.remotes().map(|it| it.epoch).max().unwrap_or_default();
         state.forget_remote_states(last_epoch + LOST_SESSIONS_MAX, at);
         state.watchdogs = Watchdogs::default();
@@ -72,13 +52,13 @@ impl ClusterState {
         let removed: Vec<RemovedNode> = others.map(with_entry).collect();
         for node in &removed {
             // This fails only for online or unclean nodes.
-            let _ = state.remove_node(node.member.id, at);
+            let _ = node_list::remove_node(&mut state, node.member.id, None, at, &mut Vec::new());
         }
         // Keep the old keys, so that this node can tell the removed nodes of their removal. They are a majority in
         // their own logs, and would re-form the old cluster after a key rotation.
         Credentials::new(&mut state).waive_rotation();
         operations::write_changed_rows_to_cib(&mut state, at, &mut Vec::new());
-        Ok((state, removed))
+        (state, removed)
     }
 
     fn forget_remote_states(&mut self, first_epoch: u64, at: WallTime) {
@@ -96,14 +76,14 @@ impl ClusterState {
         let mut header = self.cib.header.clone();
         (header.version.num_updates, header.dc_uuid) = (0, None);
         let cib = Cib { header, config: self.cib.config.clone(), status: Default::default() };
-        Self {
+        let mut state = Self {
             name: self.name.clone(),
             cib: Arc::new(cib),
             roster: self.roster.clone(),
             highest_id: self.highest_id,
             witnesses: self.witnesses.clone(),
             remotes: Arc::new(self.remotes.without_sessions(1)),
-            instances: self.instances.as_ref().map(|_| Arc::default()),
+
             keys: self.keys.clone(),
             left_with_keys: self.left_with_keys.clone(),
             links: self.links.clone(),
@@ -114,7 +94,9 @@ impl ClusterState {
             management: Arc::clone(&self.management),
             reached: self.reached,
             ..Self::default()
-        }
+        };
+        release_0_4::select_fields(&mut state);
+        state
     }
 
     /// Turns a [`Self::without_status`] into a state in which these members have just joined.
@@ -140,8 +122,8 @@ impl ClusterState {
             self.forget_remote_states(first_epoch, at);
             CibStore::new(&mut self).set_maintenance_mode();
         }
-        self.install_membership(&self.view.next(members, &BTreeMap::new()), at)
-            .map_err(ResumeError)?;
+        let view = self.view.next(members, &BTreeMap::new());
+        membership::install(&mut self, &view, at, &mut Vec::new()).map_err(ResumeError)?;
         operations::write_changed_rows_to_cib(&mut self, at, &mut Vec::new());
         Ok(self)
     }

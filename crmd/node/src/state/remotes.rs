@@ -1,4 +1,4 @@
-//! The remote and guest nodes, from feature level 32 on.
+//! The remote and guest nodes.
 //!
 //! Like members, remote and guest nodes have node records and rows in the instance table. They count as online by
 //! having a session, not by being in the membership.
@@ -82,7 +82,7 @@ impl RemoteNode {
 
 /// All remote and guest nodes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct RemoteNodes {
+pub(crate) struct RemoteNodes {
     by_id: BTreeMap<NodeId, RemoteNode>,
     ids: BTreeMap<NodeName, NodeId>,
     /// The guests, by the resource that they run in.

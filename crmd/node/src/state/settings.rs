@@ -8,7 +8,6 @@ use rota_ids::{NodeName, Text};
 
 use super::{ApplyError, ClusterState};
 use crate::protocol::cluster_settings::LinkMode;
-use crate::protocol::level::SUSPICION;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
 /// The property by which rules and agents know the cluster's name.
@@ -19,7 +18,6 @@ pub(crate) struct Settings<'a> {
     cluster_name: &'a mut Text,
     detection_time: &'a mut Option<Duration>,
     link_mode: &'a mut LinkMode,
-    feature_level: &'a mut u32,
 }
 
 impl<'a> Settings<'a> {
@@ -28,7 +26,6 @@ impl<'a> Settings<'a> {
             cluster_name: &mut state.name,
             detection_time: &mut state.lost_after,
             link_mode: &mut state.link_mode,
-            feature_level: &mut state.reached,
         }
     }
 
@@ -42,25 +39,14 @@ impl<'a> Settings<'a> {
         *self.link_mode = mode;
     }
 
-    pub fn raise_feature_level(&mut self, level: u32) {
-        *self.feature_level = level.max(*self.feature_level);
-    }
-
     /// Sets the failure detection time; none selects each host's setting.
     pub fn set_detection_time(&mut self, time: Option<Duration>) -> Result<(), ApplyError> {
-        if time.is_some_and(|time| {
-            !(LOST_AFTER_MIN..=detection_time_max(*self.feature_level)).contains(&time)
-        }) {
+        if time.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
             return Err(ApplyError::DetectionTimeOutOfRange);
         }
         *self.detection_time = time;
         Ok(())
     }
-}
-
-/// The longest failure detection time at a feature level.
-pub(crate) const fn detection_time_max(level: u32) -> Duration {
-    if level >= SUSPICION { LOST_AFTER_MAX } else { Duration::from_secs(30) }
 }
 
 /// Checks a new cluster name, and returns the change that writes it into the CIB.

@@ -97,24 +97,10 @@ impl Failure {
 }
 
 impl InstanceRecords {
-    /// Builds the records from a CIB history. `failure` includes the call ID of the operation that resolved it, if any.
-    pub fn from_history(
-        history: &ResourceHistory,
-        last: Option<OperationRecord>,
-        failure: Option<(OperationRecord, Option<i64>)>,
-    ) -> Self {
-        let last = last.map(Arc::new);
-        let failure = failure.map(|(record, recovery)| Failure {
-            record: Arc::new(record),
-            state: recovery.map_or(FailureState::Open(Remedy::Retry), FailureState::Recovered),
-        });
-        Self {
-            agent: Some(agent_of(history)),
-            last_success: last.clone().filter(|last| !last.has_failed()),
-            later_attempt: last.filter(|last| last.has_failed()),
-            failure,
-            last_report_number: history.operations.iter().map(|op| op.call_id).max().unwrap_or(0),
-            ..Self::default()
+    /// Records the instance's agent, if the history names one.
+    pub fn name_agent(&mut self, history: &ResourceHistory) {
+        if history.agent.is_some() {
+            self.agent = Some(agent_of(history));
         }
     }
 

@@ -17,8 +17,7 @@ use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::fencing::PowerStatus;
-use crate::protocol::extension::Extension;
-use crate::protocol::level::DYNAMIC_VOTES;
+use crate::protocol::entry::Entry;
 use crate::protocol::timers::Timers;
 use crate::protocol::watchdog;
 use crate::state::unseen_incarnation;
@@ -155,11 +154,11 @@ impl ColdStart {
 pub(super) fn expire_departures(
     nodes: &[NodeId],
     cx: &Context<impl LogStore>,
-) -> Option<(Extension, Incarnation)> {
+) -> Option<(Entry, Incarnation)> {
     let nodes: Vec<NodeId> =
         nodes.iter().copied().filter(|it| is_cold(cx) && is_departure_doubtful(*it, cx)).collect();
     let incarnation = unseen_incarnation(cx.now.wall);
-    (!nodes.is_empty()).then_some((Extension::AbsentAtColdStart(nodes, incarnation), incarnation))
+    (!nodes.is_empty()).then_some((Entry::AbsentAtColdStart(nodes, incarnation), incarnation))
 }
 
 /// Whether the whole cluster has stopped, or no member of the last membership is known to be in the same boot.
@@ -177,7 +176,6 @@ fn is_cold(cx: &Context<impl LogStore>) -> bool {
 /// Whether only its graceful shutdown says that a node runs nothing. Without fencing, every absent node is assumed to.
 fn is_departure_doubtful(node: NodeId, cx: &Context<impl LogStore>) -> bool {
     matches!(cx.state.node_state(node), NodeState::Left(_))
-        && cx.state.reached >= DYNAMIC_VOTES
         && !cx.state.is_witness(node)
         && cx.state.departed_with_resources(node).is_none()
         && cx.is_fencing_enabled()

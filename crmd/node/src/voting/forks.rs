@@ -7,7 +7,6 @@ use rota_replica::LogStore;
 use super::old_image::HistoryCheck;
 use crate::context::Context;
 use crate::event::Output;
-use crate::protocol::level::SUSPICION;
 use crate::replica_health::ReplicaHealth;
 
 /// Begins a recovery generation after this one. The two nodes use alternate numbers.
@@ -36,7 +35,7 @@ pub(super) fn advance(
     if health.own_status().history != own {
         health.update_status(|status| status.history = own);
     }
-    if !has_peer || cx.state.reached < SUSPICION || cx.is_fencing_enabled() {
+    if !has_peer || cx.is_fencing_enabled() {
         return cx.replica.ignore_later_generations(false);
     }
     let merge = cx.peers.reachable_peers().find_map(|peer| {

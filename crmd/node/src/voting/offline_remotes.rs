@@ -13,7 +13,7 @@ use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::fencing::PowerStatus;
-use crate::protocol::extension::Extension;
+use crate::protocol::entry::Entry;
 use crate::state::PowerCheck;
 
 /// The wait for the devices' replies.
@@ -53,7 +53,7 @@ impl OfflineRemotes {
             && !cx.proposals.has_pending(ProposalPurpose::Remotes)
         {
             let on = due.iter().copied().filter(|it| status(it) == Some(&PowerStatus::On));
-            cx.propose_for(ProposalPurpose::Remotes, Extension::PoweredRemotes(on.collect()));
+            cx.propose_for(ProposalPurpose::Remotes, Entry::PoweredRemotes(on.collect()));
         }
         due
     }

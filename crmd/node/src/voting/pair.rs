@@ -22,7 +22,6 @@ use crate::limits::RESEND_RAFT_JOIN;
 use crate::log_event::LogEvent;
 use crate::peers::Evidence;
 use crate::protocol::entry::{Entry, Proposal};
-use crate::protocol::level::{INSTANCE_TABLE, SUSPICION};
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 
@@ -224,13 +223,7 @@ impl Pair {
             self.absence.end();
             return (facts, None);
         }
-        facts.means = match deps.fencing.means_against(peer, cx) {
-            // An earlier release cannot merge two histories.
-            Means::Disabled if !is_sole_voter && cx.state.reached < SUSPICION => {
-                Means::NoPowerDevice
-            }
-            means => means,
-        };
+        facts.means = deps.fencing.means_against(peer, cx);
         facts.claim = tie_breaker.claim(cx);
         facts.waited = self.absence.waited(peer, &facts, cx, deps.fencing);
         (facts, incarnation)
@@ -314,8 +307,8 @@ fn latest_incarnation(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Incar
 /// If this node is the only voter: the peers that may have been the DC since its Raft log was written.
 fn former_voters(cx: &Context<impl LogStore>) -> Vec<NodeId> {
     let state = &cx.state;
-    // Earlier releases do not answer `QueryLog`.
-    if !cx.replica.is_sole_voter() || state.feature_level() < INSTANCE_TABLE {
+
+    if !cx.replica.is_sole_voter() {
         return Vec::new();
     }
     let may_have_voted = |node: &NodeId| {

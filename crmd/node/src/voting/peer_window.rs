@@ -10,7 +10,7 @@ use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::fencing::Fencing;
-use crate::protocol::extension::Extension;
+use crate::protocol::entry::Entry;
 use crate::protocol::level::RELEASE_0_5;
 use crate::protocol::promotion_hold::HoldUpdate;
 use crate::protocol::timers::Timers;
@@ -63,7 +63,7 @@ impl PeerWindow {
         let continued = self.contact.filter(|(_, last)| now.since(*last) <= ROUND_GAP_MAX);
         self.contact = is_in_contact.then(|| (continued.map_or(now, |(since, _)| since), now));
         if self.contact.is_some_and(|(since, _)| now.since(since) >= STEADY_CONTACT) {
-            let common = Timers::configured(cx.state.lost_after, cx.state.reached);
+            let common = Timers::configured(cx.state.lost_after);
             self.earliest_split = Some(now + common.detection().min(cx.timers().detection()));
         } else if let Some(split) = split {
             self.earliest_split = self.earliest_split.map(|it| it.min(split));
@@ -87,14 +87,14 @@ impl PeerWindow {
         let first_turn_end = turns.own.delay() + turns.length;
         if self.earliest_split.is_none_or(|split| cx.now.moment >= split + first_turn_end) {
             let update = HoldUpdate::Begin(cx.state.possibly_promoted_on(peer));
-            cx.propose(Extension::PromotionHold(peer, update));
+            cx.propose(Entry::PromotionHold(peer, update));
         }
     }
 }
 
 /// Whether this node has proposed a hold on a peer's resources that is not committed yet.
 pub(crate) fn is_hold_pending(peer: NodeId, cx: &Context<impl LogStore>) -> bool {
-    cx.proposals.iter().any(|it| {
-        matches!(it.extension, Some(Extension::PromotionHold(node, HoldUpdate::Begin(_))) if node == peer)
-    })
+    cx.proposals.iter().any(
+        |it| matches!(it.entry, Entry::PromotionHold(node, HoldUpdate::Begin(_)) if node == peer),
+    )
 }

@@ -11,7 +11,6 @@ use rota_replica::LogStore;
 use crate::context::Context;
 use crate::event::Output;
 use crate::protocol::entry::Member;
-use crate::protocol::level::INSTANCE_TABLE;
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
 use crate::retries::Retry;
@@ -41,7 +40,7 @@ impl Introductions {
 
 /// Sends this node's addresses to the absent nodes that joined before it.
 pub(super) fn introduce_self(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
-    if cx.state.reached < INSTANCE_TABLE || !cx.claim_retry(Retry::Introduce) {
+    if !cx.claim_retry(Retry::Introduce) {
         return;
     }
     let Some(own) = cx.state.roster.get(&cx.config.me) else { return };

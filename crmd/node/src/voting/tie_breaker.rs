@@ -9,7 +9,8 @@ use rota_replica::{LogStore, Position};
 
 use crate::context::Context;
 use crate::event::Output;
-use crate::protocol::extension::{ExtendedProposal, Extension};
+use crate::protocol::entry::Entry;
+use crate::protocol::entry::Proposal;
 use crate::protocol::quorum_device::{
     DeviceHealth, DeviceKey, Exchange, ExchangeResult, QuorumDevice,
 };
@@ -184,8 +185,7 @@ const fn to_log_position(position: Position) -> LogPosition {
 /// would then follow different rules, and could both continue.
 fn may_be_changing(cx: &Context<impl LogStore>) -> bool {
     let is_change = |data: &Vec<u8>| {
-        ExtendedProposal::decode(data)
-            .is_ok_and(|it| matches!(it.extension, Some(Extension::QuorumDevice(..))))
+        Proposal::decode(data).is_ok_and(|it| matches!(it.entry, Entry::QuorumDevice(..)))
     };
     cx.replica.unapplied_data().is_none_or(|entries| entries.iter().any(is_change))
 }

@@ -12,7 +12,6 @@ use super::Dependencies;
 use crate::cib;
 use crate::context::Context;
 use crate::event::Output;
-use crate::protocol::level::DYNAMIC_VOTES;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 
@@ -50,9 +49,7 @@ impl VoterChanges {
             return;
         }
         let candidates = candidates(&members, cx, deps);
-        if members.voters.len().min(candidates.len()) < MAJORITY_VOTERS_MIN
-            || cx.state.reached < DYNAMIC_VOTES
-        {
+        if members.voters.len().min(candidates.len()) < MAJORITY_VOTERS_MIN {
             return change_one_by_one(&members, deps.removal, cx);
         }
         let policy = self.policy(cx);
@@ -115,7 +112,7 @@ fn candidates(
 }
 
 /// Takes the vote of a node that is to be removed, and fills vacancies. The rules for two voters allow only changes of
-/// a single node, and earlier feature levels move no votes.
+/// a single node.
 fn change_one_by_one(members: &Members, removal: Option<NodeId>, cx: &mut Context<impl LogStore>) {
     let request = |node: NodeId, role, cx: &mut Context<_>| {
         if let Some(store) = members.stores.get(&node) {
@@ -133,16 +130,11 @@ fn change_one_by_one(members: &Members, removal: Option<NodeId>, cx: &mut Contex
         |it: &NodeId| cx.state.view.members.contains_key(it) && cx.peers.is_reachable(*it);
     let voters =
         members.meant_to_vote.iter().filter(|it| members.voters.contains(it) || is_online(it));
-    let vacancies = voters_by_joining(cx).saturating_sub(voters.count());
+    let vacancies = MAJORITY_VOTERS_MIN.saturating_sub(voters.count());
     let learners = members.learners.difference(&members.meant_to_vote).copied().filter(is_online);
     for node in learners.take(vacancies).collect::<Vec<_>>() {
         request(node, MemberRole::Voter, cx);
     }
-}
-
-/// Up to how many voters a node gets its vote as soon as it has caught up.
-fn voters_by_joining(cx: &Context<impl LogStore>) -> usize {
-    if cx.state.reached >= DYNAMIC_VOTES { MAJORITY_VOTERS_MIN } else { VOTERS_MAX }
 }
 
 /// Whether the leader must delay a node's removal until the membership has dropped the node and Raft has taken its
@@ -182,7 +174,7 @@ pub(super) fn add_empty_store(
     }
     let members = cx.replica.members();
     let others = members.meant_to_vote.iter().filter(|it| **it != node).count();
-    let role = if others < voters_by_joining(cx) { MemberRole::Voter } else { MemberRole::Learner };
+    let role = if others < MAJORITY_VOTERS_MIN { MemberRole::Voter } else { MemberRole::Learner };
     match cx.replica.add_member(node, store, role) {
         Err(ConfChangeError::StaleStore) => reject_stale_store(node, cx),
         // Other refusals need no handling, because the joining node repeats its request.

@@ -88,7 +88,7 @@ impl ReplicatedState {
     }
 
     pub fn instance(&self, node: usize) -> Option<&Instance> {
-        self.state.instance_table()?.get(&Key { node: node_id(node), name: RESOURCES[node].into() })
+        self.state.instance_table().get(&Key { node: node_id(node), name: RESOURCES[node].into() })
     }
 
     pub fn pending_operation(&self, node: usize) -> Option<NumberedOperation> {

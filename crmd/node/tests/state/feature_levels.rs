@@ -12,7 +12,7 @@ fn the_feature_level_is_kept_while_a_new_incarnation_has_not_announced_its_level
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 2)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert_eq!(log.state.feature_level(), LATEST);
+    assert_eq!(log.state.reached, LATEST);
     assert!(log.state.members_below_level(LATEST).is_empty());
 }
 

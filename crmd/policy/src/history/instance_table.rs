@@ -114,7 +114,7 @@ fn handle_failure(
     let severity = escalate_on_fail(world, op, summary);
     summary.on_fail = summary.on_fail.max(if may_ignore { severity } else { OnFail::Recover });
     let is_outdated = || op.digest.is_some() && definition_changed(world, nid, rid, op);
-    if result == status::ERROR_FATAL && (world.is_change_rejected(rid) || is_outdated()) {
+    if result == status::ERROR_FATAL && is_outdated() {
         ban_except_where_active(world, summary);
     } else {
         ban_for_error(world, summary, result);

@@ -8,7 +8,6 @@ use super::failure::failure_expired;
 use super::migration::{state_of, unpack_migrate_to};
 use super::on_fail::{on_fail, unpack_failure};
 use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
-use crate::history::marks;
 use crate::model::{BanReason, NodeIdx, ResourceHealth, ResourceIdx, WorkingSet};
 use crate::options::LiveRule;
 
@@ -99,13 +98,8 @@ pub(super) fn unpack_record(
         summary.demotion_failed = kind == OpKind::Demote && result != status::DONE && rc != 7;
     }
     let reports_role = result == status::DONE || implied_role.is_some();
-    summary.role_is_unknown =
-        !reports_role && (summary.role_is_unknown || probe || marks::role_is_uncertain(op));
+    summary.role_is_unknown = !reports_role && (summary.role_is_unknown || probe);
     apply_result(world, op, summary, result, history);
-    if marks::monitor_recovered(op) {
-        // Replay the monitor's later success, whose record is gone.
-        apply_success(world, op, summary, op.expected_rc(), history);
-    }
 }
 
 fn has_earlier_success(failure: &OperationRecord, history: &ResourceHistory) -> bool {
@@ -349,7 +343,7 @@ pub(super) fn apply_success(
         }
         OpKind::Demote => {
             // A demote recovers from a failure of the promoted role, but not of the resource itself.
-            clears = summary.on_fail == OnFail::Demote || marks::follows_recovery(op);
+            clears = summary.on_fail == OnFail::Demote;
             summary.role = Role::Unpromoted;
             world.rscs[rid].role_implied_by_start = false;
         }

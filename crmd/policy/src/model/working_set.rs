@@ -10,7 +10,7 @@ use super::{
     PrimitiveConf, Properties, Requires, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores,
     Table,
 };
-use crate::definitions::{ActiveDefinition, Validations};
+use crate::definitions::ActiveDefinition;
 use crate::nvset_resolver::{NvPairs, NvSetResolver};
 use crate::options::Semantics;
 
@@ -32,10 +32,6 @@ pub(crate) struct WorkingSet<'a> {
     pub retired_definitions: Vec<(ActiveDefinition, DefinitionStatus)>,
     /// The orderings of the deleted resources that have not stopped yet.
     pub retained_orderings: Vec<crate::deleted::RetainedOrdering>,
-    /// The validations of changed parameters; `None` if changes are not validated.
-    pub validations: Option<Validations>,
-    /// The primitives whose configured parameters have failed their validation.
-    pub rejected_changes: std::collections::BTreeSet<Text>,
     /// Whether there is a fence device or a watchdog.
     pub has_fencer: bool,
     /// Every node, remote and guest nodes among them.

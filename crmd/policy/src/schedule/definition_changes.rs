@@ -6,7 +6,6 @@ use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 
 use crate::assign::Assignment;
-use crate::history::marks;
 use crate::model::{HistoryCleanup, NoQuorumPolicy, NodeIdx, Requires, ResourceIdx};
 use crate::options::LiveRule;
 use crate::schedule::actions::{ActionKind, ActionReason, Actions, ParamChange};
@@ -209,10 +208,7 @@ fn check_recurring(
         clear_stale_failures(world, acts, rid, nid);
         return;
     }
-    // A monitor whose first result failed has only its failure record, where a flag shows the cancellation.
-    if marks::monitor_was_cancelled(op) {
-        return;
-    }
+
     // Reschedule an operation whose result has expired or is still pending.
     let expired = op.op_status == -1 || world.expired_monitors.contains(&(rid, nid, op.id.clone()));
     let active = acts.drift.active_ops.entry((rid, nid)).or_default();
@@ -235,9 +231,7 @@ fn check_definition(
         return;
     }
     let Some(change) = param_change(world, rid, nid, op) else { return };
-    if !crate::level_33::validation::admit_change(world, acts, rid, nid) {
-        return;
-    }
+
     // Without a digest, the parameters of a failed attempt are unknown.
     let (has_digest, succeeded) = (op.digest.is_some(), op.op_status == 0);
     if (has_digest && succeeded) || ((has_digest || succeeded) && will_run(world, rid)) {

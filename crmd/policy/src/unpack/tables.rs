@@ -26,8 +26,7 @@ pub(crate) fn build_working_set<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> Work
         options: crate::options::Options::default(),
         retired_definitions: Vec::new(),
         retained_orderings: Vec::new(),
-        validations: None,
-        rejected_changes: Default::default(),
+
         has_fencer: props.watchdog,
         props,
         nodes,

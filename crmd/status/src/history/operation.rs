@@ -37,12 +37,11 @@ impl Operation {
         match (entry, entry.result()) {
             (_, Some(result)) => {
                 let record = &result.record;
-                // Report a reload as a reload: as a start, it would end the instance's promoted state.
-                let is_reload = record.is_reload_recorded_as_start();
+
                 Some(Self {
                     node: result.node.clone(),
                     instance: result.resource.clone(),
-                    task: if is_reload { "reload-agent".into() } else { record.operation.clone() },
+                    task: record.operation.clone(),
                     interval_ms: record.interval_ms,
                     rc: record.rc,
                     expected_rc: result.expected_rc,

@@ -1,7 +1,7 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
 use rota_cib::change::NewValue;
-use rota_node::extension::FenceCause;
+use rota_node::entry::FenceCause;
 use rota_node::{ClientRequest, Input};
 
 use super::*;

@@ -20,7 +20,6 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_edit::import::{Adaptation, adapt, remote_host_notes};
-use rota_protocol::level::REMOTE_LIFECYCLE;
 
 use super::remote_nodes;
 use crate::commands::cib;
@@ -125,9 +124,8 @@ impl Source {
             );
         }
         let in_use = nodes_in_use(source, remotes);
-        let is_tracked = client.cluster_settings()?.level >= REMOTE_LIFECYCLE;
-        let awaited = if is_tracked { in_use.as_slice() } else { &[] };
-        let check = |current: &Cib| match refusal_reason(source, config, &current.config, awaited) {
+
+        let check = |current: &Cib| match refusal_reason(source, config, &current.config, &in_use) {
             Some(reason) if !args.has_option("--force") => {
                 Err(Error::Refused(format!("{reason}. Nothing was changed")))
             }

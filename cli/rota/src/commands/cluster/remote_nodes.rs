@@ -5,7 +5,6 @@ use rota_cib::{Cib, Config, Text, remote};
 use rota_client::client::Client;
 use rota_client::out;
 use rota_edit::error::Error;
-use rota_protocol::level::REMOTE_LIFECYCLE;
 use rota_status::{NodeCondition, RemoteKind, RemoteReport, Status};
 
 /// The remote and guest nodes that `config` defines and the cluster has not enrolled.
@@ -30,12 +29,7 @@ pub(crate) fn enroll_as_unknown(
         return configure(client);
     }
     let names = nodes.join(", ");
-    if client.cluster_settings()?.level < REMOTE_LIFECYCLE {
-        out!(
-            "warning: until 'rota upgrade finalize', the cluster assumes that new remote nodes run nothing: {names}"
-        );
-        return configure(client);
-    }
+
     let announced = nodes.iter().try_for_each(|name| {
         let other = vec![("remote_node".into(), Some("true".into()))];
         let (uname, expected) = (Some(name.clone()), Some("member".into()));

@@ -7,7 +7,6 @@ use rota_client::command::Command;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_protocol::timers::Timers;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
 
@@ -53,11 +52,7 @@ pub fn status(args: &CommandArgs<'_>) -> Result<(), Error> {
 pub fn finalize() -> Result<(), Error> {
     let mut client = Client::connect()?;
     let before = client.cluster_settings()?;
-    if before.versions.is_empty() && !before.nodes.is_empty() {
-        let reason =
-            "cannot finalize the upgrade: rotad on this node is older than 'rota'; reload it";
-        return Err(Error::Refused(reason.into()));
-    }
+
     for notice in pending_changes(&mut client, &before) {
         out!("Warning: {notice}.");
     }
@@ -67,9 +62,7 @@ pub fn finalize() -> Result<(), Error> {
         level if level == before.level => out!("The cluster is already at feature level {level}."),
         level => out!("Upgrade finalized: the cluster is at feature level {level}."),
     }
-    if let Some(notice) = detection_time_notice(&before, &after) {
-        out!("{notice}");
-    }
+
     Ok(())
 }
 
@@ -79,23 +72,6 @@ fn pending_changes(client: &mut Client, settings: &AgreedReply) -> Vec<String> {
     let Ok((cib, _)) = client.cib_and_local_node(OpHistory::Omit) else { return Vec::new() };
     let (now, zone) = (rota_client::host::clock::now(), rota_settings::system_zone());
     changes::pending_changes(settings.level, &cib.config, now, &zone)
-}
-
-/// Announces the new default detection time, if finalizing has activated it.
-fn detection_time_notice(before: &AgreedReply, after: &AgreedReply) -> Option<String> {
-    let [old, new] =
-        [before, after].map(|it| Timers::configured(None, it.level).detection().as_secs_f64());
-    if old == new || after.lost_after_ms.is_some() {
-        return None;
-    }
-    // This host has its own setting, but the others may not.
-    let has_own_time = before.own_lost_after_ms == after.own_lost_after_ms;
-    let scope =
-        if has_own_time { " on the hosts that do not set [timing] lost_after_ms" } else { "" };
-    Some(format!(
-        "The failure detection time changes from {old} s to {new} s{scope}, so that a brief interruption gets no \
-         node fenced. To keep the old time: rota cluster timing {old}s"
-    ))
 }
 
 /// The highest feature level that any member supports.
@@ -177,24 +153,6 @@ mod tests {
             member: level.is_some(),
         };
         AgreedReply { level, nodes: (1..).zip(nodes).map(node).collect(), ..AgreedReply::default() }
-    }
-
-    #[test]
-    fn finalizing_announces_the_detection_time_only_if_it_changes() {
-        let notice = |levels: [u32; 2], own_ms: [u64; 2], lost_after_ms| {
-            let [before, after] = [0, 1].map(|at| AgreedReply {
-                level: levels[at],
-                own_lost_after_ms: own_ms[at],
-                lost_after_ms,
-                ..AgreedReply::default()
-            });
-            detection_time_notice(&before, &after)
-        };
-        let text = notice([33, 34], [400, 8_000], None).unwrap();
-        assert!(text.contains("from 0.4 s to 8 s, ") && text.ends_with("timing 0.4s"), "{text}");
-        assert!(notice([33, 34], [900, 900], None).unwrap().contains("hosts that do not set"));
-        assert_eq!(notice([33, 34], [400, 8_000], Some(400)), None);
-        assert_eq!(notice([34, 34], [8_000, 8_000], None), None);
     }
 
     #[test]

@@ -65,8 +65,7 @@ impl<'s> Permissions<'s> {
     pub fn new(caller: &'s RemoteNode, state: &'s ClusterState) -> Self {
         let (config, table) = (&state.cib.config, state.instance_table());
         let running: BTreeSet<&str> = table
-            .into_iter()
-            .flat_map(|table| table.rows_on(caller.node.id))
+            .rows_on(caller.node.id)
             .filter(|(_, row)| row.may_be_active() || row.next_intent().is_some())
             .map(|(key, _)| strip_instance_suffix(&key.name))
             .collect();
@@ -207,7 +206,7 @@ fn peers<'s>(
 ) -> BTreeSet<&'s NodeName> {
     match top_level {
         Resource::Clone(_) => {
-            let rows = state.instance_table().into_iter().flat_map(|it| it.rows_of(&primitive.id));
+            let rows = state.instance_table().rows_of(&primitive.id);
             let probed = rows.map(|(key, _)| key.node);
             // The cluster forgets what ran on an offline node, but a primary must mark that replica as outdated.
             let nodes = state.roster.keys().copied().chain(state.remotes().map(|it| it.node.id));

@@ -14,7 +14,7 @@ use rota_node::state::{ClusterState, RemoteNode};
 /// The part of the CIB that the remote node may read: nodes, properties, and the resources run or probed on it.
 /// Secrets are redacted, because agents receive them as parameters.
 pub fn readable_cib(caller: &RemoteNode, state: &ClusterState, cib: &Cib) -> Cib {
-    let rows = state.instance_table().into_iter().flat_map(|table| table.rows_on(caller.node.id));
+    let rows = state.instance_table().rows_on(caller.node.id);
     let mut own: BTreeSet<&str> = rows.map(|(key, _)| strip_instance_suffix(&key.name)).collect();
     own.extend(bundle_id(caller));
     let full_config = &cib.config;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rota_host::clock::now;
 use rota_ids::Text;
 use rota_node::ExtendedRequest;
-use rota_node::extension::ConfirmStopped;
+use rota_node::entry::ConfirmStopped;
 use rota_node::report::{AgentActivity, agent_activity, are_stopped};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::agent_nodes_reply::{self, Activity};
@@ -31,7 +31,7 @@ impl Instances for AdminService {
         let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
         let ConfirmStoppedRequest { resource, node } = request.into_inner();
         let node = resolve_node_name(self.inputs(), node).await?;
-        let confirmation = ConfirmStopped::new(resource.into(), node, user.author());
+        let confirmation = ConfirmStopped { resource: resource.into(), node, by: user.author() };
         let reply = self.submit_with_timeout(ExtendedRequest::ConfirmStopped(confirmation)).await?;
         Ok(commit::encode_reply(reply))
     }

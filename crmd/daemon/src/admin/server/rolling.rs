@@ -2,7 +2,7 @@
 
 use rota_cib::secret::redact_text;
 use rota_node::ExtendedRequest;
-use rota_node::rolling::{ROLLING_JOBS, RollingResult, RollingUpdate};
+use rota_node::rolling::{RollingResult, RollingUpdate};
 use rota_wire::admin::rolling_server::Rolling;
 use rota_wire::admin::{ChangeReply, RollingUpdateRequest};
 use tonic::{Request, Response, Status};
@@ -10,7 +10,6 @@ use tonic::{Request, Response, Status};
 use super::AdminService;
 use crate::access::RequiredPermission;
 use crate::admin::commit::{self, CommitWait};
-use crate::rpc::shutting_down_error;
 
 #[tonic::async_trait]
 impl Rolling for AdminService {
@@ -19,10 +18,7 @@ impl Rolling for AdminService {
         request: Request<RollingUpdateRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let level = self.inputs().query(|node| node.state().reached).await;
-        if level.ok_or_else(shutting_down_error)? < ROLLING_JOBS {
-            return Err(Status::unimplemented("a rolling job needs 'rota upgrade finalize'"));
-        }
+
         let wait = CommitWait::from_request(&request);
         let mut update = RollingUpdate::decode(&request.into_inner().update)
             .map_err(|error| Status::invalid_argument(error.to_string()))?;

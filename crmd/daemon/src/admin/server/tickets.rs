@@ -2,7 +2,6 @@
 
 use rota_cib::change::Change;
 use rota_node::ExtendedRequest;
-use rota_node::level::TICKET_LIFECYCLE;
 use rota_node::ticket::TicketUpdate;
 use rota_wire::admin::tickets_server::Tickets;
 use rota_wire::admin::{ChangeReply, TicketUpdateRequest};
@@ -11,7 +10,6 @@ use tonic::{Request, Response, Status};
 use super::{AdminService, decode_error};
 use crate::access::RequiredPermission;
 use crate::admin::commit::{self, CommitWait};
-use crate::rpc::shutting_down_error;
 
 #[tonic::async_trait]
 impl Tickets for AdminService {
@@ -20,16 +18,7 @@ impl Tickets for AdminService {
         request: Request<TicketUpdateRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
-        let level = self
-            .inputs()
-            .query(|node| node.state().reached)
-            .await
-            .ok_or_else(shutting_down_error)?;
-        if level < TICKET_LIFECYCLE {
-            return Err(Status::unimplemented(
-                "atomic changes to tickets need 'rota upgrade finalize'",
-            ));
-        }
+
         let wait = CommitWait::from_request(&request);
         let update = TicketUpdate::decode(&request.into_inner().update).map_err(decode_error)?;
         for action in update.actions.clone() {

@@ -10,26 +10,21 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use rota_settings::ConfigDir;
+use rota_node::level::{FLOOR, LATEST};
 use rota_settings::reload::{Lock, Locks, REFUSAL_FILE, START_TIMEOUT};
+use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::{AgreedReply, AgreedRequest};
 use tokio::net::UnixStream;
 use tokio::time::{sleep, timeout};
 
-use super::{POLL_INTERVAL, drain_writes};
+use super::POLL_INTERVAL;
 use crate::config;
 use crate::lifecycle::start;
-use crate::rpc::{RequestGate, connect_local};
+use crate::rpc::connect_local;
 
 /// How long the daemon may take to re-execute, including checking the new binary and draining writes.
 const EXEC_TIMEOUT: Duration = Duration::from_secs(45);
-
-/// The re-exec timeout for early releases, which check for at most 5 s, drain no writes, and only log a refusal.
-const LEGACY_EXEC_TIMEOUT: Duration = Duration::from_secs(7);
-
-/// When reloading an early release, how long to wait for writes that began before the lock file existed.
-const LEGACY_GRACE: Duration = Duration::from_millis(500);
 
 /// Runs `rotad reload`, and prints the error if it fails.
 pub fn run(config: &Path) -> ExitCode {
@@ -48,7 +43,7 @@ pub fn run(config: &Path) -> ExitCode {
 
 async fn reload(config: &Path) -> Result<()> {
     let directory = ConfigDir::new(config);
-    let next_run_dir = config::read(&directory)?.run_dir;
+    let Settings { run_dir: next_run_dir, node, .. } = config::read(&directory)?;
     let run_dir =
         directory.last_settings().map_or_else(|_| next_run_dir.clone(), |last| last.run_dir);
     let (socket, refusal) = (run_dir.join("rota.sock"), run_dir.join(REFUSAL_FILE));
@@ -64,33 +59,40 @@ async fn reload(config: &Path) -> Result<()> {
     let (mut connection, pid) = connect(&socket).await.with_context(not_running)?;
     let before =
         wait_until_serving(&socket, pid).await.context("could not query the running daemon")?;
-    start::check_startup(config, Some(before.level))?;
+    // A daemon of this release shows a lower level while it imports its store.
+    let is_importing = before.nodes.iter().any(|it| it.name == node && it.level == Some(LATEST));
+    start::check_startup(
+        config,
+        Some(if is_importing { before.level.max(FLOOR) } else { before.level }),
+    )?;
+    check_remote_versions(&before)?;
 
-    // This process serves no requests, so only the lock file matters.
-    let gate = RequestGate::default();
-    let (paused, limit) = if locks.is_held(Lock::Daemon) {
-        (None, EXEC_TIMEOUT)
-    } else {
-        let paused = drain_writes(&gate, Some(&locks), before.quorum).await?;
-        sleep(LEGACY_GRACE).await;
-        (paused, LEGACY_EXEC_TIMEOUT)
-    };
     // Remove the refusal file of an earlier reload; it usually does not exist.
     let _ = std::fs::remove_file(&refusal);
     kill(pid, Signal::SIGHUP).with_context(|| format!("could not send SIGHUP to process {pid}"))?;
     let mut sink = tokio::io::sink();
     tokio::select! {
-        _ = tokio::io::copy(&mut connection, &mut sink) => drop(paused),
+        _ = tokio::io::copy(&mut connection, &mut sink) => {}
         reason = wait_for_file(&refusal) => bail!("the running daemon continues: {reason}"),
-        () = sleep(limit) => bail!(
+        () = sleep(EXEC_TIMEOUT) => bail!(
             "the daemon was not replaced within {} s; see its log ('journalctl -u rotad')",
-            limit.as_secs()
+            EXEC_TIMEOUT.as_secs()
         ),
     }
     wait_until_serving(&next_run_dir.join("rota.sock"), pid)
         .await
         .context("could not get the status of the reloaded daemon")
         .map(drop)
+}
+
+/// The feature level says nothing about remote nodes, and this release does not speak the protocol of the first ones.
+fn check_remote_versions(cluster: &AgreedReply) -> Result<()> {
+    match cluster.remote_versions.iter().find(|(version, _)| version.starts_with("0.2.")) {
+        Some((version, count)) => bail!(
+            "{count} remote nodes run Rota {version}, which this release does not support; upgrade them first, and restart the containers of bundles"
+        ),
+        None => Ok(()),
+    }
 }
 
 async fn connect(socket: &Path) -> Result<(UnixStream, Pid)> {

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use rota_ids::NodeName;
 use rota_membership::LINKS_MAX;
-use rota_node::level::WITNESSES;
 use rota_node::state::NO_SUCH_TOKEN;
 use rota_node::{ClientReply, ClientRequest};
 use rota_settings::{SECRET_LEN, secret_digest};
@@ -74,10 +73,7 @@ impl Join for JoinService {
         trial.map_err(|_| Status::invalid_argument("malformed certificate request"))?;
 
         let witness = request.witness;
-        if witness {
-            // Wait for witness support. If it is missing, the node rejects the join and names the old members.
-            self.inputs.await_feature_level(WITNESSES).await;
-        }
+
         let _no_reload = self.gate.begin_write()?;
         let admission = ClientRequest::Admit { digest, name, links, witness };
         let reply = tokio::time::timeout(COMMIT_TIMEOUT, self.inputs.submit(admission)).await;

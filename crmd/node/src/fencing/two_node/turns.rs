@@ -13,7 +13,6 @@ use crate::cib;
 use crate::context::Context;
 use crate::event::Output;
 use crate::fencing::configured;
-use crate::protocol::level::{INSTANCE_TABLE, SUSPICION};
 use crate::state::ClusterState;
 
 /// The turns in which the two nodes may fence each other.
@@ -32,7 +31,7 @@ impl Turns {
     /// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
     pub(super) fn against(
         peer: NodeId,
-        was_dc: bool,
+
         trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
         cx: &Context<impl LogStore>,
     ) -> Self {
@@ -47,14 +46,9 @@ impl Turns {
             |name| priority.weights.get(name).copied().filter(|_| !priority.delay.is_zero());
         let by_weight = weight(own).unwrap_or_default().cmp(&weight(other).unwrap_or_default());
         let by_delay = protection(own).cmp(&protection(other));
-        let (is_preferred, owns_even_slots) = if cx.state.feature_level() >= INSTANCE_TABLE {
-            let by_id = peer.cmp(&cx.config.me);
-            (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt())
-        } else {
-            // Earlier releases break the tie in favour of the last DC, which then uses the first slot.
-            let is_first = by_delay.is_gt() || by_delay.is_eq() && by_weight.is_ge() && was_dc;
-            (is_first, is_first)
-        };
+        let by_id = peer.cmp(&cx.config.me);
+        let (is_preferred, owns_even_slots) =
+            (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt());
         let length = turn_length(&cx.state, cx.now.wall, &cx.zone);
         let (winner, lead) =
             if is_preferred { (own, by_weight) } else { (other, by_weight.reverse()) };
@@ -68,7 +62,7 @@ impl Turns {
     }
 }
 
-/// The length of a turn. Both nodes must use the same, so earlier feature levels keep theirs.
+/// The length of a turn. Both nodes must use the same.
 pub(crate) fn turn_length(state: &ClusterState, now: WallTime, zone: &Zone) -> Duration {
     let is_cloud = |device: &Device| {
         device.acts_asynchronously()
@@ -77,12 +71,7 @@ pub(crate) fn turn_length(state: &ClusterState, now: WallTime, zone: &Zone) -> D
     };
     let least =
         if configured::devices(state, now, zone).iter().any(is_cloud) { CLOUD_SLOT } else { SLOT };
-    match state.reached >= SUSPICION {
-        true => {
-            cib::typed_property(&state.cib, &FENCING_TURN, now, zone).clamp(least, FENCING_TURN_MAX)
-        }
-        false => least,
-    }
+    cib::typed_property(&state.cib, &FENCING_TURN, now, zone).clamp(least, FENCING_TURN_MAX)
 }
 
 /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.

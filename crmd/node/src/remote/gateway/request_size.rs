@@ -19,7 +19,7 @@ pub fn encoded_size(hello: &Hello) -> usize {
 /// Removes from a large request the instances whose definitions the cluster knows. Returns a refusal if the rest is
 /// still too large.
 pub fn reduce(hello: &mut Hello, node: NodeId, state: &ClusterState) -> Option<DownstreamMessage> {
-    let table = state.instance_table().filter(|_| encoded_size(hello) > BATCH_BYTES)?;
+    let table = (encoded_size(hello) > BATCH_BYTES).then_some(state.instance_table())?;
     hello.running.retain(|name, _| {
         let row = table.get(&Key { node, name: name.clone() });
         row.is_none_or(|row| row.possible_definitions().next().is_none())

@@ -10,7 +10,7 @@ use rota_cib::{Cib, zone};
 use rota_executor::Intent;
 use rota_ids::{NodeId, NodeName, Text, WallTime, strip_instance_suffix};
 use rota_instance::identity::{Claim, DefinitionStatus, Service};
-use rota_instance::{Limits, Op, Refusal, RoleSet};
+use rota_instance::{Op, Refusal, RoleSet};
 use rota_membership::View;
 
 use crate::cib;
@@ -19,7 +19,7 @@ use crate::state::roster::Directory;
 use crate::state::{ApplyError, ClusterState};
 use crate::table::{InstanceTable, Key, Role};
 
-/// Read access to an active instance table.
+/// Read access to the instance table.
 #[derive(Clone, Copy)]
 pub(crate) struct InstanceReader<'a> {
     table: &'a InstanceTable,
@@ -29,9 +29,8 @@ pub(crate) struct InstanceReader<'a> {
 }
 
 impl<'a> InstanceReader<'a> {
-    /// Returns `None` below feature level 31, where the instance table is not active.
-    pub fn new(state: &'a ClusterState) -> Option<Self> {
-        Some(Self::from_parts(state.instance_table()?, &state.cib, &state.view, state.directory()))
+    pub fn new(state: &'a ClusterState) -> Self {
+        Self::from_parts(&state.instances, &state.cib, &state.view, state.directory())
     }
 
     pub(super) fn from_parts(
@@ -220,27 +219,5 @@ impl<'a> InstanceReader<'a> {
         }
         adopters.retain(is_configured);
         adopters
-    }
-
-    /// The rule of feature levels 31 and 32 in place of [`Self::adopters_affected_by`]: the stop or demotion of an
-    /// orphan affects all adopted instances of its agent.
-    pub(super) fn adopters_of_same_agent(&self, request: &DispatchRequest) -> Vec<Key> {
-        let (DispatchRequest { key: orphan, intent, limits }, config) = (request, &self.cib.config);
-        // An orphan has the default limits. Testing them first avoids most searches of the configuration.
-        let ends_orphan = matches!(intent.op, Op::Stop | Op::Demote)
-            && *limits == Limits::default()
-            && config.top_level_resource(strip_instance_suffix(&orphan.name)).is_none();
-        if !ends_orphan || !self.table.may_run_service(orphan) {
-            return Vec::new();
-        }
-        let configured = config.resources.iter().flat_map(|it| it.primitives());
-        let keys = configured.flat_map(|it| self.table.rows_of(&it.id)).map(|(key, _)| key);
-        let agent = self.table.empty_history(orphan).agent;
-        keys.filter(|key| key.node == orphan.node)
-            .filter(|key| {
-                self.table.adopted_definitions(key).any(|it| Some(&it.agent) == agent.as_ref())
-            })
-            .cloned()
-            .collect()
     }
 }

@@ -11,7 +11,6 @@ use super::{fencing, tickets};
 use crate::cib;
 use crate::protocol::cluster_settings::ClusterSetting;
 use crate::protocol::entry::{DampenedWrite, Entry};
-use crate::protocol::level::{ORDERED_DELETION, REMOTE_LIFECYCLE, TICKET_LIFECYCLE};
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
 use crate::state::deletions::may_delete;
@@ -104,31 +103,24 @@ fn apply_client_change(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    if let Change::Ticket { id, action } = change
-        && state.reached >= TICKET_LIFECYCLE
-    {
+    if let Change::Ticket { id, action } = change {
         return tickets::update(state, id, std::slice::from_ref(action), at, state_changes);
     }
     fencing::reset_cost_on_cleanup(state, change);
     if let Some(node) = state.loss_cleared_by(change) {
         Arc::make_mut(&mut state.remotes).expire_loss(node);
     }
-    let rows =
-        InstanceReader::new(state).ok_or(ApplyError::TableInactive)?.rows_affected_by(change);
+    let rows = InstanceReader::new(state).rows_affected_by(change);
     let before = CibStore::new(state).may_unstandby_witness(change).then(|| Arc::clone(&state.cib));
     let changed = if matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
         let nodes = state.cib.config.nodes.clone();
         let devices = HostLists::new(state).device_definitions();
         let limited = state.fencing_costs.configured_resources(&state.cib);
-        let old_config = (state.reached >= ORDERED_DELETION
-            && may_delete(change, &state.cib.config))
-        .then(|| state.cib.config.clone());
+        let old_config = may_delete(change, &state.cib.config).then(|| state.cib.config.clone());
         let changed = change_cib(state, change, at)?;
-        if let Some(table) = &state.instances {
-            let (deletions, config) = (Arc::make_mut(&mut state.deletions), &state.cib.config);
-            deletions.forget_ended(config, table);
-            old_config.iter().for_each(|old| deletions.record(old, config, table));
-        }
+        let (deletions, config) = (Arc::make_mut(&mut state.deletions), &state.cib.config);
+        deletions.forget_ended(config, &state.instances);
+        old_config.iter().for_each(|old| deletions.record(old, config, &state.instances));
         fencing::reset_cost_on_deletion(state, &limited);
         HostLists::new(state).discard_outdated(devices);
         state_changes.extend(CibStore::new(state).reconcile_nodes(&nodes));
@@ -140,10 +132,8 @@ fn apply_client_change(
         CibStore::new(state).restore_witness_standby(change, before)?;
     }
     for key in &rows {
-        let is_unreachable = state.reached >= REMOTE_LIFECYCLE
-            && state.remote(key.node).is_some()
-            && state.is_lost(key.node);
-        Instances::new(state).apply_status_edit(key, change, at, is_unreachable)?;
+        let is_unreachable = state.remote(key.node).is_some() && state.is_lost(key.node);
+        Instances::new(state).apply_status_edit(key, change, at, is_unreachable);
     }
     if changed || !rows.is_empty() {
         state_changes.extend(classify_change(&state.cib, change));

@@ -10,7 +10,6 @@ use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime, strip_inst
 use super::changes::change_cib_all;
 use super::membership;
 use crate::cib;
-use crate::protocol::level::{EXTENSIBLE_ENTRIES, JOIN_ENDS_POWER_ON};
 use crate::protocol::watchdog::{ArmedDevice, WatchdogReport};
 use crate::state::fencing_history::FencingHistory;
 use crate::state::instances::{HostEvent, Instances};
@@ -25,9 +24,7 @@ pub(super) fn record_job(
     cause: Option<&FenceCause>,
     at: WallTime,
 ) {
-    if state.reached < JOIN_ENDS_POWER_ON {
-        apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
-    } else if let Some(node) = state.node_named(&job.target).map(|node| node.id) {
+    if let Some(node) = state.node_named(&job.target).map(|node| node.id) {
         Lifecycle::new(state).apply_job(node, job, at);
     }
     FencingHistory::new(state).record_job(job, cause, at);
@@ -198,16 +195,12 @@ pub(crate) fn attribute_fencing_to_failed_stops(
 }
 
 pub(crate) fn reset_cost_on_cleanup(state: &mut ClusterState, change: &Change) {
-    let level = state.feature_level();
-    state.fencing_costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes), level);
+    state.fencing_costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes));
 }
 
 /// Resets the fencing limit of resources that were just deleted or created. An orphan keeps its limit while it may be
 /// active, because its stop can still fail on every node.
 pub(super) fn reset_cost_on_deletion(state: &mut ClusterState, configured_before: &BTreeSet<Text>) {
-    if state.reached < EXTENSIBLE_ENTRIES {
-        return;
-    }
     let configured = state.fencing_costs.configured_resources(&state.cib);
     for resource in configured.symmetric_difference(configured_before) {
         let is_active = state

@@ -10,27 +10,27 @@ use rota_instance::ProbeCause;
 use rota_instance::management::Management;
 
 use crate::state::instances::Instances;
-use crate::state::{ApplyError, ClusterState, StateChange};
+use crate::state::{ClusterState, StateChange};
 use crate::table::Key;
 
 pub(super) fn record(
     state: &mut ClusterState,
     next: &Management,
     state_changes: &mut Vec<StateChange>,
-) -> Result<(), ApplyError> {
+) {
     let before = std::mem::replace(&mut state.management, Arc::new(next.clone()));
     if !before.is_resumed_by(next) {
-        return Ok(());
+        return;
     }
     state_changes.push(StateChange::Doubt);
     // The parameters in use come first: a change of the configuration still has to be applied.
     let resumed = resumed_instances(state, &before, next);
-    resumed.iter().try_for_each(|key| Instances::new(state).request_probe(key, ProbeCause::Unknown))
+    resumed.iter().for_each(|key| Instances::new(state).request_probe(key, ProbeCause::Unknown));
 }
 
 /// The instances of the resumed resources on all nodes, and those of all resources on the resumed nodes.
 fn resumed_instances(state: &ClusterState, before: &Management, next: &Management) -> Vec<Key> {
-    let Some(table) = state.instance_table() else { return Vec::new() };
+    let table = state.instance_table();
     let resumed_names: BTreeSet<&Text> =
         before.maintenance_nodes.difference(&next.maintenance_nodes).collect();
     let nodes = state.all_nodes().filter(|it| resumed_names.contains(&it.name.0));

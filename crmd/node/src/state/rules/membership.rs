@@ -10,13 +10,11 @@ use rota_membership::{View, ViewChange};
 use super::changes::change_cib_all;
 use super::{fencing, node_list, sole_member, tickets};
 use crate::cib;
-use crate::protocol::level::REMOTE_LIFECYCLE;
-use crate::state::attributes::Attributes;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::links::Links;
 use crate::state::notifications::Notifications;
-use crate::state::{ApplyError, ClusterState, StateChange};
+use crate::state::{ApplyError, ClusterState, StateChange, release_0_4};
 
 pub(super) fn apply(
     state: &mut ClusterState,
@@ -27,7 +25,7 @@ pub(super) fn apply(
     let change = install(state, &without_stale_members(state, view), at, state_changes)?;
     tickets::on_membership(state, &change, at, state_changes)?;
     state_changes.push(StateChange::View(change.clone()));
-    Attributes::new(state).on_membership(&change);
+    release_0_4::forget_announced_levels(state, &change);
     let passed = Links::new(state).on_membership();
     node_list::commit_link_change(state, passed, state_changes);
     Ok(())
@@ -144,7 +142,7 @@ pub(super) fn join(
             .extend((!was_unknown).then(|| StateChange::Ended { node: name.clone(), proof }));
     }
     // Agents read the imported attributes in their first probe.
-    let keeps_status = returned || was_unknown && state.reached >= REMOTE_LIFECYCLE;
+    let keeps_status = returned || was_unknown;
     change_cib_all(state, cib::mark_node_joined(node, &name, keeps_status), at)?;
     Instances::new(state).on_host_event(node, HostEvent::Joined(incarnation.boot));
     Ok(())

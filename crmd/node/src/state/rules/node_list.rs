@@ -34,10 +34,20 @@ pub(super) fn add_node(
     let links = Links::new(state).assign_addresses(addresses)?;
     let id = Enrollment::new(state).allocate_id(name, is_witness)?;
     Credentials::new(state).consume_token(token);
-    change_cib_all(state, cib::add_node(id, name, is_witness), at)?;
     let member = Member { id, name: name.clone(), links };
-    Enrollment::new(state).insert(member.clone());
+    enroll(state, member.clone(), at)?;
     Ok(member)
+}
+
+/// Adds a node whose ID is allocated to the roster and to the CIB.
+pub(crate) fn enroll(
+    state: &mut ClusterState,
+    member: Member,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    change_cib_all(state, cib::add_node(member.id, &member.name, state.is_witness(member.id)), at)?;
+    Enrollment::new(state).insert(member);
+    Ok(())
 }
 
 pub(crate) fn remove_node(

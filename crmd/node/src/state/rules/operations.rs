@@ -11,14 +11,14 @@ use rota_instance::{Op, ProbeCause};
 use super::changes::{change_cib, change_cib_all};
 use super::remote_nodes;
 use crate::cib;
+use crate::protocol::entry::ConfirmStopped;
 use crate::protocol::entry::{DispatchRequest, ExecutorEvent, Member};
-use crate::protocol::extension::ConfirmStopped;
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
 use crate::state::instances::{InstanceReader, Instances};
 use crate::state::notifications::Notifications;
 use crate::state::{ApplyError, ClusterState, OperationOutcome, StateChange};
-use crate::table::{InstanceTable, Key};
+use crate::table::Key;
 
 pub(super) fn dispatch(
     state: &mut ClusterState,
@@ -46,30 +46,8 @@ pub(super) fn apply_report(
     }
 }
 
-/// Applies the result of an action that began before the instance table was activated.
-pub(super) fn apply_late_result(
-    state: &mut ClusterState,
-    result: &OperationResult,
-    at: WallTime,
-    state_changes: &mut Vec<StateChange>,
-) -> Result<(), ApplyError> {
-    let node = state.node_named(&result.node).ok_or(ApplyError::ResultFromUnknownNode)?.id;
-    let incarnation = state.view.members.get(&node).copied().or(state.node_state(node).lost());
-    let is_current = state.instance_table().is_some_and(|table| table.is_present(node))
-        && incarnation.is_some_and(|it| it.boot == result.life.boot);
-    if !is_current || result.record.interval_ms > 0 {
-        return Err(ApplyError::SupersededResult);
-    }
-    let key = Key { node, name: result.resource.clone() };
-    if result.recorded {
-        Instances::new(state).apply_late_result(&key, result)?;
-        state_changes.push(StateChange::Doubt);
-    }
-    propagate_result(state, &key, result, at, state_changes)
-}
-
 /// Applies a result's effects outside the instance table, such as fail counts, notifications and shutdown locks.
-fn propagate_result(
+pub(in crate::state) fn propagate_result(
     state: &mut ClusterState,
     key: &Key,
     result: &OperationResult,
@@ -139,12 +117,12 @@ pub(super) fn apply_executor_event(
         ExecutorEvent::AssumedDown(incarnation)
             if state.node_state(node).lost() == Some(*incarnation) =>
         {
-            Instances::new(state).abandon_intents(node)?;
+            Instances::new(state).abandon_intents(node);
         }
         ExecutorEvent::AssumedDown(_) => return Ok(()),
         ExecutorEvent::HistoryDeleted(name) => {
             change_cib(state, &history_deletion(node, name, OperationFilter::All), at)?;
-            let rows = Instances::new(state).delete_history(&Key { node, name: name.clone() })?;
+            let rows = Instances::new(state).delete_history(&Key { node, name: name.clone() });
             // Rewrite all of the resource's histories: the CIB deletion also removed its numbered instances.
             rows.iter()
                 .for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
@@ -162,10 +140,10 @@ pub(super) fn register_executor(
     running: &BTreeMap<Text, Vec<Arc<Definition>>>,
     at: WallTime,
 ) -> Result<(), ApplyError> {
-    Instances::new(state).register_executor(node, daemon, running)?;
-    let Some((cause, table)) = reprobe.zip(state.instance_table()) else { return Ok(()) };
-    for key in table.keys_on(node) {
-        Instances::new(state).request_probe(&key, cause)?;
+    Instances::new(state).register_executor(node, daemon, running);
+    let Some(cause) = reprobe else { return Ok(()) };
+    for key in state.instances.keys_on(node) {
+        Instances::new(state).request_probe(&key, cause);
         if cause == ProbeCause::Refresh {
             change_cib(state, &history_deletion(node, &key.name, OperationFilter::Failures), at)?;
         }
@@ -179,7 +157,7 @@ pub(crate) fn write_changed_rows_to_cib(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) {
-    if !state.instance_table().is_some_and(InstanceTable::has_changes) {
+    if !state.instance_table().has_changes() {
         return;
     }
     remote_nodes::mark_stopped_guests_fenced(state, at, state_changes);
@@ -187,7 +165,7 @@ pub(crate) fn write_changed_rows_to_cib(
     let changed = Instances::new(state).take_changes();
     changed.iter().for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
     // Report a missing probe first, so that the DC dispatches nothing more from its outdated transition.
-    if InstanceReader::new(state).is_some_and(|it| changed.iter().any(|key| it.lacks_probe(key))) {
+    if changed.iter().any(|key| InstanceReader::new(state).lacks_probe(key)) {
         state_changes.insert(0, StateChange::Doubt);
     }
     state_changes.push(StateChange::Instances(changed));

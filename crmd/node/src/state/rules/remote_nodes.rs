@@ -15,7 +15,6 @@ use rota_instance::RoleSet;
 use super::changes::{change_cib, change_cib_all};
 use super::{membership, operations, sole_member};
 use crate::cib;
-use crate::protocol::level::{REMOTE_LIFECYCLE, REMOTES};
 use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteLoss};
 use crate::state::attributes::Attributes;
 use crate::state::instances::{HostEvent, Instances};
@@ -34,9 +33,6 @@ pub(super) fn apply_events(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    if state.reached < REMOTES {
-        return Err(RemoteError::NeedsUpgrade.into());
-    }
     let (mut changes, mut result) = (RemoteChanges::new(), Ok(()));
     for event in events {
         result = result.and(apply_event(state, event, at, (&mut changes, state_changes)));
@@ -100,12 +96,7 @@ fn add_remotes(
     }
     changes.extend(added.iter().map(|(id, _)| (*id, RemoteChange::Added)));
     // An import or a restore has written a status for the nodes that were in use before.
-    let states = state
-        .cib
-        .status
-        .nodes
-        .iter()
-        .filter(|it| state.reached >= REMOTE_LIFECYCLE && it.is_expected_up());
+    let states = state.cib.status.nodes.iter().filter(|it| it.is_expected_up());
     let in_use: Vec<_> = states
         .filter_map(|it| Some((added.iter().find(|(_, name)| name.0 == it.id)?.0, it.clone())))
         .collect();
@@ -178,7 +169,7 @@ fn connect(
         return Err(refusal.into());
     }
     let (daemon, before) = (hello.incarnation, state.node_state(node));
-    let was_unknown = state.reached >= REMOTE_LIFECYCLE && state.is_unknown(node);
+    let was_unknown = state.is_unknown(node);
     let change = match before {
         NodeState::Member(_) => RemoteChange::Reconnected,
         NodeState::Lost(_) if remote.is_being_recovered() => RemoteChange::Returned,
@@ -194,11 +185,12 @@ fn connect(
         membership::join(state, node, daemon, at, state_changes)?;
         set_network(state, node, &MANAGEMENT_NETWORK.into(), true, at)?;
         if let Some(key) = unstarted_connection(state, node, gateway) {
-            Instances::new(state).adopt_connection(&key)?;
+            Instances::new(state).adopt_connection(&key);
         }
     }
     change_cib(state, &cib::set_remote_gateway(node, state.name_of(gateway)), at)?;
-    if let Some(table) = state.instance_table().filter(|table| !table.is_registered(node, daemon)) {
+    let table = state.instance_table();
+    if !table.is_registered(node, daemon) {
         let mut running = hello.running.clone();
         running.retain(|name, _| match table.get(&Key { node, name: name.clone() }) {
             Some(row) => row.possible_definitions().next().is_none(),
@@ -217,8 +209,8 @@ fn connect(
 /// Where a guest's connection resource is, if the guest has connected to a running parent without a start of that
 /// resource. In maintenance no start would follow, so the guest would never be probed.
 fn unstarted_connection(state: &ClusterState, node: NodeId, gateway: NodeId) -> Option<Key> {
-    let guest = state.remote(node).filter(|_| state.reached >= REMOTE_LIFECYCLE)?;
-    let (table, name) = (state.instance_table()?, &guest.node.name.0);
+    let guest = state.remote(node)?;
+    let (table, name) = (state.instance_table(), &guest.node.name.0);
     let mut parents = table.rows_of(guest.kind.parent()?);
     let (parent, _) =
         parents.find(|(_, row)| row.possible_roles() == RoleSet::only(Role::Started))?;
@@ -239,15 +231,17 @@ fn may_be_fence_device(state: &ClusterState, instance: &str) -> bool {
 /// Adopts the connections of the guests whose parent is about to be probed. A member that leaves during maintenance
 /// loses its connection resources, while its guests keep their sessions.
 pub(super) fn adopt_guest_connections(state: &mut ClusterState) {
-    let Some(table) = state.instance_table().filter(|_| state.remotes.has_guests()) else { return };
+    if !(state.remotes.has_guests()) {
+        return;
+    }
+    let table = state.instance_table();
     let is_due = |key: &&Key| table.get(key).is_some_and(|row| row.probe_due.is_some());
     let connections = table.changed_rows().filter(is_due).filter_map(|parent| {
         let guest = state.guest_of_resource(&parent.name).filter(|it| state.is_online(*it))?;
         unstarted_connection(state, guest, state.remote(guest)?.gateway?)
     });
     for key in connections.collect::<Vec<_>>() {
-        // This fails only without an instance table.
-        let _ = Instances::new(state).adopt_connection(&key);
+        Instances::new(state).adopt_connection(&key);
     }
 }
 
@@ -306,7 +300,10 @@ pub(super) fn mark_stopped_guests_fenced(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) {
-    let Some(table) = state.instance_table().filter(|_| state.remotes.has_guests()) else { return };
+    if !(state.remotes.has_guests()) {
+        return;
+    }
+    let table = state.instance_table();
     let guests =
         table.changed_rows().filter_map(|key| state.remote(state.guest_of_resource(&key.name)?));
     let stopped: BTreeMap<NodeId, NodeName> = guests

@@ -14,11 +14,11 @@ use rota_ids::{Incarnation, NodeId, WallTime};
 use super::changes::change_cib_all;
 use super::remote_nodes::mark_unknown;
 use crate::cib;
-use crate::protocol::level::{RELEASE_0_5, SOLE_MEMBER_REBOOT};
+use crate::protocol::level::RELEASE_0_5;
 use crate::state::{ApplyError, ClusterState, PowerCheck, StateChange};
 
 fn applies(state: &ClusterState) -> bool {
-    state.reached >= SOLE_MEMBER_REBOOT && state.roster.len() == 1 && state.remotes().len() > 0
+    state.roster.len() == 1 && state.remotes().len() > 0
 }
 
 /// Whether a node that is about to join is the only member, and has rebooted.

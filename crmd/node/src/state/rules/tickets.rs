@@ -10,7 +10,6 @@ use rota_ids::{NodeId, Text, WallTime};
 use rota_membership::ViewChange;
 
 use crate::cib;
-use crate::protocol::level::TICKET_LIFECYCLE;
 use crate::state::cib_store::CibStore;
 use crate::state::{ApplyError, ClusterState, StateChange};
 
@@ -84,7 +83,7 @@ pub(super) fn on_membership(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    if state.reached < TICKET_LIFECYCLE || granted_tickets(state).is_empty() {
+    if granted_tickets(state).is_empty() {
         state.possible_ticket_holders.clear();
         return Ok(());
     }

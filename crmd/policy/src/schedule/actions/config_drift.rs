@@ -22,8 +22,6 @@ pub(crate) type RecurringOps = FxHashMap<(ResourceIdx, NodeIdx), Vec<(Text, u32)
 pub(crate) struct ConfigDrift {
     /// Whether each resource whose parameters changed since its start is reloaded or restarted.
     pub param_changes: FxHashMap<ResourceIdx, ParamChange>,
-    /// The running instances whose changed parameters have yet to be validated.
-    pub due_validations: std::collections::BTreeSet<(ResourceIdx, NodeIdx)>,
     /// Resources whose agent has changed. They must stop before they start anywhere.
     pub agent_changed: FxHashSet<ResourceIdx>,
     /// Nodes to unfence again because the unfencing device has changed.
