@@ -4,9 +4,9 @@ use rota_fencing::{
     DeviceId, DeviceProof, FenceCause, FenceGoal, History, HistoryEntry, Outcome, Proof,
 };
 use rota_ids::{Moment, NodeId};
-use rota_node::entry::{Entry, ProposalId};
 use rota_node::entry::ConfirmStopped;
 use rota_node::entry::Proposal;
+use rota_node::entry::{Entry, ProposalId};
 use rota_node::{ExtendedRequest, Input, Now, Output, RequestId};
 
 use crate::single_node::{NOW, SingleNodeCluster, incarnation};
@@ -22,8 +22,7 @@ fn released_entries_keep_their_encoding_and_extensions_round_trip() {
     let entry = Entry::Admitted { digest: [2; 32], name: "n2".into(), links, witness: false };
     let old = Proposal::new(id, NOW, entry);
     assert_eq!(old.encode().unwrap(), old.base.encode().unwrap());
-    for proposal in [old, Proposal::new(id, NOW, Entry::ConfirmStopped(confirmation()))]
-    {
+    for proposal in [old, Proposal::new(id, NOW, Entry::ConfirmStopped(confirmation()))] {
         assert_eq!(Proposal::decode(&proposal.encode().unwrap()).unwrap(), proposal);
     }
 }

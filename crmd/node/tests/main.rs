@@ -6,7 +6,6 @@
 mod attribute_dampening;
 mod cross_transition_ordering;
 mod extensions;
-mod local_executor;
 mod no_op_changes;
 mod node_admission;
 mod node_status;

@@ -150,7 +150,7 @@ impl LocalTransition {
         let Task::Resource(op) = &action.task else { return None };
         if action.node.as_ref() != Some(&cx.config.name)
             || !cib::is_stop_or_demote(op)
-            
+
             // Skip the demote of a stopped resource, which agents would report as failed.
             || op.kind() == OpKind::Demote && execution.has_stopped(op)
         {
