@@ -115,7 +115,7 @@ mod tests {
             expected: Vec::new(),
             lost: Vec::new(),
             left_behind: BTreeMap::new(),
-            doubted: BTreeSet::new(),
+
             spared: BTreeSet::new(),
             needed: BTreeSet::new(),
             now: WallTime(1_700_000_000),

@@ -413,11 +413,10 @@ fn interruptions_are_recorded_for_each_member_and_are_not_administrative() {
         count,
         longest: std::time::Duration::from_millis(millis),
     };
-    let extension = Entry::Interruptions(vec![silence(2, 1, 2_100), silence(3, 4, 600)]);
-    let applied = fixture.cluster.set_members(&[1, 2, 3]);
-    let update = LogUpdate::Step(Box::new(AppliedEntry { is_done: true, ..applied }));
+    let entry = Entry::Interruptions(vec![silence(2, 1, 2_100), silence(3, 4, 600)]);
+    let update = LogUpdate::Step(Box::new(fixture.cluster.apply_entry(1, entry)));
     let state = fixture.cluster.watcher.state();
-    let records = fixture.recorder.records_for_extended(&update, Some(&extension), state, CLOCK);
+    let records = fixture.recorder.records_for(&update, state, CLOCK);
     let stored = records.iter().map(|it| Record::decode(&it.encode().unwrap()).unwrap().what);
     let texts: Vec<_> =
         stored.filter(|it| !it.is_administrative()).map(|it| it.to_string()).collect();

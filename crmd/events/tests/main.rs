@@ -5,4 +5,6 @@
 
 mod alerts;
 mod history;
+#[path = "../../node/tests/operations.rs"]
+mod operations;
 mod test_cluster;

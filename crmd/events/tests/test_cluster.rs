@@ -2,17 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use crate::operations::{operation, prepare, report};
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, diff,
 };
-use rota_cib::status::OperationRecord;
 use rota_cib::{Cib, Config, xml};
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, LogUpdate, LogWatcher};
+use rota_executor::Report;
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Term, WallTime};
 use rota_membership::View;
 use rota_node::ObserverEvent;
 use rota_node::action_request::ActionRequestId;
-use rota_node::entry::{Entry, Member, OperationResult, Proposal, ProposalId};
+use rota_node::entry::{Entry, Member, Proposal, ProposalId};
+use rota_node::level::LATEST;
+use rota_node::state::ClusterState;
 use rota_replica::LogIndex;
 
 /// A node's first incarnation.
@@ -40,10 +43,17 @@ impl TestCluster {
         };
         let link = |node: u32| vec![format!("10.0.0.{node}:7610").parse().unwrap()];
         let member = Member { id: NodeId(1), name: "n1".into(), links: link(1) };
-        cluster.apply_entry(
-            1,
-            Entry::Found { cluster: "small".into(), member, life: first_incarnation(1) },
+        let state = ClusterState::bootstrap(
+            "small".into(),
+            member,
+            first_incarnation(1),
+            WallTime(1),
+            LATEST,
         );
+        cluster.index = 1;
+        cluster
+            .watcher
+            .process(ObserverEvent::Restored { at: LogIndex(1), state: Box::new(state) });
         for node in [2, 3] {
             let digest = [u8::try_from(node).unwrap(); 32];
             cluster.apply_entry(1, Entry::TokenMade { digest, expires: WallTime(9_999) });
@@ -64,7 +74,7 @@ impl TestCluster {
         let id = ProposalId { node: NodeId(node), life: first_incarnation(node), number: *number };
         self.index += 1;
         let at = WallTime(i64::try_from(self.index).unwrap());
-        let proposal = Box::new(Proposal { id, settled_below: 0, at, entry });
+        let proposal = Box::new(Proposal { settled_below: 0, ..Proposal::new(id, at, entry) });
         self.last_proposal = Some(proposal.clone());
         let logged = ObserverEvent::Applied { at: LogIndex(self.index), proposal };
         match self.watcher.process(logged) {
@@ -109,43 +119,23 @@ impl TestCluster {
         rc: i32,
         expected_rc: i32,
     ) -> AppliedEntry {
-        let result = self.operation_result(node, key, rc, expected_rc);
-        self.apply_entry(node, Entry::Result(Box::new(result)))
+        let report = self.request(node, key, rc, expected_rc);
+        self.apply_entry(node, Entry::Report(Box::new(report)))
     }
 
-    fn operation_result(
-        &self,
+    /// Requests an operation, and returns the report of its result.
+    fn request(
+        &mut self,
         node: u32,
-        key: (&str, &str, u32),
+        (resource, name, interval): (&str, &str, u32),
         rc: i32,
         expected_rc: i32,
-    ) -> OperationResult {
-        let (resource, operation, interval_ms) = key;
-        let record = OperationRecord {
-            operation: operation.into(),
-            key: Some(format!("{resource}_{operation}_{interval_ms}").into()),
-            interval_ms,
-            call_id: 1,
-            rc,
-            exec_time_ms: Some(12),
-            transition_key: Some(format!("1:1:{expected_rc}:x").into()),
-            ..OperationRecord::default()
-        };
-        OperationResult {
-            node: NodeName::from(format!("n{node}").as_str()),
-            life: first_incarnation(node),
-            order: None,
-            resource: resource.into(),
-            class: "ocf".into(),
-            provider: Some("heartbeat".into()),
-            agent: "Dummy".into(),
-            expected_rc,
-            is_probe: operation == "monitor" && interval_ms == 0,
-            recorded: true,
-            record,
-            listed: None,
-            afterwards: None,
+    ) -> Report {
+        let (op, number) = (operation(resource, name, interval, expected_rc), 2 * self.index);
+        for entry in prepare(self.watcher.state(), NodeId(node), &op, number) {
+            self.apply_entry(1, entry);
         }
+        report(self.watcher.state(), NodeId(node), &op, number, rc)
     }
 
     /// Logs a successful result that belongs to a transition.
@@ -156,11 +146,12 @@ impl TestCluster {
         term: u64,
         transition: u64,
     ) -> AppliedEntry {
-        let mut result = self.operation_result(node, key, 0, 0);
+        let mut report = self.request(node, key, 0, 0);
+        let result = report.result.as_mut().unwrap();
         result.order = Some(ActionRequestId { term: Term(term), number: 1 });
         let uuid = format!("00000000-0000-4000-8000-{term:012x}");
         result.record.transition_key = Some(format!("1:{transition}:0:{uuid}").into());
-        self.apply_entry(node, Entry::Result(Box::new(result)))
+        self.apply_entry(node, Entry::Report(Box::new(report)))
     }
 
     /// A node writes an attribute.

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
+use rota_executor::remote::Hello;
+use rota_fencing::{Proof, Verdict};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
 use rota_monitoring::metrics::{Counters, metrics_document};
 use rota_monitoring::{Config, LogObserver};
@@ -53,7 +55,7 @@ fn entry_with_events() -> AppliedEntry {
     };
     AppliedEntry {
         at: LogIndex(1),
-        proposal: Box::new(Proposal { id, settled_below: 0, at: WallTime(0), entry }),
+        proposal: Box::new(Proposal { settled_below: 0, ..Proposal::new(id, WallTime(0), entry) }),
         is_live: true,
         is_done: true,
         is_repeated: false,
@@ -92,18 +94,31 @@ fn single_node_snapshot() -> StatusSnapshot {
     };
     let mut snapshot = StatusSnapshot::capture(&Node::new(config, replica, Now::default()));
     let member = Member { id: me, name: "n1".into(), links: vec![([10, 0, 0, 1], 7610).into()] };
-    let first = Entry::Found { cluster: "shop".into(), member, life: incarnation };
-    snapshot.state = ClusterState::bootstrap_at_level(&first, WallTime(0), LATEST);
+    snapshot.state =
+        ClusterState::bootstrap("shop".into(), member, incarnation, WallTime(0), LATEST);
     add_unreported_fencing(&mut snapshot.state, incarnation);
     snapshot
 }
 
 fn add_unreported_fencing(state: &mut ClusterState, incarnation: Incarnation) {
-    let entry = Entry::Remote(vec![RemoteEvent::Added(vec![("r1".into(), Kind::Host)])]);
-    let mut proposal = Proposal { entry, ..*entry_with_events().proposal };
-    proposal.id.number += 100;
-    state.apply(&proposal);
-    state.ended.insert(FIRST_REMOTE_ID, incarnation);
+    let (running, version) = Default::default();
+    let hello = Box::new(Hello { incarnation, epoch: 0, reprobe: None, running, version });
+    let proof = Proof::PoweredOff { devices: Vec::new() };
+    let entries = [
+        Entry::Remote(vec![RemoteEvent::Added(vec![("r1".into(), Kind::Host)])]),
+        Entry::Remote(vec![RemoteEvent::Connected {
+            node: FIRST_REMOTE_ID,
+            gateway: NodeId(1),
+            address: None,
+            hello,
+        }]),
+        Entry::Verdict(Verdict::new("r1".into(), Some(incarnation), proof)),
+    ];
+    for (number, entry) in (100..).zip(entries) {
+        let mut proposal = Proposal { entry, ..*entry_with_events().proposal };
+        proposal.id.number += number;
+        state.apply(&proposal);
+    }
     let xml = "<cib><configuration><resources>\
          <primitive id='notifier' class='systemd' type='rota-masakari-notifier'/>\
          </resources></configuration><status/></cib>";

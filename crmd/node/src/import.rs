@@ -12,8 +12,8 @@ mod services;
 use crate::protocol::entry::{CodecError, Entry, Proposal};
 use crate::state::ClusterState;
 use fold::Fold;
-pub use replica::KnownVersions;
 pub(crate) use replica::{Import, ImportWait};
+pub use replica::{ImportExit, KnownVersions};
 
 /// The ways to upgrade a cluster that runs below the lowest supported feature level.
 pub const WAYS_FORWARD: &str = "Either upgrade every node to 0.4.0 and run 'rota upgrade finalize' first, or enable \

@@ -5,10 +5,11 @@
 
 mod attribute_dampening;
 mod cross_transition_ordering;
-mod extensions;
+mod encoding;
 mod no_op_changes;
 mod node_admission;
 mod node_status;
+mod operations;
 mod rejections;
 mod remote_model;
 mod scheduler_input;

@@ -47,7 +47,9 @@ fn set_attribute_change(value: &str) -> Change {
 fn encode_proposal(number: u64, change: Change) -> Vec<u8> {
     let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
     let entry = Entry::Change(change);
-    Proposal { id, settled_below: number, at: NOW, entry }.encode().expect("it has bytes")
+    Proposal { settled_below: number, ..Proposal::new(id, NOW, entry) }
+        .encode()
+        .expect("it has bytes")
 }
 
 #[test]

@@ -21,7 +21,7 @@ use crate::single_node::{NOW, SingleNodeCluster, incarnation};
 impl SingleNodeCluster {
     fn propose(&mut self, number: u64, entry: Entry) {
         let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
-        let proposal = Proposal { id, settled_below: number, at: NOW, entry };
+        let proposal = Proposal { settled_below: number, ..Proposal::new(id, NOW, entry) };
         let (bytes, before) = (proposal.encode().expect("it has bytes"), self.last_log_index());
         self.step(Input::Peer { from: NodeId(2), message: Message::Propose(bytes) });
         self.step(Input::Tick);
@@ -251,7 +251,7 @@ fn a_copy_on_another_machine_is_not_fenced_in_place_of_the_lost_host() {
         let id = ViewId(cluster.node.state().view.id.0 + 1);
         cluster.propose(number, Entry::View(View { id, members, left: Default::default() }));
     }
-    assert!(cluster.node.state().unclean.contains_key(&NodeId(2)), "it is lost");
+    assert!(cluster.node.state().is_lost(NodeId(2)), "it is lost");
     let (peer, incarnation) = on(8, 3);
     let birth = JoinKind::HostRestarted;
     cluster.step(Input::Membership(Report::PeerHeard { peer, incarnation, birth }));

@@ -46,7 +46,7 @@ fn scheduler_job(cib: &str, expected: Vec<ExpectedResult>) -> SchedulerJob {
         expected,
         lost: Vec::new(),
         left_behind: Default::default(),
-        doubted: Default::default(),
+
         spared: Default::default(),
         needed: std::collections::BTreeSet::new(),
         now: WallTime(1_700_000_000),

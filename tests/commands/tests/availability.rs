@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use rota_events::history::{HistoryRecorder, Record, RecordTimes};
 use rota_events::{LocalNode, LogWatcher};
 use rota_node::ObserverEvent;
-use rota_node::entry::Entry;
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND, Time, wall_clock};
 use rota_sim::operator::Cause;
@@ -48,7 +47,7 @@ impl History {
         let (watcher, recorder) = (LogWatcher::new(me), HistoryRecorder::new(me));
         let mut history = Self { watcher, recorder, records: Vec::new() };
         let (at, state) = (daemon.node.replica().applied_index(), daemon.node.state().clone());
-        history.record(world.now, ObserverEvent::Restored { at, state: Box::new(state) }, None);
+        history.record(world.now, ObserverEvent::Restored { at, state: Box::new(state) });
         history
     }
 
@@ -62,7 +61,7 @@ impl History {
     fn catch_up(&mut self, world: &mut World) {
         for (at, host, event) in world.observed.replace(Vec::new()).unwrap() {
             if host == READER {
-                self.record(at, event, extension.as_deref());
+                self.record(at, event);
             }
         }
         let (state, now_ms) = (self.watcher.state(), wall_ms(world.now));

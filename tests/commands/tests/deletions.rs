@@ -2,7 +2,6 @@
 
 use rota_cib::change::Author;
 use rota_cli::commands::apply_file;
-use rota_node::level::{DEFINITION_LIFECYCLE, LATEST};
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::operator::Cause;
@@ -42,8 +41,8 @@ fn file(stack: &[&str]) -> String {
 }
 
 /// A settled cluster whose fence devices belong to another file.
-fn site_with(seed: u64, level: u32, file: &str) -> Site {
-    let mut site = Site::at_level(seed, level);
+fn site_with(seed: u64, file: &str) -> Site {
+    let mut site = Site::new(seed);
     for service in ["volume", "ip", "db"] {
         site.world.record_cause(Cause::Service(service.into(), 2));
     }
@@ -84,9 +83,9 @@ fn premature_release(world: &World) -> Option<String> {
 }
 
 /// Applies `edit` to each stack. The stop of `db` is slow, and the transition is often interrupted.
-fn run_edit(seed: u64, level: u32, edit: fn(&str) -> String) -> Site {
+fn run_edit(seed: u64, edit: fn(&str) -> String) -> Site {
     let file = file(STACKS[seed as usize % STACKS.len()]);
-    let mut site = site_with(seed, level, &file);
+    let mut site = site_with(seed, &file);
     for host in 0..site.world.hosts.len() {
         site.world.inject_one_shot_fault(host, "db", "stop", AgentFault::Slow);
     }
@@ -115,7 +114,7 @@ fn rename(file: &str) -> String {
 #[test]
 fn a_renamed_resource_stops_after_its_dependents() {
     assert_seeds(0..21, |seed| {
-        let mut world = run_edit(seed, LATEST, rename).world;
+        let mut world = run_edit(seed, rename).world;
         let renamed = |history: &rota_cib::status::ResourceHistory| history.id == "data";
         let view = View::read(&world).expect("a daemon runs");
         let is_probed = view.cib.status.nodes.iter().flat_map(|it| &it.history).any(renamed);
@@ -130,7 +129,7 @@ fn a_renamed_resource_stops_after_its_dependents() {
 fn resources_that_are_deleted_together_stop_in_order() {
     assert_seeds(0..21, |seed| {
         let other = |_: &str| "rota resource create new ocf:sim:Service service=new".to_owned();
-        let mut world = run_edit(seed, LATEST, other).world;
+        let mut world = run_edit(seed, other).world;
         if ["volume", "ip", "db"].iter().any(|it| !world.active_hosts(it).is_empty()) {
             world.record_violation("a deleted resource still runs");
         }
@@ -139,16 +138,10 @@ fn resources_that_are_deleted_together_stop_in_order() {
 }
 
 #[test]
-fn the_previous_feature_level_forgets_the_ordering() {
-    let violation = run_edit(0, DEFINITION_LIFECYCLE, rename).world.violation;
-    assert!(violation.is_some_and(|it| it.what.contains("while db is active")));
-}
-
-#[test]
 fn a_deletion_stops_nothing_that_stays() {
     assert_seeds(0..STACKS.len() as u64, |seed| {
         let full = file(STACKS[seed as usize % STACKS.len()]);
-        let mut site = site_with(seed, LATEST, &full);
+        let mut site = site_with(seed, &full);
         site.world.forget_causes();
         site.world.record_cause(Cause::Service("volume".into(), 1));
         let without = full.replace(" g fs", " g").replace("set fs", "set");
@@ -164,7 +157,7 @@ fn a_deletion_stops_nothing_that_stays() {
 
 #[test]
 fn a_deleted_clone_is_notified_of_its_stop() {
-    let mut site = site_with(1, LATEST, &file(STACKS[6]));
+    let mut site = site_with(1, &file(STACKS[6]));
     apply(&mut site, "stack", "rota resource create new ocf:sim:Service service=new");
     let is_notified = |world: &World| {
         world
@@ -177,7 +170,7 @@ fn a_deleted_clone_is_notified_of_its_stop() {
 #[test]
 fn a_stop_that_is_blocked_holds_back_what_it_depends_on() {
     let blocking = file(STACKS[0]).replace("ms meta", "ms on-fail=block meta");
-    let mut site = site_with(1, LATEST, &blocking);
+    let mut site = site_with(1, &blocking);
     let hosts = site.world.active_hosts("db");
     site.world.break_agent_everywhere("db", "stop", AgentFault::Error);
     apply(&mut site, "stack", "rota resource create new ocf:sim:Service service=new");

@@ -12,5 +12,5 @@ mod forecasts;
 mod seeds;
 mod site;
 mod unchanged_file;
-mod upgrade;
+
 mod web_ui;

@@ -49,15 +49,10 @@ pub struct Site {
 impl Site {
     /// A cluster of two to five hosts with fence devices, at the default settings. Its resources are not created yet.
     pub fn new(seed: u64) -> Self {
-        Self::at_level(seed, rota_node::level::LATEST)
-    }
-
-    pub fn at_level(seed: u64, level: u32) -> Self {
         let mut rng = Rng::new(seed ^ 0xc0_33a2d5);
         let hosts = [2, 3, 3, 3, 4, 5][rng.index(6)];
         let options = RunOptions {
             setup: Some(ClusterSetup { hosts, ..ClusterSetup::SMALL }),
-            level,
             ..RunOptions::new(seed, 0)
         };
         let world =

@@ -20,7 +20,7 @@ use rota_wire::admin::admin_client::AdminClient;
 use serde_json::Value;
 
 /// The directory of the recorded stores and of the agents that they name.
-pub const MANIFEST_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../releases");
+pub const RELEASES_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../releases");
 pub const THREE_NODES: [&str; 3] = ["n1", "n2", "n3"];
 /// The name of the remote node, in the clusters that have one.
 pub const REMOTE_NODE: &str = "r1";
@@ -72,9 +72,9 @@ impl Cluster {
             root,
         };
         cluster.sh(&format!(
-            "mkdir -p services ocf/resource.d/t && cp '{MANIFEST_DIR}/agent' ocf/resource.d/t/service"
+            "mkdir -p services ocf/resource.d/t && cp '{RELEASES_DIR}/agent' ocf/resource.d/t/service"
         ));
-        cluster.sh(&format!("cp '{MANIFEST_DIR}/strict-agent' ocf/resource.d/t/strict"));
+        cluster.sh(&format!("cp '{RELEASES_DIR}/strict-agent' ocf/resource.d/t/strict"));
         cluster
     }
 
@@ -212,6 +212,16 @@ impl Cluster {
         self.daemons.remove(node);
     }
 
+    /// Starts a daemon again if it has exited. Returns whether it was still running.
+    pub fn restart_if_exited(&mut self, node: &str) -> bool {
+        let is_running = self.daemons.get_mut(node).unwrap().0.try_wait().unwrap().is_none();
+        if !is_running {
+            self.daemons.remove(node);
+            self.spawn(node);
+        }
+        is_running
+    }
+
     fn loopback_host(&self, node: &str) -> LoopbackHost {
         LoopbackHost::new(&self.bin_dir.join("rota"), self.root.path(), node)
     }
@@ -282,7 +292,7 @@ impl Cluster {
     /// The state that this build replays from the store of a stopped node.
     pub fn replay(&self, node: &str) -> ClusterState {
         let log = rota_replica::salvage(&self.store(node)).unwrap();
-        ClusterState::replay_log(&log.snapshot, &log.entries).unwrap()
+        rota_node::import::replay(&log.snapshot, &log.entries).unwrap()
     }
 }
 

@@ -11,6 +11,7 @@ mod disk_stalls;
 mod divergence;
 mod fixtures;
 mod hosts;
+mod import;
 mod live;
 mod maintenance_procedures;
 mod parameter_changes;

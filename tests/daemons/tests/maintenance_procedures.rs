@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use crate::cluster::{Cluster, MANIFEST_DIR, edit_from_xml, wait_until};
+use crate::cluster::{Cluster, RELEASES_DIR, edit_from_xml, wait_until};
 
 fn start_cluster(nodes: &[&str]) -> Cluster {
     let cluster = Cluster::empty().with_nodes(nodes);
-    cluster.sh(&format!("cp '{MANIFEST_DIR}/parameter-agent' ocf/resource.d/t/parameters"));
+    cluster.sh(&format!("cp '{RELEASES_DIR}/parameter-agent' ocf/resource.d/t/parameters"));
     cluster
 }
 

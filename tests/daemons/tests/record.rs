@@ -7,7 +7,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Configure, Lifeti
 use rota_cib::change::{OperationFilter, TicketAction};
 
 use crate::cluster::{
-    ARBITER, Cluster, MANIFEST_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until,
+    ARBITER, Cluster, RELEASES_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until,
 };
 use crate::fixtures::{NODES, PAIR, hosts, unpack_to_start};
 
@@ -276,7 +276,7 @@ fn replace_n3(cluster: &mut Cluster) {
 }
 
 fn fixture_dir(name: &str) -> String {
-    let fixture = format!("{MANIFEST_DIR}/fixtures/{name}");
+    let fixture = format!("{RELEASES_DIR}/fixtures/{name}");
     fs::create_dir_all(&fixture).unwrap();
     fixture
 }

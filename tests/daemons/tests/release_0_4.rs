@@ -2,7 +2,6 @@
 
 use rota_cib::Config;
 use rota_node::level::LATEST;
-use rota_node::state::ClusterState;
 use rota_protocol::entry::Entry;
 use rota_protocol::entry::Proposal;
 
@@ -11,14 +10,6 @@ use crate::fixtures::{
     NODES, assert_backup_restores, assert_history_complete, assert_replays_exactly,
     assert_starts_with_its_remote_node, unpack_fixture, unpack_to_start,
 };
-
-fn snapshot_levels(name: &str) -> [u32; 3] {
-    let (cluster, _) = unpack_fixture(name);
-    NODES.map(|node| {
-        let log = rota_replica::salvage(&cluster.store(node)).unwrap();
-        ClusterState::replay_log(&log.snapshot, &[]).unwrap().reached
-    })
-}
 
 fn has_resource(config: &Config, id: &str) -> bool {
     config.top_level_resource(id).is_some()
@@ -33,26 +24,15 @@ fn assert_all_have(cluster: &Cluster, expected: &Config) {
 
 #[test]
 fn new_stores_replay_exactly() {
-    assert_replays_exactly("d5a97af0", 34, "b17ca77ff3c2051c14444309c4737ae9");
-}
-
-#[test]
-fn unfinalized_stores_replay_exactly() {
-    assert_replays_exactly("d5a97af0-unfinalized", 33, "f493f80ca6991ad4274b63e23922a636");
-}
-
-#[test]
-fn stores_that_were_finalized_over_old_snapshots_replay_exactly() {
-    assert!(snapshot_levels("d5a97af0-finalized").iter().all(|level| *level < 34));
-    assert_replays_exactly("d5a97af0-finalized", 34, "256191b93685f8f8bde4aeb594a47d39");
+    assert_replays_exactly("d5a97af0", "b17ca77ff3c2051c14444309c4737ae9");
 }
 
 #[test]
 fn a_promotion_without_a_scored_node_and_a_refused_removal_replay_exactly() {
-    assert_replays_exactly("d5a97af0-offline", 34, "5b26cb167965ab3259c148050c6565e0");
+    assert_replays_exactly("d5a97af0-offline", "5b26cb167965ab3259c148050c6565e0");
     let (cluster, _) = unpack_fixture("d5a97af0-offline");
     let log = rota_replica::salvage(&cluster.store("n2")).unwrap();
-    let mut entries = log.entries.iter().map(|it| Proposal::decode(it).unwrap().base.entry);
+    let mut entries = log.entries.iter().map(|it| Proposal::decode(it).unwrap().entry);
     assert!(entries.any(|entry| matches!(entry, Entry::Removed { .. })));
     let nodes = cluster.replay("n2").cib.config.nodes.clone();
     let score = |name| {
@@ -74,17 +54,7 @@ fn a_backup_is_restored() {
 
 #[test]
 fn slow_a_new_cluster_starts_and_is_finalized() {
-    assert_starts_with_its_remote_node("d5a97af0", 34);
-}
-
-#[test]
-fn slow_an_unfinalized_cluster_starts_and_is_finalized() {
-    assert_starts_with_its_remote_node("d5a97af0-unfinalized", 33);
-}
-
-#[test]
-fn slow_a_cluster_with_old_snapshots_starts_and_is_finalized() {
-    assert_starts_with_its_remote_node("d5a97af0-finalized", 34);
+    assert_starts_with_its_remote_node("d5a97af0");
 }
 
 #[test]

@@ -257,7 +257,7 @@ impl World {
         }
         let applied = replica.applied_index().0;
         let term = if may_fork { replica.store().term(applied).ok() } else { Some(0) };
-        if applied <= daemon.checked || !self.checks.compares_states {
+        if applied <= daemon.checked || daemon.node.is_importing() || !self.checks.compares_states {
             return;
         }
         daemon.checked = applied;
@@ -287,13 +287,11 @@ impl World {
     /// An incarnation that is recorded as ended has really ended.
     fn check_ended_incarnations(&mut self, host_index: usize) {
         let Some(daemon) = &self.hosts[host_index].daemon else { return };
-        let ended: Vec<_> = daemon
-            .node
-            .state()
-            .ended
-            .iter()
-            .map(|(node, incarnation)| (*node, *incarnation))
-            .collect();
+        let state = daemon.node.state();
+        let nodes = state.roster.keys().copied().chain(state.remotes().map(|it| it.node.id));
+        let ended = Vec::from_iter(
+            nodes.filter_map(|node| Some((node, state.last_ended_incarnation(node)?))),
+        );
         // A cluster shutdown is committed before the nodes exit.
         let view = &daemon.node.state().view;
         let together = if view.members.is_empty() { view.left.clone() } else { BTreeMap::new() };

@@ -6,7 +6,6 @@ use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership::{
     Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks, Report,
 };
-use rota_node::entry::Entry;
 use rota_node::message::Message;
 use rota_node::state::ClusterState;
 use rota_node::timers::Timers;
@@ -139,12 +138,8 @@ impl World {
         }
         disk.founded = true;
         let member = self.member(host_index);
-        let entry = Entry::Found { cluster: "sim".into(), member, life: incarnation };
-        let state = ClusterState::bootstrap_at_level(
-            &entry,
-            clock::wall_clock(self.now, 0),
-            self.lowest_feature_level(),
-        );
+        let (at, level) = (clock::wall_clock(self.now, 0), self.lowest_feature_level());
+        let state = ClusterState::bootstrap("sim".into(), member, incarnation, at, level);
         let bytes = state.encode().unwrap_or_default();
         Replica::bootstrap(config, log, bytes)
     }
@@ -352,7 +347,12 @@ impl World {
             self.power_off(host_index);
             let downtime = self.rng.between(SECOND, 20 * SECOND);
             self.schedule(downtime, SimEvent::Undo(crate::chaos::FaultEvent::PowerOn(host_index)));
-        } else if is_fork && self.may_fork() {
+        } else if is_fork && self.may_fork()
+            || matches!(
+                error,
+                rota_node::Error::Import(rota_node::import::ImportExit::Resynchronize)
+            )
+        {
             self.set_log_aside(host_index);
         } else {
             self.record_violation(format!("{} cannot go on: {root}", self.hosts[host_index].name));
@@ -442,10 +442,10 @@ impl World {
                 self.log(format!("{}: must die: {why}", self.name(host_index)));
                 self.crash(host_index, 500 * MS);
             }
-            Output::Observe(logged, extension) => {
+            Output::Observe(logged) => {
                 self.check_feature_level(host_index, &logged);
                 if let Some(observed) = &mut self.observed {
-                    observed.push((self.now, host_index, logged, extension));
+                    observed.push((self.now, host_index, logged));
                 }
             }
             Output::LogNotice(notice) => self.log(format!("{}: {notice}", self.name(host_index))),
@@ -506,7 +506,7 @@ impl World {
         }
         self.recheck_isolation(to);
         let sender = self.hosts[from].id;
-        let Some(daemon) = &self.hosts[to].daemon else {
+        if self.hosts[to].daemon.is_none() {
             // The connection is refused, which the sender notices if it is still running.
             if self.hosts[to].boot.is_some()
                 && let Some(daemon_serial) = self.hosts[from].daemon.as_ref().map(|d| d.serial)
@@ -524,24 +524,7 @@ impl World {
                 Ok(message) if self.loses.is_some_and(|loses| loses(&message)) => {}
                 Ok(Message::StoreIsStale { .. })
                     if self.bug == Some(InjectedBug::KeepsItsNumber) => {}
-                Ok(mut message) => {
-                    if let Message::Order(order) = &mut message
-                        && self.bug == Some(InjectedBug::ObeysOldOrders)
-                    {
-                        if self.net.dressed.remove(&bytes) {
-                            order.token = order.token.max(daemon.node.newest_token());
-                            order.id.number += 1 << 40;
-                        } else if self.rng.chance(100) {
-                            let late = self.rng.between(5 * SECOND, 60 * SECOND);
-                            self.net.dressed.insert(bytes.clone());
-                            self.schedule(
-                                late,
-                                SimEvent::Letter(to, from, WireMessage::Peer(bytes)),
-                            );
-                        }
-                    }
-                    self.push_input(to, Input::Peer { from: sender, message });
-                }
+                Ok(message) => self.push_input(to, Input::Peer { from: sender, message }),
                 Err(error) => self.record_violation(format!("a message cannot be read: {error}")),
             },
         }

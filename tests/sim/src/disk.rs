@@ -225,6 +225,22 @@ impl SimDisk {
         self.0.borrow().votes_given
     }
 
+    /// Makes the snapshot one of the last feature level that needs an import. That level has the same fields.
+    ///
+    /// # Panics
+    /// If the snapshot is not at the lowest supported level.
+    pub fn lower_snapshot_level(&self) {
+        let mut inner = self.0.borrow_mut();
+        let mut snapshot = inner.file.snapshot().expect("reading memory cannot fail");
+        let field = [&b"\xa7reached"[..], &[rota_node::level::FLOOR as u8]].concat();
+        let at = snapshot.data.windows(field.len()).position(|it| it == field);
+        snapshot.data[at.expect("the snapshot has a level") + field.len() - 1] -= 1;
+        let first = inner.file.bounds().first;
+        let written = inner.file.compact(&snapshot, first).and_then(|()| inner.file.sync());
+        written.expect("writing memory cannot fail");
+        inner.reload();
+    }
+
     /// A deliberate bug: the disk forgets its vote.
     pub fn forget_vote(&self) {
         let mut inner = self.0.borrow_mut();

@@ -15,8 +15,6 @@ pub enum InjectedBug {
     NoProof,
     /// A restarted daemon's disk has forgotten for whom it voted.
     ForgetsVote,
-    /// Old orders are dressed up as new ones before they are delivered.
-    ObeysOldOrders,
     /// Notifications that follow a step are swallowed, and said to be done.
     DropsPostNotify,
     /// Each notification is handed to the executor twice.

@@ -1,7 +1,5 @@
 //! The simulated networks, with loss, delay, duplication and one-way cuts.
 
-use std::collections::BTreeSet;
-
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
@@ -71,8 +69,6 @@ pub struct Net {
     pub rough: bool,
     /// Services migrate on a network of their own, which no cut reaches.
     pub migrates_apart: bool,
-    /// Old action requests that are replayed with a new token (a deliberate bug).
-    pub dressed: BTreeSet<Vec<u8>>,
     last_delivery_at: Vec<Time>,
 }
 
@@ -88,7 +84,7 @@ impl Net {
             no_bmc: vec![false; hosts],
             rough: false,
             migrates_apart: false,
-            dressed: BTreeSet::new(),
+
             last_delivery_at: vec![0; hosts * hosts],
         }
     }

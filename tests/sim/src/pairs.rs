@@ -103,9 +103,7 @@ impl World {
     /// Whether both hosts may continue alone, so that one history is set aside.
     pub(crate) fn may_fork(&self) -> bool {
         self.pair.has_accepted_loss
-            || (self.hosts.len() == 2 || self.pair.has_removed_third)
-                && !self.setup.fences
-                && self.lowest_feature_level() >= SUSPICION
+            || (self.hosts.len() == 2 || self.pair.has_removed_third) && !self.setup.fences
     }
 
     /// Reads a host's status. If it advises a confirmation, powers the peer off and confirms that.

@@ -33,7 +33,7 @@ pub struct RunOptions {
     pub verbose: bool,
     /// See [`crate::net::Net::migrates_apart`].
     pub migrates_apart: bool,
-    /// The feature level of all hosts. Older levels have the bugs that later ones fixed.
+    /// The feature level of all hosts.
     pub level: u32,
     /// A deliberate bug.
     pub bug: Option<InjectedBug>,
@@ -128,7 +128,7 @@ pub(crate) fn founded_world(options: &RunOptions, quorum: QuorumSetup) -> World 
         world.run_for(SECOND);
     }
     world.configure_quorum(quorum);
-    if options.level >= SUSPICION && options.lost_after.is_none() {
+    if options.lost_after.is_none() {
         world.expect_grace_period();
     }
     world

@@ -20,16 +20,8 @@ impl World {
         let index = daemon.node.replica().applied_index().0;
         if index > self.checks.latest_table.index {
             let state = daemon.node.state();
-            // Actions from before the activation end before their executor registers.
-            let is_complete = |table: &&InstanceTable| {
-                let mut members = state.view.members.iter();
-                self.checks.latest_table.table.is_some()
-                    || state.unclean.is_empty()
-                        && members
-                            .all(|(node, incarnation)| table.is_registered(*node, *incarnation))
-            };
             self.checks.latest_table =
-                LatestTable { index, table: state.instance_table().filter(is_complete).cloned() };
+                LatestTable { index, table: Some(state.instance_table().clone()) };
             (0..self.hosts.len()).for_each(|host| self.check_instance_table(host));
             self.check_remote_tables();
         }

@@ -643,5 +643,4 @@ pub fn seconds(time: Time) -> f64 {
 }
 
 /// An event that a daemon has passed to its history, with the time and the host.
-pub type Observed =
-    (Time, usize, rota_node::ObserverEvent, Option<Box<rota_node::extension::Extension>>);
+pub type Observed = (Time, usize, rota_node::ObserverEvent);

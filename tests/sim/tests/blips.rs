@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use rota_node::level::SUSPICION;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::run::RunOptions;
 use rota_sim::setup::ClusterSetup;
@@ -108,8 +107,6 @@ fn fixed_seeds_ride_out_random_blips() {
 fn without_the_grace_period_the_checker_finds_harm() {
     let short =
         RunOptions { lost_after: Some(Duration::from_millis(400)), ..RunOptions::new(2, 6) };
-    for options in [short, RunOptions { level: SUSPICION - 1, ..RunOptions::new(2, 6) }] {
-        let violation = run_with_blips(&options, BlipRun::default()).violation;
-        assert!(violation.as_ref().is_some_and(|it| it.what.contains("did harm")), "{violation:?}");
-    }
+    let violation = run_with_blips(&short, BlipRun::default()).violation;
+    assert!(violation.as_ref().is_some_and(|it| it.what.contains("did harm")), "{violation:?}");
 }

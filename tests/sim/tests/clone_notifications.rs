@@ -1,7 +1,5 @@
 //! Clone notifications are delivered despite aborted transitions and DC changes.
 
-use rota_node::action_request::RequestedAction;
-use rota_node::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agents::AgentFault;
@@ -15,15 +13,8 @@ use crate::common::{assert_no_violation, assert_within, cluster, log_tail};
 
 /// A cluster in which one replica is being promoted and another is to follow it, and its DC, which runs neither.
 fn promotion_in_progress() -> (World, usize) {
-    promotion_in_progress_at(rota_node::level::LATEST)
-}
-
-fn promotion_in_progress_at(level: u32) -> (World, usize) {
     let redis = ResourceSpec::promotable("redis", AgentModel::Redis);
-    let mut world = common::settled_world_at(
-        level,
-        rota_sim::setup::ClusterSetup::from_resources(vec![redis], Vec::new()),
-    );
+    let mut world = cluster(vec![redis], Vec::new());
     let dc = world.leaders()[0].0;
     world.run_admin_action(AdminAction::Ban(0, dc, 600));
     let is_there =
@@ -82,14 +73,14 @@ fn replicas_are_notified_although_the_dc_leaves_during_the_promotion() {
 /// The promotion has ended, and the DC dies with the notifications on their way.
 #[test]
 fn replicas_are_notified_although_the_dc_dies_after_the_promotion() {
-    let (mut world, dc) = promotion_in_progress_at(common::LEGACY_LEVEL);
-    world.loses = Some(|message| {
-        let Message::Order(order) = message else { return false };
-        matches!(&order.task, RequestedAction::Run(op) if op.key.operation == "post_notify_promote")
+    let (mut world, dc) = promotion_in_progress();
+    let since = world.now;
+    let has_ended =
+        |(at, line): &(Time, String)| *at > since && line.contains("ends redis_promote_0");
+    assert_within(&mut world, 20 * SECOND, "the promotion does not end", |w| {
+        w.story.iter().any(has_ended)
     });
-    world.run_for(6 * SECOND);
     world.crash(dc, 5 * SECOND);
-    world.loses = None;
     assert_all_replicate(world);
 }
 
@@ -120,31 +111,20 @@ fn replicas_are_notified_of_a_lost_primarys_stop_despite_a_new_transition() {
 #[test]
 fn replicas_are_notified_of_a_failed_demotion_even_by_the_next_dc() {
     for dc_dies in [false, true] {
-        let (mut world, dc) = promotion_in_progress_at(if dc_dies {
-            common::LEGACY_LEVEL
-        } else {
-            rota_node::level::LATEST
-        });
+        let (mut world, dc) = promotion_in_progress();
         world.run_for(60 * SECOND);
         let (primary, since) = (world.promoted_hosts("redis")[0], world.now);
         let count = |w: &World, pattern: &str| {
             w.story.iter().filter(|(at, line)| *at > since && line.contains(pattern)).count()
         };
         world.inject_one_shot_fault(primary, "redis", "demote", AgentFault::Fail);
-        if dc_dies {
-            world.loses = Some(|message| {
-                let Message::Order(order) = message else { return false };
-                matches!(&order.task, RequestedAction::Run(op) if op.key.operation == "post_notify_demote")
-            });
-        }
+
         world.kill_service(primary, "redis");
         assert_within(&mut world, 30 * SECOND, "no demotion fails", |w| {
             count(w, "FAILS redis_demote") > 0
         });
         if dc_dies {
-            world.run_for(SECOND);
             world.crash(dc, 5 * SECOND);
-            world.loses = None;
         }
         assert_within(&mut world, 20 * SECOND, "they hear nothing", |w| {
             count(w, "begins redis_post_notify_demote") == 2

@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use rota_node::ClientRequest;
-use rota_node::level::FENCE_REQUEST_PER_BOOT;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::resources::{ResourceKind, ResourceSpec};
@@ -156,34 +155,6 @@ fn an_offline_node_adopts_the_detection_time_when_it_returns() {
     world.pause((away + 1) % 3, 8 * SECOND);
     world.run_for(20 * SECOND);
     assert_undisturbed(&world, since);
-}
-
-#[test]
-fn the_detection_time_cannot_change_while_any_node_has_an_older_release() {
-    let mut world = World::new(7, ClusterSetup::SMALL);
-    world.profile = rota_sim::chaos::FaultProfile::NO_FAULTS;
-    world.hosts.iter_mut().for_each(|host| host.level = FENCE_REQUEST_PER_BOOT);
-    world.bootstrap();
-    world.run_until(40 * SECOND);
-    for host in [0, 1] {
-        world.hosts[host].level = rota_node::level::LATEST;
-        world.crash(host, 100 * MS);
-        world.run_for(10 * SECOND);
-    }
-    let is_taken = |world: &mut World| {
-        request_detection_time(world, 5 * SECOND);
-        world.run_for(SECOND);
-        world.hosts[0].daemon.as_ref().is_some_and(|one| one.node.state().lost_after.is_some())
-    };
-    assert!(!is_taken(&mut world));
-    world.schedule(0, SimEvent::Client(ClientAction::Leave(2)));
-    assert_within(&mut world, 20 * SECOND, "it stays", |world| world.hosts[2].departed);
-    world.run_for(5 * SECOND);
-    assert!(!is_taken(&mut world));
-    world.hosts[2].level = rota_node::level::LATEST;
-    world.start_daemon(2);
-    world.run_for(20 * SECOND);
-    assert!(is_taken(&mut world));
 }
 
 /// Otherwise 'rota cluster stop' would fail although the node leaves.

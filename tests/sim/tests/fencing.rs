@@ -1,10 +1,6 @@
 //! Scenarios for unfencing and for failing fence devices.
 
 use rota_cib::change::{Change, Configure, Edit, InsertPosition, Item};
-use rota_ids::{Term, Text, ViewId};
-use rota_node::Input;
-use rota_node::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
-use rota_node::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
@@ -14,7 +10,6 @@ use rota_sim::host::Host;
 use rota_sim::resources::{ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
-use rota_transition::{OpKey, ResourceOp};
 
 use crate::common;
 use crate::common::{
@@ -210,44 +205,6 @@ fn a_lost_witness_blocks_nothing() {
     assert_within(&mut world, 30 * SECOND, "it is not recovered", |w| {
         w.active_hosts("da") == [old]
     });
-}
-
-/// A lost witness is not fenced, so it must refuse every start.
-#[test]
-fn a_witness_refuses_start_requests() {
-    let mut world = common::settled_world_at(
-        common::LEGACY_LEVEL,
-        ClusterSetup {
-            witness: true,
-            ..ClusterSetup::from_resources(
-                vec![ResourceSpec::new("vip", ResourceKind::Single)],
-                Vec::new(),
-            )
-        },
-    );
-    let (leader, term) = world.leaders()[0];
-    for host in [1, 2] {
-        let resource: Text = "stray".into();
-        let key = OpKey { resource: resource.clone(), operation: "start".into(), interval: 0 };
-        let (class, operation) = ("ocf".into(), "start".into());
-        let op = ResourceOp {
-            resource,
-            class,
-            operation,
-            key,
-            timeout_ms: 20_000,
-            ..ResourceOp::default()
-        };
-        let term = Term(term);
-        let token = FencingToken { term, view: ViewId(u64::MAX), transition: 1 };
-        let id = ActionRequestId { term, number: 1 << 40 };
-        let order =
-            ActionRequest { id, token, task: RequestedAction::Run(Box::new(op)), afterwards: None };
-        let from = world.hosts[leader].id;
-        world.push_input(host, Input::Peer { from, message: Message::Order(Box::new(order)) });
-    }
-    world.run_for(2 * SECOND);
-    assert_eq!(world.active_hosts("stray"), [1], "{}", log_tail(&world));
 }
 
 /// Seed 81000141: a request on an isolated host must not fence a healthy host minutes later.

@@ -26,12 +26,6 @@ fn first_violation(
 ) -> String {
     for seed in seeds.clone() {
         let plan = RunOptions {
-            // With the instance table, no action is sent as a message.
-            level: if bug == InjectedBug::ObeysOldOrders {
-                crate::common::LEGACY_LEVEL
-            } else {
-                rota_node::level::LATEST
-            },
             bug: Some(bug),
             profile: Some(profile.clone()),
             setup: Some(setup.clone()),
@@ -84,24 +78,6 @@ fn a_vote_forgotten_at_a_restart_is_caught() {
     let description = violation_text(&world).expect("a checker notices the second vote");
     let expected = ["leaders in term", "differ", "Diverged"];
     assert!(expected.iter().any(|word| description.contains(word)), "{description}");
-}
-
-#[test]
-fn executing_a_request_of_an_old_dc_is_caught() {
-    let profile = FaultProfile {
-        weather: 6,
-        pause: 2,
-        crash: 2,
-        admin: 6,
-        agents: 2,
-        ..FaultProfile::NO_FAULTS
-    };
-    let description =
-        first_violation(1..=100, &ClusterSetup::SMALL, &profile, InjectedBug::ObeysOldOrders);
-    assert!(
-        description.contains("is active on") || description.contains("behind"),
-        "{description}"
-    );
 }
 
 /// Checks that a scenario passes without the bug, and with it has a violation that contains `expected`.

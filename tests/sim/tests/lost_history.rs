@@ -3,7 +3,6 @@
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter,
 };
-use rota_node::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::bmc::BmcBehaviour;
@@ -19,17 +18,10 @@ use crate::common::{
 
 /// A cluster with an additional running service, and its host.
 fn with_an_extra_service() -> (World, usize) {
-    with_an_extra_service_at(rota_node::level::LATEST)
-}
-
-fn with_an_extra_service_at(level: u32) -> (World, usize) {
-    let mut world = common::settled_world_at(
-        level,
-        rota_sim::setup::ClusterSetup::from_resources(
-            vec![ResourceSpec::new("vip", ResourceKind::Single)],
-            Vec::new(),
-        ),
-    );
+    let mut world = common::settled_world(rota_sim::setup::ClusterSetup::from_resources(
+        vec![ResourceSpec::new("vip", ResourceKind::Single)],
+        Vec::new(),
+    ));
     world.run_admin_action(AdminAction::Add);
     assert_within(&mut world, 10 * SECOND, "it is not started", |w| {
         !w.active_hosts("extra").is_empty()
@@ -69,24 +61,15 @@ fn an_orphan_without_a_history_is_stopped_before_shutdown() {
 
 #[test]
 fn a_resource_deleted_after_runtime_state_was_lost_in_maintenance_is_stopped() {
-    let (mut world, host) = with_an_extra_service_at(common::LEGACY_LEVEL);
+    let (mut world, host) = with_an_extra_service();
     world.run_admin_action(AdminAction::Maintenance(true));
     world.run_for(SECOND);
     world.crash(host, 200 * MS);
     world.hosts[host].run.memory = None;
     // Delete it before it is probed again.
-    let has_forgotten = |w: &World| {
-        let states = w.cib().into_iter().flat_map(|cib| &cib.status.nodes);
-        let mut own = states.filter(|state| state.uname == w.name(host).0);
-        own.all(|state| state.history.iter().all(|history| history.id != "extra"))
-    };
-    world.loses = Some(|message| matches!(message, Message::Order(_)));
-    assert_within(&mut world, 5 * SECOND, "the log does not forget", has_forgotten);
     world.run_admin_action(AdminAction::Delete);
     world.run_for(100 * MS);
-    // The probe requests are not resent.
     world.crash(world.leaders()[0].0, 200 * MS);
-    world.loses = None;
     world.run_for(5 * SECOND);
     world.run_admin_action(AdminAction::Maintenance(false));
     assert_within(&mut world, 20 * SECOND, "it runs for ever", |w| {

@@ -14,6 +14,7 @@ mod failover_edge_cases;
 mod failure_expiry;
 mod fencing;
 mod firmware;
+mod import;
 mod injected_bugs;
 mod interrupted_recovery;
 mod key_rotation;

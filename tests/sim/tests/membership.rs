@@ -305,10 +305,8 @@ fn forge_future_term(world: &mut World, host: usize, cluster: &str) {
 /// The host must still accept requests after it was in another cluster, or saw a term that never existed.
 #[test]
 fn runtime_state_from_a_later_term_or_another_cluster_blocks_nothing() {
-    // Only early releases left the cluster out.
-    let (old, new) = (crate::common::LEGACY_LEVEL, rota_node::level::LATEST);
-    for (level, cluster) in [(new, "another"), (new, "sim"), (old, "another"), (old, "")] {
-        let mut world = crate::common::settled_world_at(level, ClusterSetup::SMALL);
+    for cluster in ["another", "sim"] {
+        let mut world = crate::common::settled_world(ClusterSetup::SMALL);
         let host = (leader(&world) + 1) % 3;
         world.schedule(0, SimEvent::Client(ClientAction::Leave(host)));
         assert!(world.run_until_true(20 * SECOND, |world| world.hosts[host].departed));

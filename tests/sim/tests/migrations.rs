@@ -1,7 +1,6 @@
 //! Interrupted migrations, after which either node may have the resource.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit};
-use rota_node::level::{LATEST, PROMPT_MIGRATION_PROBES};
 use rota_sim::admin::AdminAction;
 use rota_sim::agents::AgentFault;
 use rota_sim::chaos::FaultProfile;
@@ -13,8 +12,7 @@ use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
-    add_constraints, assert_no_violation, assert_within, cluster, log_tail, set_isolated,
-    settled_world_at, sole_host,
+    add_constraints, assert_no_violation, assert_within, cluster, log_tail, set_isolated, sole_host,
 };
 
 fn is_logged(world: &World, since: Time, pattern: &str) -> bool {
@@ -328,9 +326,9 @@ fn an_edited_resource_that_never_arrives_starts_with_its_new_parameters() {
 }
 
 /// A migration is interrupted, its target is probed too early, and the stop on its source fails and expires.
-fn run_expired_stop_scenario(level: u32, dc: usize, fault: AgentFault, is_probed: bool) -> World {
+fn run_expired_stop_scenario(dc: usize, fault: AgentFault, is_probed: bool) -> World {
     let vm = ResourceSpec { failure_timeout_s: Some(10), ..migratable_vm() };
-    let mut world = settled_world_at(level, ClusterSetup::from_resources(vec![vm], Vec::new()));
+    let mut world = cluster(vec![vm], Vec::new());
     make_leader(&mut world, dc);
     // Quorum needs both remaining nodes, so the failed stop causes no fencing.
     world.schedule(0, SimEvent::Client(ClientAction::Leave(2)));
@@ -355,19 +353,14 @@ fn the_target_is_probed_when_a_failure_on_the_source_expires() {
     let ways = [AgentFault::Slow, AgentFault::Lie, AgentFault::Hang]
         .map(|fault| [(fault, false), (fault, true)]);
     let ways = ways.concat();
-    let wrong_at = |level| -> Vec<String> {
-        let all = (0..2).flat_map(|dc| ways.iter().map(move |way| (dc, way.0, way.1)));
-        let judge = |(dc, fault, is_probed)| {
-            let world = run_expired_stop_scenario(level, dc, fault, is_probed);
-            let (found, active) = (&world.violation, world.active_hosts("vm"));
-            (found.is_some() || active.len() != 1)
-                .then(|| format!("DC {dc}, {fault:?}, {is_probed}: {found:?}, on {active:?}"))
-        };
-        all.filter_map(judge).collect()
-    };
-    assert_eq!(wrong_at(LATEST), Vec::<String>::new());
-    let before = wrong_at(PROMPT_MIGRATION_PROBES - 1);
-    assert!(before.iter().any(|one| one.contains("vm is active on")), "{before:?}");
+    for (dc, (fault, is_probed)) in (0..2).flat_map(|dc| ways.iter().map(move |way| (dc, *way))) {
+        let world = run_expired_stop_scenario(dc, fault, is_probed);
+        assert_eq!(
+            (&world.violation, world.active_hosts("vm").len()),
+            (&None, 1),
+            "DC {dc}, {fault:?}, {is_probed}"
+        );
+    }
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Regression scenarios for bugs that `--rough` seeds found.
 
-use rota_node::action_request::RequestedAction;
-use rota_node::entry::{Entry, Proposal};
+use rota_node::entry::Proposal;
 use rota_node::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
@@ -11,7 +10,7 @@ use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::injected_bugs::InjectedBug;
 use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
-use rota_sim::world::{DropFilter, SimEvent, World};
+use rota_sim::world::{SimEvent, World};
 
 use crate::common::{
     assert_healthy, assert_no_violation, assert_within, cluster, log_tail, set_isolated,
@@ -174,60 +173,6 @@ fn the_survivor_of_repeated_peer_crashes_is_not_fenced() {
     let shot = format!("n{} loses its power", survivor + 1);
     let is_it = |(at, line): &(Time, String)| *at > since && line.contains(&shot);
     assert!(!world.story.iter().any(is_it), "{}", log_tail(&world));
-}
-
-/// Seed 100096: a resent monitor request arrives after the service has stopped.
-#[test]
-fn a_late_monitor_request_causes_no_failure() {
-    let vip = ResourceSpec { monitor_s: Some(1), ..ResourceSpec::new("vip", ResourceKind::Single) };
-    let mut world = crate::common::legacy_cluster(vec![vip], Vec::new());
-    let leader = world.leaders()[0].0;
-    world.run_admin_action(AdminAction::Disable(0, true));
-    assert_within(&mut world, 10 * SECOND, "it is not stopped", |w| {
-        w.active_hosts("vip").is_empty()
-    });
-    world.run_admin_action(AdminAction::Ban(0, leader, 600));
-    world.run_for(SECOND);
-    world.loses = Some(|message| {
-        let Message::Order(order) = message else { return false };
-        matches!(&order.task, RequestedAction::Run(op) if op.interval > 0)
-    });
-    world.run_admin_action(AdminAction::Disable(0, false));
-    assert_within(&mut world, 10 * SECOND, "it is not started", |w| {
-        !w.active_hosts("vip").is_empty()
-    });
-    world.run_for(500 * MS);
-    world.run_admin_action(AdminAction::Disable(0, true));
-    assert_within(&mut world, 10 * SECOND, "it is not stopped", |w| {
-        w.active_hosts("vip").is_empty()
-    });
-    world.loses = None;
-    world.run_for(30 * SECOND);
-    assert_no_violation(&world);
-}
-
-/// A monitor's cancellation, or its result, is resent after the next monitor has started.
-#[test]
-fn a_resent_cancellation_does_not_end_the_next_monitor() {
-    let orders: DropFilter = |message| matches!(message, Message::Order(order) if matches!(order.task, RequestedAction::Cancel { .. }));
-    let answers: DropFilter = |message| {
-        let Message::Propose(bytes) = message else { return false };
-        matches!(Proposal::decode(bytes).expect("it can be read").entry, Entry::Cancelled { .. })
-    };
-    for filter in [orders, answers] {
-        let mut world = crate::common::legacy_cluster(
-            vec![ResourceSpec::new("web", ResourceKind::Clone)],
-            Vec::new(),
-        );
-        world.loses = Some(filter);
-        for on in [true, false] {
-            world.run_admin_action(AdminAction::Maintenance(on));
-            world.run_for(150 * MS);
-        }
-        world.loses = None;
-        world.run_for(30 * SECOND);
-        assert_healthy(&world);
-    }
 }
 
 /// After a timed-out reboot, the executor powers the host on, unless an administrator has requested it off.

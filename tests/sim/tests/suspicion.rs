@@ -1,18 +1,15 @@
 //! What ends the wait for a suspect node, at the default settings.
 
-use rota_node::level::SUSPICION;
-use rota_node::timers::Timers;
-use rota_node::{ClientRequest, Input, ObservedPowerStatus};
+use rota_node::{Input, ObservedPowerStatus};
 use rota_sim::Blip;
 use rota_sim::bmc::BmcBehaviour;
-use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::remotes::FENCE_DEVICE_ID;
 use rota_sim::world::World;
 
 use crate::common::{
     add_constraints, assert_healthy, assert_within, log_tail, power_losses, set_isolated,
-    settled_world, settled_world_at, sole_host, vip_setup,
+    settled_world, sole_host, vip_setup,
 };
 use crate::remotes::{cluster_with, two_hosts};
 
@@ -273,25 +270,5 @@ fn a_remote_node_that_its_bmc_reports_as_off_is_fenced_without_the_grace_period(
         }
         let time = time_to_fencing(&mut world);
         assert!(seconds.contains(&(time / SECOND)), "{time}\n{}", log_tail(&world));
-    }
-}
-
-#[test]
-fn finalizing_an_upgrade_changes_only_a_default_detection_time() {
-    for explicit in [None, Some(Timers::SHORT.detection())] {
-        let mut world = settled_world_at(SUSPICION - 1, vip_setup(3));
-        world.send_request(0, ClientAction::Change, ClientRequest::LostAfter(explicit));
-        for host in 0..3 {
-            world.run_for(10 * SECOND);
-            world.hosts[host].level = SUSPICION;
-            world.crash(host, 100 * MS);
-        }
-        world.run_for(10 * SECOND);
-        let timers = |world: &World| world.hosts[1].daemon.as_ref().unwrap().node.timers();
-        assert_eq!(timers(&world), Timers::SHORT);
-        world.send_request(0, ClientAction::Admin, ClientRequest::Finalize);
-        world.run_for(10 * SECOND);
-        assert_healthy(&world);
-        assert_eq!(timers(&world), explicit.map_or(Timers::DEFAULT, Timers::new));
     }
 }

@@ -343,23 +343,6 @@ fn a_refusing_bmc_is_retried_with_back_off() {
     assert!(asked < 60, "{asked} times\n{}", log_tail(&world));
 }
 
-/// Earlier releases cannot merge two histories, so neither node continues by itself.
-#[test]
-fn without_fencing_an_unfinalized_pair_needs_a_confirmation() {
-    let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
-    let setup =
-        ClusterSetup { hosts: 2, fences: false, ..ClusterSetup::from_resources(specs, Vec::new()) };
-    let mut world = crate::common::settled_world_at(rota_node::level::SUSPICION - 1, setup);
-    let survivor = 1 - sole_host(&world, "vip");
-    world.power_off(1 - survivor);
-    world.run_for(20 * SECOND);
-    assert!(world.active_hosts("vip").is_empty());
-    world.schedule(0, SimEvent::Client(ClientAction::Confirm(1 - survivor)));
-    assert_within(&mut world, 3 * SECOND, "nothing is recovered", |w| {
-        w.active_hosts("vip") == [survivor]
-    });
-}
-
 /// The restarted daemon has no quorum until it powers its peer on.
 #[test]
 fn a_daemon_killed_during_a_reboot_completes_it_after_its_restart() {

@@ -1,7 +1,7 @@
 //! Votes follow the nodes that are online, and a cold start waits for the absent ones.
 
 use rota_node::ClientRequest;
-use rota_node::level::{DYNAMIC_VOTES, LATEST};
+use rota_node::level::{FLOOR, LATEST};
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
@@ -146,8 +146,7 @@ fn slow_a_dc_that_dies_while_it_moves_a_vote_is_replaced() {
 #[test]
 fn slow_an_upgraded_cluster_tolerates_the_same_failures() {
     for (hosts, failed) in (2..=4).flat_map(|hosts| (0..hosts).map(move |failed| (hosts, failed))) {
-        let mut world = settled_world_at(DYNAMIC_VOTES - 1, vip_setup(hosts));
-        assert_eq!(voters(&world).len(), hosts);
+        let mut world = settled_world_at(FLOOR, vip_setup(hosts));
         for host in 0..hosts {
             world.hosts[host].level = LATEST;
             world.crash(host, 100 * MS);

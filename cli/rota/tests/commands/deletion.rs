@@ -1,41 +1,35 @@
-//! Resources are stopped in their configured order before deletion.
+//! A resource that defines a node is stopped before its deletion; the cluster stops the others afterwards.
 
-use rota_cib::xml;
-use rota_edit::{Outcome, preliminary_stop};
+use rota_cib::{Cib, xml};
+use rota_edit::preliminary_stop;
 
-use super::resource_scope::{run_ok, sample_cib};
+use super::edit_equivalence::execute;
 
-/// The stop phase's configuration as XML, in a cluster that does not retain the ordering of deleted resources.
-fn stop_phase_xml(outcome: &Outcome) -> String {
-    let stop = preliminary_stop(&sample_cib().config, outcome, false);
+fn cib() -> Cib {
+    let document = "<cib><configuration><nodes><node id='1' uname='n1'/></nodes><resources>
+        <primitive id='web' class='ocf' provider='heartbeat' type='Dummy'/>
+        <primitive id='vm' class='ocf' provider='heartbeat' type='Dummy'><meta_attributes id='vm-meta'>
+        <nvpair id='vm-guest' name='remote-node' value='guest'/></meta_attributes></primitive></resources>
+        <constraints><rsc_colocation id='together' rsc='web' with-rsc='vm' score='INFINITY'/></constraints>
+        </configuration></cib>";
+    xml::read(document.as_bytes()).unwrap()
+}
+
+/// The configuration that is committed before the deletion.
+fn stop_phase_xml(line: &str) -> String {
+    let stop = preliminary_stop(&cib().config, &execute(&cib(), line).unwrap().1);
     stop.map(|it| xml::write_config(&it.config)).unwrap_or_default()
 }
 
 #[test]
-fn resources_stop_in_order_before_deletion() {
-    let outcome = run_ok("resource delete g");
-    let stopping = stop_phase_xml(&outcome);
-    assert!(stopping.contains("name=\"target-role\" value=\"Stopped\""), "{stopping}");
-    assert!(stopping.contains("<group id=\"g\">"), "{stopping}");
-    // Remaining resources must not stop with them.
-    let both = stop_phase_xml(&run_ok("resource delete db g"));
-    assert!(!both.contains("together"), "{both}");
-    assert!(stop_phase_xml(&run_ok("resource delete db web")).contains("together"), "both go");
+fn a_guest_stops_before_its_deletion_and_stops_no_other_resource() {
+    let stopping = stop_phase_xml("resource delete vm");
+    assert_eq!(stopping.matches("name=\"target-role\" value=\"Stopped\"").count(), 1, "{stopping}");
+    assert!(stopping.contains("vm-guest") && !stopping.contains("together"), "{stopping}");
 }
 
 #[test]
-fn stop_phase_keeps_own_options_and_stops_no_other_resource() {
-    let alone = stop_phase_xml(&run_ok("resource delete db"));
-    assert!(
-        alone.contains("db-meta_attributes-target-role") && !alone.contains("together"),
-        "{alone}"
-    );
-    let member = stop_phase_xml(&run_ok("resource delete ip"));
-    assert_eq!(member.matches("Stopped").count(), 1, "{member}");
-    assert!(member.find("id=\"www\"") < member.find("id=\"ip-meta_attributes\""), "{member}");
-}
-
-#[test]
-fn forced_deletion_skips_the_stop_phase() {
-    assert_eq!(stop_phase_xml(&run_ok("resource delete g --force")), "");
+fn ordinary_and_forced_deletions_have_no_stop_phase() {
+    assert_eq!(stop_phase_xml("resource delete web"), "");
+    assert_eq!(stop_phase_xml("resource delete vm --force"), "");
 }

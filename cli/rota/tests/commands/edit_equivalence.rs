@@ -14,7 +14,7 @@ use super::{file_context, run};
 
 const AGENT: &str = "ocf:pacemaker:Dummy --no-default-ops";
 
-fn execute(cib: &Cib, line: &str) -> Result<(Cib, Outcome), UserError> {
+pub fn execute(cib: &Cib, line: &str) -> Result<(Cib, Outcome), UserError> {
     let (mut after, outcome) = (cib.clone(), run(&split_args(line), &file_context(cib))?);
     for change in outcome.changes_to_commit(cib, Author::default()) {
         apply(&mut after, &change, WallTime(0)).expect(line);
@@ -49,18 +49,8 @@ fn slow_stop_phase_dry_run_and_undo_agree_with_the_file_edit() {
             assert_eq!(file.as_ref().err(), dry.as_ref().err(), "{case}");
             let (Ok((file, outcome)), Ok((untouched, forecast))) = (file, dry) else { continue };
             assert!(untouched == cib && forecast.messages == outcome.messages, "{case}");
-            let mut steps = vec![cib.config.clone(), file.config.clone()];
-            if let Some(stopped) =
-                rota_edit::preliminary_stop(&cib.config, &outcome, false).map(|it| it.config)
-            {
-                assert!(
-                    execute(&with_config(&cib, &stopped), line).expect(&case).0.config
-                        == file.config,
-                    "{case}"
-                );
-                steps.insert(1, stopped);
-                deletions += 1;
-            }
+            let steps = [cib.config.clone(), file.config.clone()];
+            deletions += usize::from(!outcome.deleted.is_empty());
             let revert = |now: Cib, step: &[Config]| {
                 with_config(&now, &merge(&step[1], &step[0], &now).expect(&case))
             };

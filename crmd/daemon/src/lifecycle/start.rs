@@ -9,7 +9,8 @@ use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
 use rota_monitoring::metrics::Counters;
-use rota_node::import::{KnownVersions, WAYS_FORWARD};
+use rota_node::Error::Import;
+use rota_node::import::{ImportExit, KnownVersions, WAYS_FORWARD};
 use rota_node::level::{FLOOR, LATEST};
 use rota_node::{Config, Input, Node};
 use rota_replica::Replica;
@@ -81,10 +82,12 @@ fn run_and_handle_store_errors(
             versions::mark_unreadable(state_dir)?;
             Ok(report_permanent_error(&error))
         }
-        Err(error) if matches!(error.downcast_ref(), Some(rota_node::Error::OldCluster { .. })) => {
+        Err(error)
+            if matches!(error.downcast_ref(), Some(Import(ImportExit::OldCluster { .. }))) =>
+        {
             Ok(report_permanent_error(&error))
         }
-        Err(error) if matches!(error.downcast_ref(), Some(rota_node::Error::Resynchronize)) => {
+        Err(error) if matches!(error.downcast_ref(), Some(Import(ImportExit::Resynchronize))) => {
             import::discard_old_store(state_dir).and(Err(error))
         }
         Err(error) => store::set_aside_on_conflict(&error, state_dir).and(Err(error)),

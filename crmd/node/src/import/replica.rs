@@ -18,7 +18,7 @@ use super::fold::Fold;
 use crate::context::Context;
 use crate::event::Output;
 use crate::log_event::NodeList;
-use crate::node::Error;
+
 use crate::protocol::entry::{CodecError, Entry, Proposal, ProposalId};
 use crate::protocol::level::{FLOOR, LATEST};
 use crate::protocol::message::{Message, ReplicaStatus};
@@ -59,6 +59,25 @@ pub(crate) enum ImportWait {
          on all nodes, run 'rota upgrade finalize', and upgrade the running cluster"
     )]
     Mismatch(u64),
+}
+
+/// Why a replica with an old store ends its daemon.
+#[derive(Debug, thiserror::Error)]
+pub enum ImportExit {
+    /// The leader has a current state to copy.
+    #[error(
+        "this node's Raft log is from an earlier release; rotad restarts without it, and copies the leader's state"
+    )]
+    Resynchronize,
+    /// An earlier release runs the cluster, below the lowest feature level that this one runs.
+    #[error(
+        "this release cannot join the running cluster, which is at feature level {level}. {}",
+        super::WAYS_FORWARD
+    )]
+    OldCluster {
+        /// The cluster's feature level.
+        level: u32,
+    },
 }
 
 /// This node's part in an import, as a replica that needs one or as the leader.
@@ -162,7 +181,7 @@ impl Import {
         &mut self,
         cx: &mut Context<impl LogStore>,
         health: &mut ReplicaHealth,
-    ) -> Result<(), Error> {
+    ) -> Result<(), ImportExit> {
         let Some(store) = &mut self.old_store else { return Ok(()) };
         if store.mismatch.is_some() && !health.is_diverged() {
             health.set_diverged(true, cx);
@@ -178,9 +197,11 @@ impl Import {
         match leader {
             // The old DC would wait for this node for ever, and recover nothing meanwhile.
             Some(leader) if is_old(leader) && cx.now.moment.since(since) >= OLD_LEADER_AFTER => {
-                Err(Error::OldCluster { level: cx.state.reached })
+                Err(ImportExit::OldCluster { level: cx.state.reached })
             }
-            Some(leader) if may_resynchronize(leader, &statuses, cx) => Err(Error::Resynchronize),
+            Some(leader) if may_resynchronize(leader, &statuses, cx) => {
+                Err(ImportExit::Resynchronize)
+            }
             None if cx.replica.role() == Role::Leader => {
                 // A node with a current state knows more, and an older release could not read the logged state.
                 let is_better = |it: &NodeId| {
@@ -193,7 +214,8 @@ impl Import {
                     .find(|it| voters.voters.contains(it) && is_better(it));
                 match successor {
                     Some(successor) if cx.claim_retry(Retry::HandOver) => {
-                        drop(cx.replica.transfer_leadership(successor))
+                        // A transfer that cannot begin is retried.
+                        let _ = cx.replica.transfer_leadership(successor);
                     }
                     Some(_) => {}
                     None => self.log_state(&statuses, cx, health),

@@ -24,18 +24,7 @@ pub enum Error {
         /// The highest feature level that this release supports.
         own: u32,
     },
-    /// This replica's store is from an earlier release, and the leader has a current state to copy.
-    #[error(
-        "this node's Raft log is from an earlier release; rotad restarts without it, and copies the leader's state"
-    )]
-    Resynchronize,
-    /// An earlier release runs the cluster, below the lowest feature level that this one runs.
-    #[error(
-        "this release cannot join the running cluster, which is at feature level {level}. {}",
-        crate::import::WAYS_FORWARD
-    )]
-    OldCluster {
-        /// The cluster's feature level.
-        level: u32,
-    },
+    /// This replica has an old store, and cannot continue with it.
+    #[error(transparent)]
+    Import(#[from] crate::import::ImportExit),
 }

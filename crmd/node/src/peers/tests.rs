@@ -20,9 +20,12 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
         state.view.members.insert(id, on(n as u16, 1));
     }
     if is_vouched_for {
-        let fenced = rota_fencing::lifecycle::NodeState::Fenced(on(2, 1));
-        let record = rota_fencing::lifecycle::NodeRecord { state: fenced, ..Default::default() };
-        crate::state::lifecycle::Lifecycle::new(&mut state).project_record(NodeId(2), &record);
+        let fenced = rota_fencing::lifecycle::NodeEvent::Fenced(on(2, 1));
+        crate::state::lifecycle::Lifecycle::new(&mut state).apply(
+            NodeId(2),
+            fenced,
+            Default::default(),
+        );
     }
     let incarnations = [(NodeId(1), first), (NodeId(2), second)];
     let row = |(node, incarnation): (NodeId, Incarnation)| {

@@ -69,9 +69,9 @@ impl ReplicatedState {
     pub fn new() -> Self {
         let links = vec![([10, 0, 0, 1], 7610).into()];
         let member = Member { id: MEMBER, name: "n1".into(), links };
-        let first_entry = Entry::Found { cluster: "model".into(), member, life: DAEMON };
+
         let mut log = Self {
-            state: ClusterState::bootstrap_at_level(&first_entry, NOW, LATEST),
+            state: ClusterState::bootstrap("model".into(), member, DAEMON, NOW, LATEST),
             is_recovered: false,
             last_number: 1,
         };
@@ -143,10 +143,7 @@ impl ReplicatedState {
 
     /// Replaces the state with what the member recovers from `earlier`.
     pub fn recover_from(&mut self, earlier: &ClusterState) {
-        self.state =
-            ClusterState::recover_single_node(&earlier.encode().unwrap(), &[], MEMBER, NOW)
-                .unwrap()
-                .0;
+        self.state = earlier.clone().recover_single_node(MEMBER, NOW).0;
         self.is_recovered = true;
     }
 
@@ -188,7 +185,7 @@ impl ReplicatedState {
 
     fn commit(&mut self, entry: Entry) -> bool {
         let id = ProposalId { node: MEMBER, life: DAEMON, number: self.next_number() };
-        let proposal = Proposal { id, settled_below: id.number, at: NOW, entry };
+        let proposal = Proposal { settled_below: id.number, ..Proposal::new(id, NOW, entry) };
         matches!(self.state.apply(&proposal).answer, Some(ProposalOutcome::Done(_)))
     }
 }

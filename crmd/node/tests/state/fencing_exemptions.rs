@@ -10,7 +10,6 @@ use rota_node::entry::Entry;
 use rota_node::state::ClusterState;
 
 use super::fixture::{TestCluster, new_incarnation};
-use super::power_state::stop_result;
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -23,18 +22,9 @@ fn exempt_nodes(log: &TestCluster) -> Vec<String> {
         .collect()
 }
 
-/// Records a result from the node's current incarnation.
-fn record_result(log: &mut TestCluster, node: &str, operation: &str, rc: i32, call_id: i64) {
-    let Entry::Result(mut result) = stop_result(node, rc, call_id) else { panic!("a result") };
-    let id = log.state.node_named(&node.into()).expect("a node").id;
-    result.life = log.state.view.members[&id];
-    result.record.operation = operation.into();
-    log.propose(Entry::Result(result));
-}
-
 /// The stop fails on this node.
 fn fail_stop(log: &mut TestCluster, node: &str) {
-    record_result(log, node, "stop", 1, 5);
+    log.run(node, "web", "stop", 1);
 }
 
 /// The stop fails, and the node is fenced and returns.
@@ -93,7 +83,7 @@ fn a_cleanup_on_one_node_causes_no_fencing_of_another() {
 fn a_successful_stop_ends_the_fencing_exemption() {
     let mut log = TestCluster::new();
     fail_stop_and_fence(&mut log, "n2");
-    record_result(&mut log, "n3", "stop", 0, 1);
+    log.run("n3", "web", "stop", 0);
     fail_stop(&mut log, "n3");
     assert_eq!(exempt_nodes(&log), [""; 0]);
 }
@@ -133,10 +123,9 @@ fn a_much_later_failed_stop_fences_again_but_not_the_same_node() {
 /// Three instances of `web`, of which that on n1 is promoted.
 fn promotable_cluster() -> TestCluster {
     let mut log = TestCluster::new();
-    log.announce_level(rota_node::level::LATEST);
     let document = "<cib><configuration><crm_config/><nodes/><resources><clone id='web-clone'>\
         <meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>\
-        <primitive id='web' class='ocf' provider='t' type='Web'/></clone></resources><constraints/>\
+        <primitive id='web' class='ocf' provider='heartbeat' type='Dummy'/></clone></resources><constraints/>\
         </configuration><status/></cib>";
     let config = Box::new(rota_cib::xml::read(document.as_bytes()).expect("a document").config);
     let change = ReplaceConfig { config, ..ReplaceConfig::default() };
@@ -144,7 +133,7 @@ fn promotable_cluster() -> TestCluster {
     for node in ["n1", "n2", "n3"] {
         start_replica(&mut log, node);
     }
-    record_result(&mut log, "n1", "promote", 0, 2);
+    log.run("n1", "web", "promote", 0);
     log
 }
 
@@ -165,7 +154,7 @@ fn a_promotion_deletes_the_permanent_scores_of_offline_nodes() {
     }
     let members = [(2, new_incarnation(2, 1)), (3, new_incarnation(3, 1))];
     log.install_membership(&members, &[(1, new_incarnation(1, 1))]);
-    record_result(&mut log, "n2", "promote", 0, 2);
+    log.run("n2", "web", "promote", 0);
     let nodes = log.state.cib.config.nodes.iter();
     let scored =
         nodes.filter(|node| node.attributes.iter().any(|set| set.get("master-web").is_some()));
@@ -174,7 +163,7 @@ fn a_promotion_deletes_the_permanent_scores_of_offline_nodes() {
 
 /// Starts a replica with a positive promotion score.
 fn start_replica(log: &mut TestCluster, node: &str) {
-    record_result(log, node, "start", 0, 1);
+    log.run(node, "web", "start", 0);
     let id = log.state.node_named(&node.into()).expect("a node").id;
     log.propose(Entry::Change(Change::SetAttribute(AttributeChange {
         node: id.to_string().into(),
@@ -192,12 +181,12 @@ fn a_second_node_is_fenced_if_a_replica_can_take_over() {
     let mut log = promotable_cluster();
     fail_stop_and_fence(&mut log, "n1");
     start_replica(&mut log, "n1");
-    record_result(&mut log, "n2", "promote", 0, 2);
+    log.run("n2", "web", "promote", 0);
     fail_stop(&mut log, "n2");
     assert_eq!(exempt_nodes(&log), [""; 0], "n3 could take over");
     fence_and_rejoin(&mut log, "n2");
     start_replica(&mut log, "n2");
-    record_result(&mut log, "n3", "promote", 0, 2);
+    log.run("n3", "web", "promote", 0);
     fail_stop(&mut log, "n3");
     assert_eq!(exempt_nodes(&log), ["web on n3"], "that has no end");
 }
@@ -207,8 +196,8 @@ fn a_second_node_is_fenced_if_a_replica_can_take_over() {
 fn a_replica_that_becomes_available_later_ends_the_fencing_exemption() {
     let mut log = promotable_cluster();
     fail_stop_and_fence(&mut log, "n1");
-    record_result(&mut log, "n2", "promote", 0, 2);
-    record_result(&mut log, "n3", "stop", 0, 4);
+    log.run("n2", "web", "promote", 0);
+    log.run("n3", "web", "stop", 0);
     fail_stop_and_fence(&mut log, "n3");
     fail_stop(&mut log, "n2");
     assert_eq!(exempt_nodes(&log), ["web on n2"], "nobody else has it");
@@ -220,7 +209,7 @@ fn a_replica_that_becomes_available_later_ends_the_fencing_exemption() {
 fn a_failed_stop_fences_no_second_node_while_a_primary_is_running() {
     let mut log = promotable_cluster();
     fail_stop_and_fence(&mut log, "n1");
-    record_result(&mut log, "n2", "promote", 0, 2);
+    log.run("n2", "web", "promote", 0);
     fail_stop(&mut log, "n3");
     assert_eq!(exempt_nodes(&log), ["web on n3"]);
 }
@@ -242,7 +231,11 @@ fn fencing_exemptions_of_older_releases_are_converted() {
 }
 
 fn configure_web(log: &mut TestCluster, exists: bool) {
-    let web = if exists { "<primitive id='web' class='ocf' provider='t' type='Web'/>" } else { "" };
+    let web = if exists {
+        "<primitive id='web' class='ocf' provider='heartbeat' type='Dummy'/>"
+    } else {
+        ""
+    };
     let document =
         format!("<cib><configuration><resources>{web}</resources></configuration></cib>");
     let config = Box::new(rota_cib::xml::read(document.as_bytes()).unwrap().config);
@@ -253,18 +246,17 @@ fn configure_web(log: &mut TestCluster, exists: bool) {
 }
 
 /// A cluster in which a failed stop of `web` has caused the fencing of n2.
-fn with_limit_reached(level: u32) -> TestCluster {
+fn with_limit_reached() -> TestCluster {
     let mut log = TestCluster::new();
-    log.announce_level(rota_node::level::AUTOMATIC_MAX);
     configure_web(&mut log, true);
     fail_stop_and_fence(&mut log, "n2");
-    log.propose(Entry::Finalize { level });
+
     log
 }
 
 #[test]
 fn a_cleanup_resets_the_limit_after_fencing_has_erased_the_failure() {
-    let mut log = with_limit_reached(rota_node::level::LATEST);
+    let mut log = with_limit_reached();
     let (resource, filter) = ("web".into(), OperationFilter::Failed);
     let cleanup = Entry::Change(Change::ForgetOperations { resource, node: None, filter });
     assert!(!log.state.is_noop(&cleanup));
@@ -273,20 +265,18 @@ fn a_cleanup_resets_the_limit_after_fencing_has_erased_the_failure() {
 }
 
 #[test]
-fn a_recreated_resource_does_not_inherit_the_limit_from_level_33_on() {
-    for (level, exempt) in [(32, 1), (33, 0)] {
-        let mut log = with_limit_reached(level);
-        configure_web(&mut log, false);
-        configure_web(&mut log, true);
-        fail_stop(&mut log, "n3");
-        assert_eq!(exempt_nodes(&log).len(), exempt, "level {level}");
-    }
+fn a_recreated_resource_does_not_inherit_the_limit() {
+    let mut log = with_limit_reached();
+    configure_web(&mut log, false);
+    configure_web(&mut log, true);
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), [""; 0]);
 }
 
 #[test]
 fn an_active_orphan_keeps_its_limit() {
-    let mut log = with_limit_reached(rota_node::level::LATEST);
-    record_result(&mut log, "n3", "start", 0, 1);
+    let mut log = with_limit_reached();
+    log.run("n3", "web", "start", 0);
     fail_stop(&mut log, "n3");
     configure_web(&mut log, false);
     assert_eq!(exempt_nodes(&log), ["web on n3"]);

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use rota_cib::change::{Change, NewValue, RecordedOperation};
-use rota_cib::status::{OperationRecord, ResourceHistory};
+use crate::operations::{operation, prepare, report};
+use rota_cib::change::{Change, Configure, diff};
+use rota_executor::Report;
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
+use rota_instance::Key;
 use rota_membership::View;
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
-use rota_node::level::ATTRIBUTE;
+use rota_node::level::LATEST;
 use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
+use rota_transition::ResourceOp;
 
 pub const NOW: WallTime = WallTime(1_000_000);
 
@@ -28,11 +31,15 @@ pub struct TestCluster {
 
 impl TestCluster {
     pub fn new() -> Self {
+        Self::at_level(LATEST)
+    }
+
+    pub fn at_level(level: u32) -> Self {
         let links = vec![([10, 0, 0, 1], 7610).into()];
         let member = Member { id: NodeId(1), name: "n1".into(), links };
-        let found = Entry::Found { cluster: "lab".into(), member, life: new_incarnation(1, 1) };
-        let mut log =
-            Self { state: ClusterState::bootstrap(&found, NOW), proposal_number: 0, now: NOW };
+        let state =
+            ClusterState::bootstrap("lab".into(), member, new_incarnation(1, 1), NOW, level);
+        let mut log = Self { state, proposal_number: 0, now: NOW };
         for node_number in 2..=3 {
             log.admit(&format!("n{node_number}"), node_number);
         }
@@ -50,17 +57,10 @@ impl TestCluster {
             life: new_incarnation(1, 1),
             number: self.proposal_number,
         };
-        let proposal = Proposal { id, settled_below: self.proposal_number, at: self.now, entry };
+        let proposal =
+            Proposal { settled_below: self.proposal_number, ..Proposal::new(id, self.now, entry) };
         let applied = self.state.apply(&proposal);
         (applied.answer.expect("a new proposal is answered"), applied.news)
-    }
-
-    /// All nodes announce this feature level.
-    pub fn announce_level(&mut self, level: u32) {
-        for node in ["n1", "n2", "n3"] {
-            let (name, value) = (ATTRIBUTE.into(), NewValue::Set(level.to_string().into()));
-            self.propose(Entry::Private { node: node.into(), name, value });
-        }
     }
 
     pub fn admit(&mut self, name: &str, node_number: u8) -> ProposalOutcome {
@@ -92,18 +92,60 @@ impl TestCluster {
         self.propose(Entry::Verdict(Verdict::new(target.into(), incarnation, proof))).0
     }
 
+    /// Replaces the cluster's resources.
+    pub fn configure_resources(&mut self, xml: &str) {
+        let document =
+            format!("<cib><configuration><resources>{xml}</resources></configuration></cib>");
+        let mut after = self.state.cib.config.clone();
+        after.resources = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.resources;
+        let edits = diff(&self.state.cib.config, &after);
+        self.propose(Entry::Change(Change::Configure(Configure { edits, ..Configure::default() })));
+    }
+
+    /// A number for an action request, with an unused one below it.
+    pub fn next_request(&self) -> u64 {
+        2 * self.proposal_number
+    }
+
+    pub fn node_id(&self, name: &str) -> NodeId {
+        self.state.node_named(&name.into()).expect("a node").id
+    }
+
+    /// Requests an operation, and returns the report of its result.
+    pub fn request(&mut self, node: &str, op: &ResourceOp, rc: i32) -> Report {
+        let (node, number) = (self.node_id(node), self.next_request());
+        for entry in prepare(&self.state, node, op, number) {
+            let answer = self.propose(entry).0;
+            assert!(matches!(answer, ProposalOutcome::Done(_)), "{answer:?}");
+        }
+        let mut report = report(&self.state, node, op, number, rc);
+        report.result.iter_mut().for_each(|it| it.record.last_rc_change = Some(self.now.0));
+        report
+    }
+
+    /// Logs an operation that ends with this exit code.
+    pub fn run(&mut self, node: &str, resource: &str, name: &str, rc: i32) {
+        let op = operation(resource, name, 0, if name == "monitor" { 7 } else { 0 });
+        let report = self.request(node, &op, rc);
+        self.propose(Entry::Report(Box::new(report)));
+    }
+
     /// A probe found that the resource does not run there.
     pub fn record_stopped_probe(&mut self, node: &str, resource: &str) {
-        let record = OperationRecord {
-            id: format!("{resource}_last_0").into(),
-            operation: "monitor".into(),
-            rc: 7,
-            ..OperationRecord::default()
-        };
-        let node = self.state.node_named(&node.into()).expect("a node").id.to_string().into();
-        let resource = ResourceHistory { id: resource.into(), ..ResourceHistory::default() };
-        let recorded = Box::new(RecordedOperation { node, resource, record });
-        self.propose(Entry::Change(Change::RecordOperation(recorded)));
+        self.run(node, resource, "monitor", 7);
+    }
+
+    pub fn may_be_active(&self, node: &str, resource: &str) -> bool {
+        let key = Key { node: self.node_id(node), name: resource.into() };
+        self.state.instance_table().get(&key).is_some_and(|row| row.may_be_active())
+    }
+
+    pub fn lost_nodes(&self) -> BTreeMap<NodeId, Incarnation> {
+        self.state.lost_nodes().collect()
+    }
+
+    pub fn has_fence_requests(&self) -> bool {
+        self.state.fence_requests().next().is_some()
     }
 
     pub fn has_history(&self, node: &str, resource: &str) -> bool {

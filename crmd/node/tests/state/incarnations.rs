@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{BootId, Incarnation, MachineDigest, NodeId, NodeName, StartId};
 use rota_node::entry::Entry;
-use rota_node::level::{LATEST, SHUTDOWN_LOCKS};
 use rota_node::state::{ProposalOutcome, StateChange};
 
 use super::fixture::{TestCluster, new_incarnation};
+use crate::operations::operation;
+use rota_transition::ResourceOp;
 
 #[test]
 fn a_new_node_needs_no_fencing() {
@@ -21,11 +22,11 @@ fn a_new_node_needs_no_fencing() {
 fn a_lost_node_is_unclean_until_its_incarnation_is_fenced() {
     let mut log = TestCluster::new();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    assert_eq!(log.state.unclean, BTreeMap::from([(NodeId(2), new_incarnation(2, 1))]));
+    assert_eq!(log.lost_nodes(), BTreeMap::from([(NodeId(2), new_incarnation(2, 1))]));
     assert_eq!(log.membership_fields("n2"), ["false", "down", "member"]);
 
     log.confirm_fencing("n2", new_incarnation(2, 1));
-    assert!(log.state.unclean.is_empty());
+    assert!(log.lost_nodes().is_empty());
     assert_eq!(log.membership_fields("n2"), ["false", "down", "down"]);
 }
 
@@ -36,7 +37,7 @@ fn a_node_that_shuts_down_is_clean_at_once() {
         &[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))],
         &[(2, new_incarnation(2, 1))],
     );
-    assert!(log.state.unclean.is_empty());
+    assert!(log.lost_nodes().is_empty());
     assert_eq!(log.membership_fields("n2"), ["false", "down", "down"]);
 }
 
@@ -48,7 +49,7 @@ fn a_new_boot_proves_that_the_old_one_is_over() {
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert!(log.state.unclean.is_empty());
+    assert!(log.lost_nodes().is_empty());
     let proof = Proof::NewBoot { seen: new_incarnation(22, 1) };
     assert!(news.contains(&StateChange::Ended { node: NodeName::from("n2"), proof }), "{news:?}");
 }
@@ -67,7 +68,7 @@ fn a_boot_on_another_machine_joins_only_after_the_original_is_fenced() {
     log.record_stopped_probe("n2", "vip");
 
     log.install_membership(&members(on(8, 2)), &[]);
-    assert_eq!(log.state.unclean, BTreeMap::from([(NodeId(2), on(7, 1))]));
+    assert_eq!(log.lost_nodes(), BTreeMap::from([(NodeId(2), on(7, 1))]));
     assert!(log.has_history("n2", "vip"), "what runs there must not be forgotten");
 
     log.confirm_fencing("n2", on(7, 1));
@@ -90,21 +91,18 @@ fn fencing_an_old_incarnation_does_not_affect_the_new_incarnation() {
 /// The node returns before the confirmation is committed.
 #[test]
 fn a_manual_confirmation_for_a_returned_node_is_refused() {
-    for level in [0, LATEST] {
-        let mut log = TestCluster::new();
-        log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-        log.install_membership(
-            &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1)), (3, new_incarnation(3, 1))],
-            &[],
-        );
-        log.announce_level(level);
-        log.record_stopped_probe("n2", "vip");
-        let answer = log.confirm_fencing("n2", new_incarnation(2, 1));
-        assert!(matches!(answer, ProposalOutcome::Refused(_)), "{answer:?}");
-        assert!(!log.state.ended.contains_key(&NodeId(2)));
-        assert!(log.has_history("n2", "vip"), "what runs there must not be forgotten");
-        assert_eq!(log.membership_fields("n2"), ["true", "member", "member"]);
-    }
+    let mut log = TestCluster::new();
+    log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
+    log.install_membership(
+        &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1)), (3, new_incarnation(3, 1))],
+        &[],
+    );
+    log.record_stopped_probe("n2", "vip");
+    let answer = log.confirm_fencing("n2", new_incarnation(2, 1));
+    assert!(matches!(answer, ProposalOutcome::Refused(_)), "{answer:?}");
+    assert!(log.state.last_ended_incarnation(NodeId(2)).is_none());
+    assert!(log.has_history("n2", "vip"), "what runs there must not be forgotten");
+    assert_eq!(log.membership_fields("n2"), ["true", "member", "member"]);
 }
 
 /// The member is unreachable, and a copy of its disk runs on another machine.
@@ -117,7 +115,6 @@ fn a_manual_confirmation_for_a_displaced_member_is_accepted() {
         &[(1, new_incarnation(1, 1)), (2, original), (3, new_incarnation(3, 1))],
         &[],
     );
-    log.announce_level(LATEST);
     let proof = Proof::Administrator { who: "test".into() };
     let confirmation = Verdict::new("n2".into(), Some(original), proof);
     let (answer, _) = log.propose(Entry::Verdict(confirmation.clone()));
@@ -135,12 +132,12 @@ fn a_fencing_request_applies_only_to_the_incarnation_that_it_names() {
     log.propose(asked(Some(new_incarnation(2, 1))));
     let n2 = NodeName::from("n2");
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    assert!(log.state.fence_asked.contains_key(&n2), "it is not proven off yet");
+    assert!(log.state.fence_request(&n2).is_some(), "it is not proven off yet");
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert!(log.state.fence_asked.is_empty(), "that life is over");
+    assert!(!log.has_fence_requests(), "that life is over");
 }
 
 #[test]
@@ -152,7 +149,7 @@ fn a_fencing_result_without_an_incarnation_does_not_end_a_later_incarnation() {
     let asked = Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life: None };
     log.propose(asked);
     let n2 = NodeName::from("n2");
-    assert!(log.state.fence_asked.contains_key(&n2));
+    assert!(log.state.fence_request(&n2).is_some());
     // The verdict waits for a quorum; meanwhile the node is back.
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
@@ -162,8 +159,8 @@ fn a_fencing_result_without_an_incarnation_does_not_end_a_later_incarnation() {
     let target = NodeName::from("n2");
     log.propose(Entry::Verdict(Verdict::new(target, None, proof)));
     assert_eq!(log.membership_fields("n2"), ["true", "member", "member"]);
-    assert!(!log.state.ended.values().any(|over| *over == new_incarnation(22, 1)));
-    assert!(log.state.fence_asked.is_empty());
+    assert_ne!(log.state.last_ended_incarnation(NodeId(2)), Some(new_incarnation(22, 1)));
+    assert!(!log.has_fence_requests());
 }
 
 #[test]
@@ -173,7 +170,7 @@ fn a_daemon_restart_without_a_reboot_is_not_a_node_loss() {
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 2)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert!(log.state.unclean.is_empty());
+    assert!(log.lost_nodes().is_empty());
     assert!(
         matches!(&news[..], [StateChange::View(change)] if change.restarted.len() == 1),
         "{news:?}"
@@ -181,27 +178,29 @@ fn a_daemon_restart_without_a_reboot_is_not_a_node_loss() {
 }
 
 #[test]
-fn a_migration_target_is_probed_when_the_source_is_lost() {
+fn a_migration_target_is_probed_when_the_source_is_fenced() {
     let mut log = TestCluster::new();
-    let (source, target) = (NodeName::from("n2"), NodeName::from("n3"));
-    log.install_membership(
-        &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1)), (3, new_incarnation(3, 1))],
-        &[],
-    );
     log.record_stopped_probe("n3", "vm");
-    log.propose(Entry::Migrating { resource: "vm".into(), source, target, arrival: None });
-    assert!(log.has_history("n3", "vm"));
+    log.run("n2", "vm", "start", 0);
+    let migration = ResourceOp {
+        migrate_source: Some("n2".into()),
+        migrate_target: Some("n3".into()),
+        ..operation("vm", "migrate_to", 0, 0)
+    };
+    log.request("n2", &migration, 0);
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    assert!(log.has_history("n3", "vm"), "the source may still be at it");
+    assert!(
+        log.may_be_active("n3", "vm")
+            && log.state.instances_needing_probe().iter().all(|(_, node)| node.as_str() != "n3")
+    );
     let proof = Proof::Administrator { who: "test".into() };
-    let target = NodeName::from("n2");
-    let incarnation = Some(new_incarnation(2, 1));
-    let (_, news) = log.propose(Entry::Verdict(Verdict::new(target, incarnation, proof)));
-    assert!(!log.has_history("n3", "vm"), "nobody knows whether it arrived");
+    let (_, news) =
+        log.propose(Entry::Verdict(Verdict::new("n2".into(), Some(new_incarnation(2, 1)), proof)));
+    assert_eq!(log.state.instances_needing_probe(), [("vm".into(), "n3".into())].into());
     let place = |wanted: fn(&StateChange) -> bool| news.iter().position(wanted);
     let doubt = place(|news| *news == StateChange::Doubt);
     let ended = place(|news| matches!(news, StateChange::Ended { .. }));
-    assert!(doubt.is_some() && doubt < ended, "orders of the old plan must not go on: {news:?}");
+    assert!(doubt.is_some() && doubt < ended, "the old transition must not continue: {news:?}");
 }
 
 /// The membership was proposed before the verdict. The incarnation must not be fenced twice.
@@ -215,7 +214,7 @@ fn an_outdated_membership_does_not_revive_a_fenced_incarnation() {
         &[],
     );
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    assert!(log.state.unclean.is_empty(), "{:?}", log.state.unclean);
+    assert!(log.lost_nodes().is_empty(), "{:?}", log.lost_nodes());
 }
 
 /// A partition delays the first incarnation's verdict until the second is lost.
@@ -225,39 +224,34 @@ fn a_late_fencing_result_does_not_end_a_later_lost_incarnation() {
         let proof = Proof::PoweredOff { devices: Vec::new() };
         Entry::Verdict(Verdict::new("n2".into(), Some(life), proof))
     };
-    // At an older level all replicas keep the old rule, so that their states agree.
-    for (level, is_unclean) in [(LATEST, true), (SHUTDOWN_LOCKS, false)] {
-        let mut log = TestCluster::new();
-        log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-        log.install_membership(
-            &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
-            &[],
-        );
-        log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-        log.announce_level(level);
-        let (_, news) = log.propose(verdict(new_incarnation(2, 1)));
-        assert_eq!(log.state.unclean.contains_key(&NodeId(2)), is_unclean, "{level}");
-        let is_end = |news: &StateChange| matches!(news, StateChange::Ended { .. });
-        assert_eq!(news.iter().any(is_end), !is_unclean, "the plan would go on");
-        log.propose(verdict(new_incarnation(22, 1)));
-        assert!(log.state.unclean.is_empty());
-    }
+
+    let mut log = TestCluster::new();
+    log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
+    log.install_membership(
+        &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
+        &[],
+    );
+    log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
+    let (_, news) = log.propose(verdict(new_incarnation(2, 1)));
+    assert!(log.state.is_lost(NodeId(2)));
+    let is_end = |news: &StateChange| matches!(news, StateChange::Ended { .. });
+    assert!(!news.iter().any(is_end), "the plan would go on");
+    log.propose(verdict(new_incarnation(22, 1)));
+    assert!(log.lost_nodes().is_empty());
 }
 
 /// A power-off is requested for a new boot that has not joined yet, and then the verdict on the lost boot is committed.
 #[test]
 fn the_end_of_one_boot_does_not_satisfy_a_fencing_request_for_the_next() {
     let off = || Proof::PoweredOff { devices: Vec::new() };
-    for (proof, level, stands) in [
-        (Proof::NewBoot { seen: new_incarnation(22, 1) }, LATEST, true),
-        (off(), LATEST, true),
+    for (proof, stands) in [
+        (Proof::NewBoot { seen: new_incarnation(22, 1) }, true),
+        (off(), true),
         // A manual confirmation says that the host is off, in whichever boot.
-        (Proof::Administrator { who: "test".into() }, LATEST, false),
-        (off(), SHUTDOWN_LOCKS, false),
+        (Proof::Administrator { who: "test".into() }, false),
     ] {
         let mut log = TestCluster::new();
         log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-        log.announce_level(level);
         let (wish, next) = (rota_fencing::FenceGoal::Off, Some(new_incarnation(22, 1)));
         log.propose(Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life: next });
         log.propose(Entry::Verdict(Verdict::new(
@@ -265,10 +259,10 @@ fn the_end_of_one_boot_does_not_satisfy_a_fencing_request_for_the_next() {
             Some(new_incarnation(2, 1)),
             proof.clone(),
         )));
-        assert!(log.state.unclean.is_empty());
-        assert_eq!(!log.state.fence_asked.is_empty(), stands, "{proof:?} at level {level}");
+        assert!(log.lost_nodes().is_empty());
+        assert_eq!(log.has_fence_requests(), stands, "{proof:?} ");
         log.propose(Entry::Verdict(Verdict::new("n2".into(), next, off())));
-        assert!(log.state.fence_asked.is_empty());
+        assert!(!log.has_fence_requests());
     }
 }
 
@@ -277,21 +271,9 @@ fn the_end_of_one_boot_does_not_satisfy_a_fencing_request_for_the_next() {
 fn a_resource_that_a_monitor_found_active_counts_as_left_running() {
     let leaves_something = |rc| {
         let mut log = TestCluster::new();
-        log.announce_level(rota_node::level::POSSIBLY_ACTIVE_TRACKING);
         log.record_stopped_probe("n3", "vip");
-        let record = rota_cib::status::OperationRecord {
-            id: "vip_monitor_7000".into(),
-            operation: "monitor".into(),
-            transition_key: Some("1:1:7:dc".into()),
-            interval_ms: 7_000,
-            call_id: 2,
-            rc,
-            ..Default::default()
-        };
-        let resource = rota_cib::status::ResourceHistory { id: "vip".into(), ..Default::default() };
-        let probed =
-            Box::new(rota_cib::change::RecordedOperation { node: "3".into(), resource, record });
-        log.propose(Entry::Change(rota_cib::change::Change::RecordOperation(probed)));
+        let report = log.request("n3", &operation("vip", "monitor", 7_000, 7), rc);
+        log.propose(Entry::Report(Box::new(report)));
         log.install_membership(
             &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1))],
             &[(3, new_incarnation(3, 1))],

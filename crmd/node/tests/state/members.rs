@@ -79,7 +79,7 @@ fn removing_a_node_drops_its_fencing_request() {
     });
     log.propose(Entry::Removed { node: NodeId(2), keys: None });
     log.admit("n2", 9);
-    assert!(log.state.fence_asked.is_empty(), "the newcomer would be switched off");
+    assert!(!log.has_fence_requests(), "the newcomer would be switched off");
 }
 
 /// A configuration with another cluster's node IDs and names, which lacks n2.
@@ -140,10 +140,7 @@ fn a_new_node_with_an_invalid_name_is_refused() {
 fn recovery_keeps_the_log_and_removes_the_other_nodes() {
     let mut log = TestCluster::new();
     log.admit("n4", 4);
-    let snapshot = log.state.encode().expect("a state");
-    let (alone, gone) =
-        rota_node::state::ClusterState::recover_single_node(&snapshot, &[], NodeId(3), NOW)
-            .expect("a good copy");
+    let (alone, gone) = log.state.recover_single_node(NodeId(3), NOW);
     let names: Vec<&str> = gone.iter().map(|gone| gone.member.name.as_str()).collect();
     assert_eq!(names, ["n1", "n2", "n4"]);
     assert!(
@@ -152,7 +149,7 @@ fn recovery_keeps_the_log_and_removes_the_other_nodes() {
     );
     assert_eq!(alone.roster.keys().copied().collect::<Vec<_>>(), [NodeId(3)]);
     assert_eq!(alone.view.members, BTreeMap::from([(NodeId(3), new_incarnation(3, 1))]));
-    assert!(alone.unclean.is_empty());
+    assert!(alone.lost_nodes().next().is_none());
     assert_eq!(alone.cib.config.nodes.len(), 1);
     // IDs are never reused, or a returning host would be mistaken for another.
     assert_eq!(alone.highest_id, 4);

@@ -1,39 +1,20 @@
 //! Power state after fencing, and resources that a node leaves running.
 
 use rota_cib::change::{Change, ReplaceConfig};
-use rota_cib::status::OperationRecord;
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{NodeId, NodeName};
-use rota_node::entry::{Entry, OperationResult};
+use rota_node::entry::Entry;
 use rota_node::state::ProposalOutcome;
 
-use super::fixture::{NOW, TestCluster, new_incarnation};
+use super::fixture::{TestCluster, new_incarnation};
+use rota_fencing::lifecycle::PowerState;
 
-/// The result of a stop on a node.
-pub fn stop_result(node: &str, rc: i32, call_id: i64) -> Entry {
-    let record = OperationRecord {
-        id: "web_last_0".into(),
-        operation: "stop".into(),
-        transition_key: Some("1:1:0:00000000-0000-4000-8000-000000000001".into()),
-        rc,
-        call_id,
-        ..OperationRecord::default()
-    };
-    Entry::Result(Box::new(OperationResult {
-        node: node.into(),
-        life: new_incarnation(node.bytes().last().map_or(0, |n| u64::from(n - b'0')), 1),
-        order: None,
-        resource: "web".into(),
-        class: "ocf".into(),
-        provider: Some("t".into()),
-        agent: "Web".into(),
-        expected_rc: 0,
-        is_probe: false,
-        recorded: true,
-        record,
-        listed: None,
-        afterwards: None,
-    }))
+fn n2_power(log: &TestCluster) -> PowerState {
+    log.state.power_state(&"n2".into())
+}
+
+fn is_n2_booting(log: &TestCluster) -> bool {
+    matches!(n2_power(log), PowerState::Booting(_))
 }
 
 #[test]
@@ -50,8 +31,7 @@ fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
         })
     };
     let off = || Outcome::Proven(Proof::PoweredOff { devices: Vec::new() });
-    let owed =
-        |log: &TestCluster| log.state.owed_on().any(|target| *target == NodeName::from("n2"));
+    let owed = |log: &TestCluster| n2_power(log) == PowerState::OnOwed;
     let mut log = TestCluster::new();
     log.propose(note(off(), FenceGoal::Reboot));
     assert!(owed(&log));
@@ -59,7 +39,7 @@ fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
     assert!(owed(&log), "an attempt that failed pays nothing");
     log.propose(note(Outcome::TurnedOn, FenceGoal::Reboot));
     assert!(!owed(&log));
-    assert!(log.state.switched_on.contains_key(&NodeName::from("n2")), "a slow card may be late");
+    assert!(is_n2_booting(&log), "a slow card may be late");
     log.propose(note(off(), FenceGoal::Off));
     assert!(!owed(&log), "it is to stay off");
 
@@ -69,7 +49,7 @@ fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
     log.propose(note(off(), FenceGoal::Reboot));
     let proof = Proof::PoweredOff { devices: Vec::new() };
     log.propose(Entry::Verdict(Verdict::new(target, life, proof)));
-    assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
+    assert!(!log.has_fence_requests() && !owed(&log), "who asked was told that it is off");
 }
 
 /// Requests that n2 stays off. Returns the target and its incarnation.
@@ -88,14 +68,12 @@ fn request_n2_off(log: &mut TestCluster) -> (NodeName, Option<rota_ids::Incarnat
 #[test]
 fn the_completion_of_an_older_reboot_does_not_override_a_power_off() {
     let mut log = TestCluster::new();
-    log.announce_level(rota_node::level::ACTIVE_UNTIL_PROBED);
     let (target, life) = request_n2_off(&mut log);
     let proof = Proof::PoweredOff { devices: Vec::new() };
     log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
     let reboot = HistoryEntry::cancelled(target.clone(), life, FenceGoal::Reboot, "b".into());
     log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..reboot }));
-    assert!(log.state.left_off.contains(&target));
-    assert!(log.state.switched_on.is_empty(), "nobody sees to it that it is on");
+    assert_eq!(n2_power(&log), PowerState::HeldOff);
 }
 
 /// A later DC could otherwise reboot an older incarnation, and so power the host on.
@@ -107,42 +85,33 @@ fn a_requested_power_off_is_recorded_for_later_dcs() {
         let life = Some(new_incarnation(22, 1));
         log.propose(Entry::FenceAsked { target: target.clone(), wish, by, life });
         log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
-        log.state.left_off.contains(&target)
+        n2_power(log) == PowerState::HeldOff
     };
     let seen_off = || Proof::PoweredOff { devices: Vec::new() };
     let gone = |log: &mut TestCluster| {
         log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[])
     };
-    for level in [0, rota_node::level::FENCING_PER_INCARNATION] {
-        let mut log = TestCluster::new();
-        log.announce_level(level);
-        gone(&mut log);
-        assert!(!off(&mut log, FenceGoal::Reboot, seen_off()), "it is to be on again");
-        assert!(off(&mut log, FenceGoal::Off, seen_off()));
-        log.install_membership(
-            &[(1, new_incarnation(1, 1)), (2, new_incarnation(23, 1)), (3, new_incarnation(3, 1))],
-            &[],
-        );
-        assert!(log.state.left_off.is_empty(), "somebody has switched it on");
-    }
+
+    let mut log = TestCluster::new();
+    gone(&mut log);
+    assert!(!off(&mut log, FenceGoal::Reboot, seen_off()), "it is to be on again");
+    assert!(off(&mut log, FenceGoal::Off, seen_off()));
+    log.install_membership(
+        &[(1, new_incarnation(1, 1)), (2, new_incarnation(23, 1)), (3, new_incarnation(3, 1))],
+        &[],
+    );
+    assert_eq!(n2_power(&log), PowerState::On, "somebody has switched it on");
     let mut log = TestCluster::new();
     gone(&mut log);
     let reborn = Proof::NewBoot { seen: new_incarnation(23, 1) };
     assert!(!off(&mut log, FenceGoal::Off, reborn), "nobody has switched it off");
 }
 
-/// A service was started on a node.
-fn start_result(node: &str) -> Entry {
-    let Entry::Result(mut result) = stop_result(node, 0, 3) else { panic!("a result") };
-    result.record.operation = "start".into();
-    Entry::Result(result)
-}
-
 #[test]
 fn resources_left_running_are_tracked_until_the_node_returns_or_is_fenced() {
-    let left = |log: &TestCluster| log.state.left_behind.contains_key(&NodeName::from("n2"));
+    let left = |log: &TestCluster| log.state.departed_with_resources(NodeId(2)).is_some();
     let gone = |log: &mut TestCluster| {
-        log.propose(start_result("n2"));
+        log.run("n2", "web", "start", 0);
         log.install_membership(
             &[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))],
             &[(2, new_incarnation(2, 1))],
@@ -168,8 +137,8 @@ fn resources_left_running_are_tracked_until_the_node_returns_or_is_fenced() {
     assert!(!left(&log));
 
     let mut log = TestCluster::new();
-    log.propose(start_result("n2"));
-    log.propose(stop_result("n2", 0, 4));
+    log.run("n2", "web", "start", 0);
+    log.run("n2", "web", "stop", 0);
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))],
         &[(2, new_incarnation(2, 1))],
@@ -201,10 +170,7 @@ fn start_failure_is_fatal_follows_the_rules_of_property_sets() {
         log.propose(Entry::Change(Change::ReplaceConfig(change))).0,
         ProposalOutcome::Done(_)
     ));
-    let Entry::Result(mut failed) = stop_result("n2", 1, 5) else { panic!("it is a result") };
-    failed.record.operation = "start".into();
-    failed.record.last_rc_change = Some(NOW.0);
-    log.propose(Entry::Result(failed));
+    log.run("n2", "web", "start", 1);
     let state = log.state.cib.status.nodes.iter().find(|state| state.uname == "n2");
     let sets = &state.expect("the node has a state").attributes;
     let count = sets.iter().find_map(|set| set.get("fail-count-web#start_0"));
@@ -215,8 +181,7 @@ fn start_failure_is_fatal_follows_the_rules_of_property_sets() {
 #[test]
 fn a_late_fencing_result_releases_no_resource_that_a_newer_incarnation_left_running() {
     let mut log = TestCluster::new();
-    log.announce_level(rota_node::level::LATEST);
-    log.propose(start_result("n2"));
+    log.run("n2", "web", "start", 0);
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))],
         &[(2, new_incarnation(2, 1))],
@@ -230,7 +195,6 @@ fn a_late_fencing_result_releases_no_resource_that_a_newer_incarnation_left_runn
 #[test]
 fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
     let (mut log, target) = (TestCluster::new(), NodeName::from("n2"));
-    log.announce_level(rota_node::level::LATEST);
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
     let (old, wish) = (Some(new_incarnation(2, 1)), FenceGoal::Reboot);
     log.propose(Entry::FenceAsked { target: target.clone(), wish, by: "test".into(), life: old });
@@ -239,12 +203,12 @@ fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
         old,
         Proof::NewBoot { seen: new_incarnation(22, 1) },
     )));
-    assert!(log.state.switched_on.contains_key(&target));
+    assert!(is_n2_booting(&log));
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert!(log.state.switched_on.is_empty());
+    assert!(!is_n2_booting(&log));
 }
 
 /// A fence agent can take longer to verify the power-on than the host takes to boot.
@@ -252,10 +216,9 @@ fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
 fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
     let (target, old, new) = (NodeName::from("n2"), new_incarnation(2, 1), new_incarnation(22, 1));
     let others = [(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))];
-    let is_repeated = |level, wish, joins: bool, leaves: bool| {
+    let is_repeated = |wish, joins: bool, leaves: bool| {
         let mut log = TestCluster::new();
-        log.announce_level(rota_node::level::AUTOMATIC_MAX);
-        log.propose(Entry::Finalize { level });
+
         log.install_membership(&others, &[]);
         let job = HistoryEntry::cancelled(target.clone(), Some(old), wish, "test".into());
         let off = Proof::PoweredOff { devices: Vec::new() };
@@ -267,13 +230,12 @@ fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
             log.install_membership(&others, &[(2, new)]);
         }
         log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..job }));
-        log.state.switched_on.contains_key(&target)
+        is_n2_booting(&log)
     };
     for wish in [FenceGoal::Reboot, FenceGoal::On] {
-        assert!(is_repeated(34, wish, false, false), "the host has not booted yet");
+        assert!(is_repeated(wish, false, false), "the host has not booted yet");
         for leaves in [false, true] {
-            assert!(!is_repeated(34, wish, true, leaves), "{wish:?}, shut down: {leaves}");
-            assert!(is_repeated(33, wish, true, leaves), "a released level keeps its rule");
+            assert!(!is_repeated(wish, true, leaves), "{wish:?}, shut down: {leaves}");
         }
     }
 }

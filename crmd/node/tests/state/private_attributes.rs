@@ -11,7 +11,7 @@ fn private_write(node: &str, name: &str, value: NewValue) -> Entry {
     Entry::Private { node: node.into(), name: name.into(), value }
 }
 
-pub fn public_write(node: u32, name: &str, value: &str) -> Entry {
+fn public_write(node: u32, name: &str, value: &str) -> Entry {
     Entry::Change(Change::SetAttribute(AttributeChange {
         node: node.to_string().into(),
         name: name.into(),
@@ -108,8 +108,7 @@ fn a_private_attribute_with_an_unknown_node_or_invalid_value_is_refused() {
 #[test]
 fn a_private_attribute_can_belong_to_a_host_that_is_no_node() {
     for (level, expected) in [(RELEASE_0_5 - 1, None), (RELEASE_0_5, Some("yes"))] {
-        let mut log = TestCluster::new();
-        log.propose(Entry::Finalize { level });
+        let mut log = TestCluster::at_level(level);
         log.propose(private_write("n2.example", "evacuate", NewValue::Set("yes".into())));
         log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
         log.confirm_fencing("n2", new_incarnation(2, 1));

@@ -20,7 +20,7 @@ fn a_duplicate_proposal_is_applied_once() {
     let mut log = TestCluster::new();
     let id = ProposalId { node: NodeId(2), life: new_incarnation(2, 1), number: 7 };
     let entry = Entry::TokenMade { digest: [9; 32], expires: WallTime(NOW.0 + 60) };
-    let proposal = Proposal { id, settled_below: 1, at: NOW, entry };
+    let proposal = Proposal { settled_below: 1, ..Proposal::new(id, NOW, entry) };
     assert!(log.state.apply(&proposal).answer.is_some());
     let after_first = log.state.clone();
     assert_eq!(log.state.apply(&proposal).answer, None);
@@ -42,7 +42,7 @@ fn a_late_duplicate_from_an_older_incarnation_is_ignored() {
             set: None,
         };
         let entry = Entry::Change(Change::SetAttribute(change));
-        let proposal = Proposal { id, settled_below: 1, at: NOW, entry };
+        let proposal = Proposal { settled_below: 1, ..Proposal::new(id, NOW, entry) };
         log.state.apply(&proposal).answer
     };
     assert!(propose(&mut log, 1, 7, "on").is_some());

@@ -94,7 +94,7 @@ fn a_lost_witness_can_be_replaced_at_once() {
     lose_the_witness(&mut log);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(4), keys: None });
     assert!(matches!(answer, ProposalOutcome::Done(_)), "{answer:?}");
-    assert!(log.state.unclean.is_empty() && log.state.witnesses.is_empty());
+    assert!(log.lost_nodes().is_empty() && log.state.witnesses.is_empty());
     // The next host of that name may run services.
     log.admit("n4", 9);
     assert!(!is_in_standby(&log, "n4"));

@@ -267,10 +267,8 @@ fn main() -> ExitCode {
                 .leaders()
                 .first()
                 .and_then(|(host_index, _)| world.hosts[*host_index].daemon.as_ref());
-            for (key, row) in leader
-                .and_then(|it| it.node.state().instance_table())
-                .iter()
-                .flat_map(|it| it.rows())
+            for (key, row) in
+                leader.map(|it| it.node.state().instance_table()).iter().flat_map(|it| it.rows())
             {
                 let pending: Vec<_> = row.pending.iter().map(|it| it.op).collect();
                 let params: Vec<_> = row.possible_definitions().map(|it| &it.params).collect();

@@ -31,7 +31,7 @@ impl World {
         }
         let jobs = node.pending_actions().fencing;
         let is_forgotten = |requested: &&NodeName| jobs.iter().all(|job| job.target != **requested);
-        let forgotten = node.state().fence_asked.keys().filter(is_forgotten);
+        let forgotten = node.state().fence_requests().map(|(name, _)| name).filter(is_forgotten);
         let keys = forgotten.map(|target| (term, target.clone()));
         let since = |key: &(u64, NodeName)| before.get(key).copied().unwrap_or(self.now);
         let now: BTreeMap<_, _> = keys.map(|key| (key.clone(), since(&key))).collect();

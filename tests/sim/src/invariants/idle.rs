@@ -57,11 +57,7 @@ impl World {
         if self.setup.pieces.as_ref().is_some_and(|known| known.pieces.iter().any(ignores)) {
             return;
         }
-        if node
-            .state()
-            .instance_table()
-            .is_some_and(|it| is_awaiting_handover(it, &node.state().cib))
-        {
+        if is_awaiting_handover(node.state().instance_table(), &node.state().cib) {
             return;
         }
         let mut cib = Cib::clone(&node.state().cib);

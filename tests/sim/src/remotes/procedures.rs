@@ -192,7 +192,7 @@ impl World {
 
     fn install_recovered_log(&mut self, state: &[u8]) -> Result<(), Box<dyn std::error::Error>> {
         let (id, at) = (self.hosts[0].id, clock::wall_clock(self.now, 0));
-        let (state, _) = ClusterState::recover_single_node(state, &[], id, at)?;
+        let (state, _) = ClusterState::decode(state)?.recover_single_node(id, at);
         let log = crate::disk::SimDisk::new(u64::from(id.0), 2_000 + self.next_serial());
         // The checkers remember the terms and indexes of the lost log.
         let end = rota_node::beyond_lost_log(rota_replica::Position {

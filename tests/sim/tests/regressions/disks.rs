@@ -1,7 +1,6 @@
 //! Disks that stall, are full or fail their syncs.
 
 use rota_node::disk::{DiskReport, LostLog, SavedConfiguration};
-use rota_node::level::LATEST;
 use rota_node::{Node, Now, RestoreError};
 use rota_sim::disk::SimDisk;
 use rota_sim::world::World;
@@ -50,7 +49,7 @@ impl Scenario {
 }
 
 fn assert_survives_disk_faults(setup: &ClusterSetup) {
-    check_scenario_at(LATEST, setup, |s| {
+    check_scenario(setup, |s| {
         s.move_resource("db", N2)?;
         let (since, all) = (s.now, s.hosts.len());
         for hosts in
@@ -107,22 +106,18 @@ fn an_isolated_node_is_replaced_safely_while_disks_stall() {
         FAULTY_HOST_SETS.into_iter().flat_map(|hosts| [(hosts, N1), (hosts, N2)])
     {
         for watchdog_s in [None, Some(10)] {
-            check_scenario_at(
-                LATEST,
-                &ClusterSetup { watchdog_s, ..setup_with(db_primitive()) },
-                |s| {
-                    s.move_resource("db", isolated)?;
-                    watchdog_s.inspect(|_| s.break_fencing());
-                    s.break_disks(hosts, World::stall_disk);
-                    s.run_for(4 * SECOND);
-                    s.isolate(isolated);
-                    s.run_for(20 * SECOND);
-                    assert!(!s.active_hosts("db").contains(&isolated));
-                    s.repair_disks();
-                    s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != isolated));
-                    Ok(())
-                },
-            );
+            check_scenario(&ClusterSetup { watchdog_s, ..setup_with(db_primitive()) }, |s| {
+                s.move_resource("db", isolated)?;
+                watchdog_s.inspect(|_| s.break_fencing());
+                s.break_disks(hosts, World::stall_disk);
+                s.run_for(4 * SECOND);
+                s.isolate(isolated);
+                s.run_for(20 * SECOND);
+                assert!(!s.active_hosts("db").contains(&isolated));
+                s.repair_disks();
+                s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != isolated));
+                Ok(())
+            });
         }
     }
 }
@@ -130,7 +125,7 @@ fn an_isolated_node_is_replaced_safely_while_disks_stall() {
 /// The DC proposes the loss of n3 before it notices the stall, so that membership is committed only afterwards.
 fn assert_spared_after_stall(interrupt: fn(&mut Scenario, u64)) {
     for (seconds, next_commit) in [(2, 500 * MS), (12, 500 * MS), (12, 2_500 * MS)] {
-        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        check_scenario(&setup_with(db_primitive()), |s| {
             s.move_resource("db", N2)?;
             let boot = s.hosts[N3].boot;
             interrupt(s, seconds * SECOND);
@@ -182,7 +177,7 @@ fn message_loss_that_ends_during_a_stall_causes_no_fencing() {
 
 #[test]
 fn a_node_that_stays_unresponsive_is_fenced_after_a_stall() {
-    check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N3)?;
         s.hang(N3, 120 * SECOND);
         s.run_for(2 * SECOND);
@@ -199,7 +194,7 @@ fn a_node_that_stays_unresponsive_is_fenced_after_a_stall() {
 #[test]
 fn a_fenced_node_is_powered_on_while_the_leader_cannot_commit() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
-        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        check_scenario(&setup_with(db_primitive()), |s| {
             s.command(ClientAction::Fence(N1));
             s.until(|s| !s.is_on(N1))?;
             [N2, N3].into_iter().for_each(|host| s.set_sync_latency(host, 200 * MS));
@@ -223,7 +218,7 @@ fn a_fenced_node_is_powered_on_while_the_leader_cannot_commit() {
 /// A slow BMC confirms the power-off only after the stall has begun, when the DC appends nothing to its log.
 #[test]
 fn a_fencing_result_from_a_stall_is_committed_after_it() {
-    check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N3)?;
         s.edit_primitive("fence-n3", |device| {
             let mut retries = device.parameters[0].pairs[0].clone();
@@ -249,7 +244,7 @@ fn a_fencing_result_from_a_stall_is_committed_after_it() {
         s.hosts[N3].card = BmcBehaviour::Dead;
         s.repair_disks();
         s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != N3));
-        assert!(s.dc_state_matches(|state| state.fence_asked.is_empty()));
+        assert!(s.dc_state_matches(|state| state.fence_requests().next().is_none()));
         Ok(())
     });
 }
@@ -257,7 +252,7 @@ fn a_fencing_result_from_a_stall_is_committed_after_it() {
 #[test]
 fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
-        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        check_scenario(&setup_with(db_primitive()), |s| {
             s.move_resource("db", N2)?;
             hosts.iter().for_each(|host| s.stall_disk(*host));
             s.power_off(N1);
@@ -294,7 +289,7 @@ fn a_node_that_cannot_write_still_recovers_its_resources() {
 #[test]
 fn one_of_two_is_fenced_when_its_disk_blocks_a_recovery() {
     for (stalled, holder) in [(N1, N1), (N1, N2), (N2, N1), (N2, N2)] {
-        check_scenario_at(LATEST, &ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
+        check_scenario(&ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
             s.move_resource("db", holder)?;
             let (healthy, boot) = (1 - stalled, s.hosts[1 - stalled].boot);
             s.break_disks(&[stalled], World::stall_disk);
@@ -312,7 +307,7 @@ fn one_of_two_is_fenced_when_its_disk_blocks_a_recovery() {
 #[test]
 fn one_of_two_can_shut_down_with_a_dead_disk() {
     for host in [N1, N2] {
-        check_scenario_at(LATEST, &ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
+        check_scenario(&ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
             s.move_resource("db", host)?;
             s.break_disks(&[host], World::fail_disk_syncs);
             s.command(ClientAction::Leave(host));
@@ -327,7 +322,7 @@ fn one_of_two_can_shut_down_with_a_dead_disk() {
 #[test]
 fn changes_after_a_failed_sync_survive_a_boot() {
     for restarts in [false, true] {
-        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        check_scenario(&setup_with(db_primitive()), |s| {
             s.break_disks(&[N1, N2, N3], World::fail_disk_syncs);
             s.run_for(3 * SECOND);
             (0..3).filter(|_| restarts).for_each(|host| s.crash(host, 50 * MS));
@@ -342,7 +337,7 @@ fn changes_after_a_failed_sync_survive_a_boot() {
 
 #[test]
 fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
-    check_scenario_at(LATEST, &db_and_pg_setup(), |s| {
+    check_scenario(&db_and_pg_setup(), |s| {
         s.move_resource("db", N3)?;
         let saved = s.node(N1).state().without_status();
         let at = s.node(N1).replica().last_position();

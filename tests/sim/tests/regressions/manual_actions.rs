@@ -1,7 +1,7 @@
 //! Administrators who change services by hand, and the activation of the instance table.
 
 use rota_node::ClientRequest;
-use rota_node::level::{INSTANCE_TABLE, LATEST};
+use rota_node::level::{FLOOR, LATEST};
 use rota_sim::rng::Rng;
 
 use super::*;
@@ -19,8 +19,7 @@ fn db_identified_by_params() -> ResourceSpec {
 #[test]
 fn manual_changes_are_found_after_a_refresh_or_a_cluster_restart() {
     for procedure in 0..8 {
-        check_scenario_at(
-            LATEST,
+        check_scenario(
             &ClusterSetup::from_resources(
                 vec![db_identified_by_params(), promotable_pg()],
                 Vec::new(),
@@ -73,7 +72,7 @@ fn a_witness_is_not_probed() {
 #[test]
 fn a_clock_step_during_an_operation_does_not_misdate_its_failure() {
     for step in [-7_200, 7_200] {
-        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+        check_scenario(&setup_with(db_primitive()), |s| {
             s.move_resource("db", N2)?;
             s.inject_one_shot_fault(N2, "db", "monitor", AgentFault::Hang);
             s.until_running(N2, "db", "monitor")?;
@@ -91,7 +90,7 @@ fn a_clock_step_during_an_operation_does_not_misdate_its_failure() {
 
 #[test]
 fn a_stuck_scheduler_run_is_abandoned_when_its_input_changes() {
-    check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.planning_time = Some(1_000_000 * SECOND);
         s.run_admin_action(AdminAction::Edit(0));
         s.until(Scenario::is_planning)?;
@@ -106,7 +105,7 @@ fn a_stuck_scheduler_run_is_abandoned_when_its_input_changes() {
 
 fn world_before_finalize() -> rota_sim::world::World {
     let mut world = settled_world_at(
-        INSTANCE_TABLE - 1,
+        FLOOR,
         ClusterSetup::from_resources(
             vec![db_identified_by_params(), promotable_pg(), migratable_vm()],
             Vec::new(),
@@ -125,7 +124,7 @@ fn finalize_upgrade(world: &mut rota_sim::world::World) {
     world.run_for(30 * SECOND);
     assert_no_violation(world);
     let state = world.hosts[N2].daemon.as_ref().unwrap().node.state();
-    assert!(state.instance_table().is_some(), "{}", log_tail(world));
+    assert_eq!(state.reached, LATEST, "{}", log_tail(world));
 }
 
 #[test]

@@ -114,7 +114,7 @@ fn a_failing_request_neither_blocks_nor_overlaps_a_later_request() {
 fn a_failed_request_fences_no_node_once_its_device_works() {
     for (requester, target) in [(N1, N2), (N2, N1)] {
         for fault in [BmcBehaviour::Refusing, BmcBehaviour::Dead] {
-            check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+            check_scenario(&setup_with(db_primitive()), |s| {
                 let boot = s.hosts[target].boot;
                 s.hosts[target].card = fault;
                 s.request_reboot(requester, target);
@@ -133,7 +133,7 @@ fn a_failed_request_fences_no_node_once_its_device_works() {
 fn a_waiting_request_ends_with_its_command() {
     for is_daemon_lost in [false, true] {
         let setup = ClusterSetup { hosts: 5, ..setup_with(db_primitive()) };
-        check_scenario_at(rota_node::level::LATEST, &setup, |s| {
+        check_scenario(&setup, |s| {
             let (boot, target) = (s.hosts[N3].boot, s.name(N3));
             s.hosts[3].card = BmcBehaviour::Dead;
             s.request_reboot(N1, 3);
@@ -157,7 +157,7 @@ fn a_waiting_request_ends_with_its_command() {
 fn every_survivor_learns_of_a_fencing_that_costs_quorum() {
     for (target, survivors) in [(N1, [N2, N3]), (N3, [N1, N2])] {
         let setup = ClusterSetup { hosts: 4, ..setup_with(db_primitive()) };
-        check_scenario_at(rota_node::level::LATEST, &setup, |s| {
+        check_scenario(&setup, |s| {
             let knows = |s: &Scenario, host: usize| {
                 s.hosts[host]
                     .daemon
@@ -185,7 +185,7 @@ fn the_history_keeps_the_cause_of_each_fencing() {
             s.dc_state_matches(|state| state.fencing.causes().flatten().any(&is_expected))
         });
     }
-    check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
         s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
         s.prefer("db", N1);
@@ -203,7 +203,7 @@ fn the_history_keeps_the_cause_of_each_fencing() {
 /// `fence_compute` requests the evacuation of its target in this way.
 #[test]
 fn a_private_attribute_that_is_written_during_a_fencing_outlives_it() {
-    check_scenario_at(rota_node::level::LATEST, &setup_with(db_primitive()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         let (boot, target) = (s.hosts[N3].boot, s.name(N3));
         let write = |s: &mut Scenario, name: &str| {
             let (node, name, value) = (target.clone(), name.into(), NewValue::Set("yes".into()));

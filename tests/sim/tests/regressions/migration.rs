@@ -19,13 +19,8 @@ fn probe_the_target_too_early(s: &mut Scenario) -> StepResult {
     s.until_new_dc()?;
     s.run_admin_action(AdminAction::Refresh(0));
     s.until_running(N3, "vm", "probe")?;
-    if !s.is_legacy() {
-        assert_eq!(s.active_hosts("vm"), [N3], "the probe must wait for the delivery");
-        return Ok(());
-    }
-    require(s.active_hosts("vm") == [N2])?;
-    s.until(|s| s.active_hosts("vm") == [N3])?;
-    require(s.is_running(N3, "vm", "probe"))
+    assert_eq!(s.active_hosts("vm"), [N3], "the probe must wait for the delivery");
+    Ok(())
 }
 
 #[test]
@@ -91,7 +86,6 @@ fn a_target_without_quorum_stops_what_a_fenced_source_sent() {
         s.run_for(15_900 * MS);
         s.isolate(N2);
         s.until(|s| s.active_hosts("vm") == [N3])?;
-        s.loses = Some(|message| matches!(message, Message::Order(_)));
         s.until_requested("vm_monitor_0")?;
         s.run_for(50 * MS);
         s.break_fencing();
@@ -119,7 +113,7 @@ fn a_resource_sent_by_a_source_that_was_given_up_is_probed() {
 #[test]
 fn without_fencing_the_target_of_a_lost_source_is_probed() {
     let setup = ClusterSetup { fences: false, ..setup_with(migratable_vm()) };
-    check_fixed_at(rota_node::level::RECOVERED_FAILURES, "vm is not shown", &setup, |s| {
+    check_scenario(&setup, |s| {
         s.begin_migration(N2, N3, AgentFault::Slow)?;
         s.run_admin_action(AdminAction::Disable(0, true));
         s.run_for(15_900 * MS);
@@ -197,57 +191,48 @@ fn an_edited_resource_restarts_instead_of_migrating_off_a_standby_node() {
 #[test]
 fn the_target_is_probed_when_a_failed_stop_on_the_source_expires() {
     let setup = setup_with(ResourceSpec { failure_timeout_s: Some(10), ..migratable_vm() });
-    check_fixed_at(
-        rota_node::level::PROMPT_MIGRATION_PROBES,
-        "vm is active on n1 and n2",
-        &setup,
-        |s| {
-            // Quorum needs both remaining nodes, so the failed stop causes no fencing.
-            s.shut_down(N3)?;
-            s.begin_migration(N1, N2, AgentFault::Slow)?;
-            s.inject_one_shot_fault(N1, "vm", "stop", AgentFault::Fail);
-            s.prefer("vm", N1);
-            s.run_for(SECOND);
-            s.crash(N1, 200 * MS);
-            s.until_new_dc()?;
-            s.run_admin_action(AdminAction::Refresh(0));
-            s.until(|s| s.active_hosts("vm") == [N2])?;
-            // With the instance table the refresh is not lost, and its probe makes that stop needless.
-            s.until_ended(N1, "vm", if s.is_legacy() { "stop" } else { "probe" })
-        },
-    );
+    check_scenario(&setup, |s| {
+        // Quorum needs both remaining nodes, so the failed stop causes no fencing.
+        s.shut_down(N3)?;
+        s.begin_migration(N1, N2, AgentFault::Slow)?;
+        s.inject_one_shot_fault(N1, "vm", "stop", AgentFault::Fail);
+        s.prefer("vm", N1);
+        s.run_for(SECOND);
+        s.crash(N1, 200 * MS);
+        s.until_new_dc()?;
+        s.run_admin_action(AdminAction::Refresh(0));
+        s.until(|s| s.active_hosts("vm") == [N2])?;
+        // The probe of the refresh makes that stop needless.
+        s.until_ended(N1, "vm", "probe")
+    });
 }
 
 #[test]
 fn a_delayed_migration_does_not_begin_after_its_target_was_fenced() {
-    check_scenario_at(
-        rota_node::level::LATEST,
-        &ClusterSetup { hosts: 5, ..setup_with(migratable_vm()) },
-        |s| {
-            s.net.migrates_apart = true;
-            s.move_resource("vm", N2)?;
-            s.hosts[N2].card = BmcBehaviour::Refusing;
-            s.pause(N2, 50 * SECOND);
-            s.prefer("vm", N3);
-            s.until_requested("vm_migrate_to_0")?;
-            s.run_for(100 * MS);
-            s.isolate(N3);
-            s.until(|s| !s.is_on(N3))?;
-            // The target has booted and accepts migrations, but cannot join.
-            s.until(|s| s.hosts[N3].daemon.is_some())?;
-            require(s.now < s.hosts[N2].paused_until && s.active_hosts("vm") == [N2])?;
-            s.until(|s| s.is_member(N2))?;
-            s.run_for(20 * SECOND);
-            s.assert_soon(|s| s.active_hosts("vm").len() == 1 && s.active_hosts("vm") != [N3]);
-            Ok(())
-        },
-    );
+    check_scenario(&ClusterSetup { hosts: 5, ..setup_with(migratable_vm()) }, |s| {
+        s.net.migrates_apart = true;
+        s.move_resource("vm", N2)?;
+        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.pause(N2, 50 * SECOND);
+        s.prefer("vm", N3);
+        s.until_requested("vm_migrate_to_0")?;
+        s.run_for(100 * MS);
+        s.isolate(N3);
+        s.until(|s| !s.is_on(N3))?;
+        // The target has booted and accepts migrations, but cannot join.
+        s.until(|s| s.hosts[N3].daemon.is_some())?;
+        require(s.now < s.hosts[N2].paused_until && s.active_hosts("vm") == [N2])?;
+        s.until(|s| s.is_member(N2))?;
+        s.run_for(20 * SECOND);
+        s.assert_soon(|s| s.active_hosts("vm").len() == 1 && s.active_hosts("vm") != [N3]);
+        Ok(())
+    });
 }
 
 #[test]
 fn a_failed_migration_is_stopped_on_a_target_that_cannot_probe_it() {
     for fault in [AgentFault::Blind, AgentFault::Missing] {
-        check_scenario_at(rota_node::level::LATEST, &setup_with(migratable_vm()), |s| {
+        check_scenario(&setup_with(migratable_vm()), |s| {
             s.begin_migration(N2, N3, AgentFault::Lie)?;
             s.inject_one_shot_fault(N3, "vm", "monitor", fault);
             s.until(|s| s.active_hosts("vm") == [N3])?;

@@ -1,7 +1,5 @@
 //! Promotable clones and their notifications.
 
-use rota_node::level::LATEST;
-
 use super::*;
 
 #[test]
@@ -157,48 +155,39 @@ fn no_instance_is_promoted_beside_one_that_is_blocked_after_a_failed_demotion() 
 #[test]
 fn a_refresh_during_a_reload_does_not_create_a_second_primary() {
     let setup = setup_with(promotable_pg());
-    check_fixed_at(
-        rota_node::level::PROMOTED_ROLE_RETENTION,
-        "pg is promoted on n1 and n2",
-        &setup,
-        |s| {
-            s.move_primary(N1)?;
-            s.inject_one_shot_fault(N1, "pg", "reload-agent", AgentFault::Slow);
-            s.run_admin_action(AdminAction::Tune(0));
-            s.until_running(N1, "pg", "reload-agent")?;
-            s.run_for(SECOND);
-            s.run_admin_action(AdminAction::Refresh(0));
-            s.run_for(SECOND);
-            s.prefer_primary(N2);
-            s.until_ended(N1, "pg", "reload-agent")?;
-            s.run_admin_action(AdminAction::Add);
-            Ok(())
-        },
-    );
+    check_scenario(&setup, |s| {
+        s.move_primary(N1)?;
+        s.inject_one_shot_fault(N1, "pg", "reload-agent", AgentFault::Slow);
+        s.run_admin_action(AdminAction::Tune(0));
+        s.until_running(N1, "pg", "reload-agent")?;
+        s.run_for(SECOND);
+        s.run_admin_action(AdminAction::Refresh(0));
+        s.run_for(SECOND);
+        s.prefer_primary(N2);
+        s.until_ended(N1, "pg", "reload-agent")?;
+        s.run_admin_action(AdminAction::Add);
+        Ok(())
+    });
 }
 
 #[test]
 fn a_promotion_waits_for_the_probe_of_a_primary_whose_demotion_failed_during_a_refresh() {
-    check_scenario_at(
-        LATEST,
-        &setup_with(ResourceSpec { threshold: Some(1), ..promotable_pg() }),
-        |s| {
-            s.move_primary(N2)?;
-            s.inject_one_shot_fault(N2, "pg", "demote", AgentFault::Hang);
-            s.run_admin_action(AdminAction::Demote(0, N2, 600));
-            s.until_running(N2, "pg", "demote")?;
-            s.inject_one_shot_fault(N2, "pg", "monitor", AgentFault::Slow);
-            s.run_admin_action(AdminAction::Refresh(0));
-            s.until_running(N2, "pg", "stop")?;
-            s.assert_soon(|s| s.promoted_hosts("pg").iter().any(|host| *host != N2));
-            Ok(())
-        },
-    );
+    check_scenario(&setup_with(ResourceSpec { threshold: Some(1), ..promotable_pg() }), |s| {
+        s.move_primary(N2)?;
+        s.inject_one_shot_fault(N2, "pg", "demote", AgentFault::Hang);
+        s.run_admin_action(AdminAction::Demote(0, N2, 600));
+        s.until_running(N2, "pg", "demote")?;
+        s.inject_one_shot_fault(N2, "pg", "monitor", AgentFault::Slow);
+        s.run_admin_action(AdminAction::Refresh(0));
+        s.until_running(N2, "pg", "stop")?;
+        s.assert_soon(|s| s.promoted_hosts("pg").iter().any(|host| *host != N2));
+        Ok(())
+    });
 }
 
 #[test]
 fn a_probe_that_ends_a_failed_stop_is_followed_by_a_transition() {
-    check_scenario_at(LATEST, &setup_with(promotable_pg()), |s| {
+    check_scenario(&setup_with(promotable_pg()), |s| {
         s.move_primary(N2)?;
         // n2 cannot be fenced without losing the quorum.
         s.shut_down(N1)?;
@@ -220,7 +209,7 @@ fn a_probe_that_ends_a_failed_stop_is_followed_by_a_transition() {
 fn the_post_stop_notification_waits_for_the_stop_beside_a_blocked_group_member() {
     let group = resource("cg", ResourceKind::ClonedGroup(2));
     let group = ResourceSpec { notify: true, on_fail: vec![("monitor", "block")], ..group };
-    check_scenario_at(LATEST, &setup_with(group), |s| {
+    check_scenario(&setup_with(group), |s| {
         s.inject_one_shot_fault(N1, "cgb", "stop", AgentFault::Slow);
         s.kill_service(N1, "cga");
         s.until_requested("cgb_post_notify_stop_0")?;
@@ -233,7 +222,7 @@ fn the_post_stop_notification_waits_for_the_stop_beside_a_blocked_group_member()
 #[test]
 fn the_history_still_shows_a_recovery_after_a_demotion() {
     let pg = ResourceSpec { on_fail: vec![("monitor", "fence")], ..promotable_pg() };
-    check_scenario_at(rota_node::level::LATEST, &setup_with(pg), |s| {
+    check_scenario(&setup_with(pg), |s| {
         s.move_primary(N1)?;
         // Quorum now depends on n2, so its instance is restarted without fencing.
         s.shut_down(N3)?;

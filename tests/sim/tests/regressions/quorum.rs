@@ -227,7 +227,7 @@ fn a_start_that_is_committed_only_when_quorum_returns_is_scheduled_again() {
 
 #[test]
 fn a_node_that_rejoins_does_not_run_a_start_that_it_missed() {
-    check_scenario_at(rota_node::level::LATEST, &db_and_app(), |s| {
+    check_scenario(&db_and_app(), |s| {
         s.move_resource("db", N2)?;
         s.move_resource("app", N3)?;
         s.break_fencing();

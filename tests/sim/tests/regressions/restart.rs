@@ -7,16 +7,12 @@ fn a_new_incarnation_ignores_requests_for_the_previous_one() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N3)?;
         s.break_fencing();
-        s.loses = Some(|message| matches!(message, Message::Order(_)));
         s.prefer("db", N2);
         s.until_requested("db_stop_0")?;
-        s.loses = None;
         s.until_running(N3, "db", "stop")?;
-        s.loses = Some(|message| matches!(message, Message::Order(_)));
         s.until_requested("db_start_0")?;
         // The DC repeats the request, and the new daemon receives it.
         s.crash(N2, 20 * MS);
-        s.loses = None;
         s.prefer("db", N1);
         s.until(|s| s.is_member(N2))?;
         s.assert_soon(|s| s.active_hosts("db") == [N1]);

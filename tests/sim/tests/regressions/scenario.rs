@@ -7,7 +7,6 @@
 use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::panic::Location;
 
-use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_sim::agents::RunState;
 use rota_sim::chaos::FaultProfile;
@@ -15,7 +14,7 @@ use rota_sim::clock::Time;
 use rota_sim::world::World;
 
 use super::*;
-use crate::common::{LEGACY_LEVEL, add_constraints, log_tail, set_isolated};
+use crate::common::{add_constraints, log_tail, set_isolated};
 
 /// The node that is the DC when a script starts.
 pub const N1: usize = 0;
@@ -36,27 +35,16 @@ pub struct Scenario {
     last_location_score: u32,
 }
 
-/// [`check_scenario_at`] with and without the instance table.
-#[track_caller]
-pub fn check_scenario(setup: &ClusterSetup, script: impl Fn(&mut Scenario) -> StepResult) {
-    check_scenario_at(LATEST, setup, &script);
-    check_scenario_at(LEGACY_LEVEL, setup, &script);
-}
-
-/// Asserts that the scenario occurs at this feature level, that no checker objects, and that the cluster
+/// Asserts that the scenario occurs, that no checker objects, and that the cluster
 /// recovers.
 #[track_caller]
-pub fn check_scenario_at(
-    level: u32,
-    setup: &ClusterSetup,
-    script: impl Fn(&mut Scenario) -> StepResult,
-) {
+pub fn check_scenario(setup: &ClusterSetup, script: impl Fn(&mut Scenario) -> StepResult) {
     let mut last_miss = String::new();
     for seed in SEEDS {
-        let (world, reached) = run(seed, level, setup, &script);
+        let (world, reached) = run(seed, setup, &script);
         assert!(
             world.violation.is_none(),
-            "level {level}, seed {seed}: {:?}\n{}",
+            "seed {seed}: {:?}\n{}",
             world.violation,
             log_tail(&world)
         );
@@ -64,38 +52,16 @@ pub fn check_scenario_at(
         println!("seed {seed} missed the condition at {step}");
         last_miss = log_tail(&world);
     }
-    panic!("the scenario occurred in 0 runs at level {level}\n{last_miss}");
-}
-
-/// Like [`check_scenario`], and also asserts that the feature level before `level` shows the violation.
-#[track_caller]
-pub fn check_fixed_at(
-    level: u32,
-    violation: &str,
-    setup: &ClusterSetup,
-    script: impl Fn(&mut Scenario) -> StepResult,
-) {
-    check_scenario(setup, &script);
-    let mut last = String::new();
-    for seed in SEEDS {
-        let (old, _) = run(seed, level - 1, setup, &script);
-        if old.violation.as_ref().is_some_and(|found| found.what.contains(violation)) {
-            let (new, _) = run(seed, LATEST, setup, &script);
-            return assert!(new.violation.is_none(), "seed {seed}\n{}", log_tail(&new));
-        }
-        last = log_tail(&old);
-    }
-    panic!("level {} does not show '{violation}'\n{last}", level - 1);
+    panic!("the scenario occurred in 0 runs\n{last_miss}");
 }
 
 fn run(
     seed: u64,
-    level: u32,
     setup: &ClusterSetup,
     script: &impl Fn(&mut Scenario) -> StepResult,
 ) -> (World, StepResult) {
     let mut world = World::new(seed, setup.clone());
-    world.hosts.iter_mut().for_each(|host| host.level = level);
+
     world.profile = FaultProfile::NO_FAULTS;
     world.reports = Some(Vec::new());
     let mut s = Scenario { world, last_location_score: 0 };
@@ -258,11 +224,6 @@ impl Scenario {
         let daemon = self.hosts[host].daemon.iter();
         let mut sets = daemon.flat_map(|daemon| &daemon.node.state().cib.config.properties);
         sets.any(|set| set.get("maintenance-mode").is_some_and(|value| value == "true"))
-    }
-
-    /// Whether the cluster runs without the instance table.
-    pub fn is_legacy(&self) -> bool {
-        self.hosts[N1].level <= LEGACY_LEVEL
     }
 
     /// The leader of the newest term.

@@ -51,11 +51,9 @@ fn a_node_does_not_shut_down_before_its_probe_has_ended() {
 fn a_new_incarnation_ignores_the_shutdown_of_the_previous_one() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
-        s.loses = Some(|message| matches!(message, Message::OrderTaken(_)));
         s.shut_down(N2)?;
         s.start_daemon(N2);
         s.run_for(2 * SECOND);
-        s.loses = None;
         s.assert_soon(|s| s.is_member(N2) && s.active_hosts("db") == [N2]);
         Ok(())
     });
@@ -99,7 +97,7 @@ fn a_dc_does_not_shut_down_by_an_outdated_transition() {
 #[test]
 fn a_node_that_shut_down_is_not_fenced_for_an_ignored_error() {
     let setup = setup_with(monitored_when_stopped("ignore"));
-    check_fixed_at(rota_node::level::IGNORED_FAILURES, "fenced", &setup, |s| {
+    check_scenario(&setup, |s| {
         s.move_resource("db", N1)?;
         s.hosts[N2].run.services.broken.insert(("db".into(), "monitor".into()), AgentFault::Fail);
         s.until_ended(N2, "db", "monitor")?;

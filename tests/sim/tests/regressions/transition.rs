@@ -94,11 +94,9 @@ fn a_move_converges_when_it_restarts_a_colocated_group() {
 fn a_monitor_that_is_requested_twice_has_the_later_parameters() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.begin_slow_start(N2)?;
-        s.loses = Some(|message| matches!(message, Message::Order(_)));
         s.until_requested("db_monitor_3000")?;
         s.run_admin_action(AdminAction::Edit(0));
         s.until_planned()?;
-        s.loses = None;
         s.assert_soon(|s| s.runs_with_new_params(N2, "db"));
         s.until_idle()?;
         s.until_running(N2, "db", "monitor")?;

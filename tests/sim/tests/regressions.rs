@@ -28,9 +28,7 @@ use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::SimEvent;
 
-use scenario::{
-    N1, N2, N3, Scenario, StepResult, check_fixed_at, check_scenario, check_scenario_at, require,
-};
+use scenario::{N1, N2, N3, Scenario, StepResult, check_scenario, require};
 
 /// A resource whose slow operations take 16 seconds.
 fn resource(id: &'static str, kind: ResourceKind) -> ResourceSpec {

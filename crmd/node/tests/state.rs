@@ -2,9 +2,8 @@
 
 mod deleted_history;
 mod double_promotion;
-mod feature_levels;
+
 mod fencing_exemptions;
-mod finalized;
 mod fixture;
 mod host_lists;
 mod incarnations;
@@ -13,4 +12,5 @@ mod members;
 mod power_state;
 mod private_attributes;
 mod proposals;
+mod verdicts;
 mod witnesses;

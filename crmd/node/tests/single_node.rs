@@ -1,7 +1,7 @@
 //! A single-node cluster for testing how a node handles requests.
 
 use rota_ids::{BootId, Incarnation, Moment, NodeId, StartId, WallTime};
-use rota_node::entry::{Entry, Member};
+use rota_node::entry::Member;
 use rota_node::state::ClusterState;
 use rota_node::{ClientRequest, Config, Input, Node, Now, Output, RequestId};
 use rota_replica::{MemStore, Replica, StoreId};
@@ -22,8 +22,15 @@ impl SingleNodeCluster {
     pub fn new() -> Self {
         let links = vec![([10, 0, 0, 1], 7610).into()];
         let member = Member { id: NodeId(1), name: "n1".into(), links };
-        let first_entry = Entry::Found { cluster: "lab".into(), member, life: incarnation(1) };
-        let state = ClusterState::bootstrap(&first_entry, NOW).encode().expect("a state has bytes");
+        let state = ClusterState::bootstrap(
+            "lab".into(),
+            member,
+            incarnation(1),
+            NOW,
+            rota_node::level::LATEST,
+        )
+        .encode()
+        .expect("a state has bytes");
         let config = rota_replica::Config::new(NodeId(1));
         let store = MemStore::new(StoreId(1));
         let replica = Replica::bootstrap(config, store, state).expect("an empty store");

@@ -22,7 +22,7 @@ pub fn settled_world(setup: ClusterSetup) -> World {
     settled_world_at(rota_node::level::LATEST, setup)
 }
 
-/// The same at this feature level. Older levels have the bugs that later ones fixed.
+/// The same at this feature level.
 pub fn settled_world_at(level: u32, setup: ClusterSetup) -> World {
     let mut world = World::new(7, setup);
     world.hosts.iter_mut().for_each(|host| host.level = level);
@@ -148,12 +148,4 @@ pub fn constraint_edits(world: &World, constraints: &str) -> Vec<Edit> {
     let mut after = before.clone();
     after.constraints.extend(more);
     rota_cib::change::diff(&before, &after)
-}
-
-/// The last feature level at which actions are sent as messages, as in a cluster that is being upgraded.
-pub const LEGACY_LEVEL: u32 = rota_node::level::INSTANCE_TABLE - 1;
-
-/// [`cluster`] at the [`LEGACY_LEVEL`] level, for tests that lose or forge such messages.
-pub fn legacy_cluster(specs: Vec<ResourceSpec>, dependencies: Vec<Dependency>) -> World {
-    settled_world_at(LEGACY_LEVEL, ClusterSetup::from_resources(specs, dependencies))
 }

@@ -1,17 +1,16 @@
-//! Memberships and fencing verdicts once the instance table is active.
+//! Memberships and fencing verdicts .
 
 use rota_ids::NodeId;
 use rota_node::entry::Entry;
-use rota_node::level::LATEST;
 use rota_node::state::{ProposalOutcome, StateChange};
 
 use super::fixture::{TestCluster, new_incarnation};
 
 fn with_n3_lost() -> TestCluster {
     let mut log = TestCluster::new();
-    log.propose(Entry::Finalize { level: LATEST });
+
     log.install_membership(&[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1))], &[]);
-    assert!(log.state.instance_table().is_some() && log.state.is_lost(NodeId(3)));
+    assert!(log.state.is_lost(NodeId(3)));
     log
 }
 
