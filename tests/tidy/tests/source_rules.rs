@@ -131,7 +131,7 @@ fn the_tests_of_the_command_line_do_not_depend_on_the_engine() {
 #[test]
 fn parent_modules_are_named_after_their_directories() {
     // Cargo would take `benches/foo.rs` for a benchmark of its own.
-    let exempt = ["crmd/policy/benches", "crmd/node", "tests/sim"].map(|dir| repo_root().join(dir));
+    let exempt = ["crmd/policy/benches"].map(|dir| repo_root().join(dir));
     let mut wrong = rust_files(&repo_root());
     wrong
         .retain(|file| file.ends_with("mod.rs") && !exempt.iter().any(|dir| file.starts_with(dir)));
