@@ -12,9 +12,8 @@ mod history;
 mod idle;
 mod instances;
 pub mod linked_commits;
-mod quorum_devices;
-mod rolling;
-mod tickets;
+mod release_0_4;
+mod requests;
 mod tokens;
 
 use std::cell::Cell;
@@ -24,25 +23,18 @@ use std::time::Duration;
 pub use history::HistoryRange;
 use hyper_util::rt::TokioIo;
 use rota_cib::Version;
-use rota_cib::change::{Change, NewValue};
 use rota_edit::error::Error;
 use rota_fencing::coverage::CoverageReport;
-use rota_protocol::command::TOOL_KEY;
 use rota_protocol::refusal::{Refusal, RefusalKind};
-use rota_settings::AWAIT_FENCING_KEY;
 use rota_settings::reload::Guard;
 use rota_status::Status;
 use rota_wire::admin::admin_client::AdminClient;
-use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
-    AlterRequest, ChangeReply, ChangeRequest, FenceRequest, PrivateReply, PrivateRequest,
-    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest,
-    StopRequest, TryDevicesRequest,
+    ChangeReply, PrivateReply, PrivateRequest, StatusReply, StatusRequest, TryDevicesRequest,
 };
 pub use tokens::DEFAULT_TOKEN_LIFETIME;
 use tokio::runtime::LocalRuntime;
 use tonic::Response;
-use tonic::metadata::MetadataValue;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
@@ -186,89 +178,12 @@ impl Client {
         Ok(reply.json)
     }
 
-    /// Asks for a change and waits until it is committed.
-    ///
-    /// # Errors
-    /// When the change is refused, or the cluster has no quorum.
-    pub fn commit_change(&mut self, change: &Change) -> Result<Version, Error> {
-        // Previews and commands that have nothing to do commit an empty change, to confirm that they read the latest CIB.
-        if !matches!(change, Change::Configure(it) if it.edits.is_empty()) {
-            self.record_command();
-        }
-        let change = change.encode().map_err(encode_error)?;
-        let mut request = tonic::Request::new(ChangeRequest { change });
-        if self.is_tool {
-            request.metadata_mut().insert(TOOL_KEY, MetadataValue::from_static("1"));
-        }
-        if self.awaits_fencing {
-            request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
-        }
-        let reply =
-            self.call_once(async |mut admin| admin.change(request).await.map(keep_metadata))?;
-        committed_version(reply)
-    }
-
-    /// Writes a private attribute and waits until that is committed.
-    ///
-    /// # Errors
-    /// As [`Client::commit_change`].
-    pub fn set_private_attribute(
-        &mut self,
-        node: &str,
-        name: &str,
-        value: &NewValue,
-    ) -> Result<Version, Error> {
-        let value = value.encode().map_err(encode_error)?;
-        let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
-        let reply =
-            self.call_write(async |mut admin| admin.set_private(request).await.map(keep_metadata))?;
-        committed_version(reply)
-    }
-
-    /// Writes a dampened attribute, or changes only its delay.
-    ///
-    /// # Errors
-    /// When the daemon refuses the update, in which case nothing is changed.
-    pub fn set_dampened_attribute(
-        &mut self,
-        name: &str,
-        delay: Duration,
-        sets_delay: bool,
-        write: Option<(&str, &NewValue)>,
-    ) -> Result<Version, Error> {
-        let value = write.map(|(_, value)| value.encode()).transpose();
-        let request = SetDelayedRequest {
-            name: name.to_owned(),
-            delay_ms: millis(delay),
-            sets_delay,
-            node: write.map(|(node, _)| node.to_owned()).unwrap_or_default(),
-            value: value.map_err(encode_error)?.unwrap_or_default(),
-        };
-        let reply =
-            self.call_write(async |mut admin| admin.set_delayed(request).await.map(keep_metadata))?;
-        committed_version(reply)
-    }
-
     /// Fetches the private attributes of all nodes, and the values whose dampening delay has not expired.
     ///
     /// # Errors
     /// When the daemon cannot answer.
     pub fn private_attributes(&mut self) -> Result<PrivateReply, Error> {
         self.call_read(async |mut admin| admin.private(PrivateRequest {}).await)
-    }
-
-    /// Fences a node or confirms its fencing manually. Returns the daemon's message.
-    ///
-    /// # Errors
-    /// When the fencing request is refused or times out.
-    pub fn fence(&mut self, node: &str, action: &str, timeout: Duration) -> Result<String, Error> {
-        let request = FenceRequest {
-            node: node.to_owned(),
-            action: action.to_owned(),
-            timeout_ms: millis(timeout),
-        };
-        let reply = self.call_write(async |mut admin| admin.fence(request).await)?;
-        if reply.done { Ok(reply.message) } else { Err(Error::Refused(reply.message)) }
     }
 
     /// Tests fence devices from `node` (all devices if none is named), and returns the latest results of all nodes. An
@@ -287,47 +202,6 @@ impl Client {
         serde_json::from_str(&reply.json)
             .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
     }
-
-    /// Requests a graceful shutdown of this node.
-    ///
-    /// # Errors
-    /// When the daemon refuses to shut down.
-    pub fn shut_down_node(&mut self) -> Result<(), Error> {
-        let request = StopRequest { now: false };
-        let reply = self.call_write(async |mut admin| admin.stop(request).await)?;
-        if reply.stopped { Ok(()) } else { Err(Error::Refused(reply.message)) }
-    }
-
-    /// Removes a node from the cluster permanently.
-    ///
-    /// # Errors
-    /// When the node is online, unclean or unknown.
-    pub fn remove_node(&mut self, node: &str) -> Result<(), Error> {
-        let request = RemoveNodeRequest { node: node.to_owned() };
-        let reply = self.call_write(async |mut admin| admin.remove_node(request).await)?;
-        if !reply.done {
-            return Err(Error::Refused(reply.message));
-        }
-        if !reply.message.is_empty() {
-            eprintln!("{}", reply.message);
-        }
-        Ok(())
-    }
-
-    /// Changes a cluster-wide daemon setting.
-    ///
-    /// # Errors
-    /// When the setting is refused, or the cluster has no quorum.
-    pub fn update_cluster_setting(&mut self, setting: What) -> Result<(), Error> {
-        let request = AlterRequest { what: Some(setting) };
-        let reply = self.call_write(async |mut admin| admin.alter(request).await)?;
-        if reply.done { Ok(()) } else { Err(Error::Refused(reply.message)) }
-    }
-}
-
-/// Nests a response to preserve its metadata: [`Client::call_read`] and [`Client::call_write`] return only the body.
-fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
-    Response::new(response)
 }
 
 fn parse_status(reply: &StatusReply) -> Result<Status, Error> {
@@ -354,10 +228,6 @@ fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> 
         epoch: reply.epoch,
         num_updates: reply.num_updates,
     })
-}
-
-fn encode_error(error: rota_cib::codec::EncodeError) -> Error {
-    Error::Refused(format!("could not encode the change: {error}"))
 }
 
 fn millis(time: Duration) -> u64 {
@@ -420,6 +290,8 @@ fn convert_rpc_error(status: tonic::Status) -> Error {
 
 #[cfg(test)]
 mod tests {
+    use tonic::metadata::MetadataValue;
+
     use super::*;
 
     #[test]

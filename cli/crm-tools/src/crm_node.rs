@@ -1,6 +1,7 @@
 //! `crm_node`: membership queries.
 
 use rota_client::out;
+use rota_protocol::request::ClientRequest;
 use rota_status::{NodeCondition, NodeReport, Status};
 use rota_xml::{Element, element};
 
@@ -133,7 +134,9 @@ fn remove_node(source: &mut CibSource, node: &str, force: bool) -> ToolResult {
         return Err(Failure::new(EXIT_USAGE, message));
     }
     match source.client() {
-        Some(client) => Ok(client.remove_node(node)?),
+        Some(client) => {
+            Ok(client.submit(&ClientRequest::Remove { node: node.into(), keys: None })?)
+        }
         None => Err(Failure::silent(EXIT_ERROR)),
     }
 }

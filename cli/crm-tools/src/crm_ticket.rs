@@ -10,6 +10,7 @@ use rota_cib::{Cib, Text};
 use rota_client::client::OpHistory;
 use rota_client::host::clock::ctime;
 use rota_client::out;
+use rota_protocol::request::ClientRequest;
 use rota_protocol::ticket::{TicketUpdate, resulting_grant};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
@@ -85,7 +86,7 @@ fn commit_actions(source: &mut CibSource, id: &str, actions: Vec<TicketAction>) 
         });
     };
     let revokes = resulting_grant(&actions) == Some(false);
-    client.update_ticket(TicketUpdate::new(id.into(), actions))?;
+    client.submit(&ClientRequest::Ticket(TicketUpdate::new(id.into(), actions)))?;
     let lacks_quorum = |(cib, _): (Cib, _)| cib.header.have_quorum == Some(false);
     if revokes && client.cib_and_local_node(OpHistory::Omit).is_ok_and(lacks_quorum) {
         eprintln!(

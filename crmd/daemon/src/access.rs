@@ -1,5 +1,7 @@
 //! ACL enforcement for every local client and web UI user.
 
+#[cfg(test)]
+pub mod sample_requests;
 pub mod user;
 
 use std::sync::Arc;
@@ -7,6 +9,7 @@ use std::sync::Arc;
 use rota_access::{Rights, keep_hidden_members, new_secret_reference, redact_element, redaction};
 use rota_cib::change::{Change, ChangeError, Lifetime, apply_live, new_duplicate_ids};
 use rota_cib::{Cib, xml};
+use rota_protocol::request::{ClientRequest, Permission};
 use rota_xml::Element;
 use tonic::Status;
 
@@ -24,6 +27,34 @@ pub enum RequiredPermission {
     ReadAll,
     /// Write access to the whole CIB, as for fencing, shutdown and adding nodes.
     Administer,
+}
+
+impl RequiredPermission {
+    /// The permission that a client needs to submit this request. Fails if only the daemon may make it.
+    pub fn for_request(request: &ClientRequest) -> Result<Self, Status> {
+        match request.permission() {
+            Permission::PerElement => Ok(Self::PerElement),
+            Permission::Administer => Ok(Self::Administer),
+            Permission::Daemon => Err(Status::permission_denied(format!(
+                "only rotad itself may submit a request to {}",
+                request.audit_text()
+            ))),
+        }
+    }
+
+    fn check(self, rights: &Rights, cib: &Cib) -> Result<(), Status> {
+        let (is_allowed, action): (fn(&Rights, &Element) -> bool, _) = match self {
+            Self::PerElement => return Ok(()),
+            Self::ReadAll => (Rights::can_read_all, "read the whole CIB"),
+            Self::Administer => (Rights::can_write_all, "write the whole CIB"),
+        };
+        if is_allowed(rights, &to_xml_tree(cib)?) {
+            return Ok(());
+        }
+        Err(Status::permission_denied(format!(
+            "this request requires permission to {action}; 'rota acl' shows the roles"
+        )))
+    }
 }
 
 /// The permissions of one user. Without `rights`, no ACL applies.
@@ -79,20 +110,13 @@ impl UserAccess {
         inputs: &InputSender,
         permission: RequiredPermission,
     ) -> Result<(), Status> {
-        let (is_allowed, action): (fn(&Rights, &Element) -> bool, _) = match permission {
-            RequiredPermission::PerElement => return Ok(()),
-            RequiredPermission::ReadAll => (Rights::can_read_all, "read the whole CIB"),
-            RequiredPermission::Administer => (Rights::can_write_all, "write the whole CIB"),
-        };
+        if permission == RequiredPermission::PerElement {
+            return Ok(());
+        }
         let Some(rights) = self.rights.clone() else { return Ok(()) };
         let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
         let cib = cib.ok_or_else(shutting_down_error)?;
-        if run_blocking(move || Ok(is_allowed(&rights, &to_xml_tree(&cib)?))).await? {
-            return Ok(());
-        }
-        Err(Status::permission_denied(format!(
-            "this request requires permission to {action}; 'rota acl' shows the roles"
-        )))
+        run_blocking(move || permission.check(&rights, &cib)).await
     }
 
     /// Calls [`Self::authorize_change_of`] with the current CIB.
@@ -214,4 +238,43 @@ async fn has_effects_outside_cib(inputs: &InputSender, change: &Change) -> bool 
 
 fn to_xml_tree(cib: &Cib) -> Result<Element, Status> {
     Element::from_xml(&xml::write(cib)).map_err(|error| Status::internal(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use tonic::Code;
+
+    use super::*;
+
+    const CIB: &str = "<cib><configuration><crm_config>
+        <cluster_property_set id='cib-bootstrap-options'><nvpair id='p' name='enable-acl' value='true'/>
+        </cluster_property_set></crm_config><nodes/><resources/><constraints/><acls>
+        <acl_role id='read'><acl_permission id='r' kind='read' xpath='/cib'/></acl_role>
+        <acl_role id='write'><acl_permission id='w' kind='write' xpath='/cib'/></acl_role>
+        <acl_target id='reader'><role id='read'/></acl_target>
+        <acl_target id='writer'><role id='write'/></acl_target>
+        </acls></configuration></cib>";
+
+    fn authorize(user: &str, request: &ClientRequest) -> Result<(), Code> {
+        let cib = xml::read(CIB.as_bytes()).unwrap();
+        let rights = Rights::for_user(&cib.config, user, &[]).unwrap();
+        let permission = RequiredPermission::for_request(request);
+        permission.and_then(|it| it.check(&rights, &cib)).map_err(|status| status.code())
+    }
+
+    #[test]
+    fn a_read_only_user_cannot_submit_administrative_requests() {
+        for request in sample_requests::administrative() {
+            assert_eq!(authorize("reader", &request), Err(Code::PermissionDenied), "{request:?}");
+            assert_eq!(authorize("writer", &request), Ok(()), "{request:?}");
+        }
+    }
+
+    #[test]
+    fn no_client_can_submit_the_requests_of_the_daemon() {
+        for request in sample_requests::daemon_only() {
+            let refusal = RequiredPermission::for_request(&request).unwrap_err();
+            assert_eq!(refusal.code(), Code::PermissionDenied, "{request:?}");
+        }
+    }
 }

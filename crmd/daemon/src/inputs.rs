@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
-use rota_node::{ClientReply, ExtendedRequest, Input, Node};
+use rota_node::{ClientReply, Input, Node, Submission};
 use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -28,9 +28,9 @@ pub enum LoopInput {
     /// An input whose source is subject to back-pressure.
     Message(Input, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
-    Request(ExtendedRequest, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
+    Request(Submission, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
     /// A request that waits for the next one or the next tick, so that both share a sync of the Raft log.
-    Deferred(ExtendedRequest, OwnedSemaphorePermit),
+    Deferred(Submission, OwnedSemaphorePermit),
     /// A direct call that reads the node.
     Query(NodeQuery),
     /// A direct call that changes the node.
@@ -70,14 +70,14 @@ impl InputSender {
     }
 
     /// Submits a request and waits for the reply; `None` during shutdown.
-    pub async fn submit(&self, request: impl Into<ExtendedRequest>) -> Option<NodeReply> {
+    pub async fn submit(&self, request: impl Into<Submission>) -> Option<NodeReply> {
         let (sender, reply) = oneshot::channel();
         self.send(LoopInput::Request(request.into(), sender, self.request_permit().await?));
         reply.await.ok()
     }
 
     /// Queues a [`LoopInput::Deferred`] request, whose reply is dropped; `None` during shutdown.
-    pub async fn defer(&self, request: ExtendedRequest) -> Option<()> {
+    pub async fn defer(&self, request: Submission) -> Option<()> {
         self.queue.send(LoopInput::Deferred(request, self.request_permit().await?)).ok()
     }
 

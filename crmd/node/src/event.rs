@@ -9,7 +9,7 @@ use rota_ids::{NodeName, Text};
 
 use crate::protocol::keys::RotationStep;
 
-pub use client::{ClientReply, ClientRequest, ExtendedRequest};
+pub use client::{ClientReply, ClientRequest, Submission};
 pub use input::Input;
 pub use output::Output;
 pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};

@@ -54,8 +54,9 @@ pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
 pub use event::observer::{ObserverEvent, TransitionSummary};
 pub use event::{
-    AgentOutcome, ClientReply, ClientRequest, ExecStatus, ExtendedRequest, HostAcknowledgement,
-    Input, MonitoredPower, NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, Output, RequestId, RunId,
+    AgentOutcome, ClientReply, ClientRequest, ExecStatus, HostAcknowledgement, Input,
+    MonitoredPower, NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, Output, RequestId, RunId,
+    Submission,
 };
 pub use fencing::configured as fences;
 pub use fencing::rejected_logins::{LOGIN_REJECTED, recorded_rejection};

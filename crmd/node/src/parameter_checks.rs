@@ -17,7 +17,7 @@ use rota_policy::ValidationCalls;
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::event::{ExtendedRequest, RequestId};
+use crate::event::{RequestId, Submission};
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Proposal;
 use crate::protocol::entry::{DispatchRequest, Entry};
@@ -34,7 +34,7 @@ pub(crate) struct ParameterChecks {
 }
 
 struct HeldChange {
-    request: ExtendedRequest,
+    request: Submission,
     unanswered: BTreeSet<ActionRequestId>,
     /// None until a call is committed, so that a lack of quorum does not count as the agents' consent.
     deadline: Option<Moment>,
@@ -46,7 +46,7 @@ impl ParameterChecks {
         &mut self,
         id: RequestId,
         calls: ValidationCalls,
-        request: ExtendedRequest,
+        request: Submission,
         cx: &mut Context<impl LogStore>,
     ) -> Result<(), RequestError> {
         let calls = calls.map_err(RequestError::WithheldSecret)?;
@@ -109,7 +109,7 @@ impl ParameterChecks {
     }
 
     /// The changes that no agent has rejected.
-    pub fn take_validated(&mut self, now: Moment) -> Vec<(RequestId, ExtendedRequest)> {
+    pub fn take_validated(&mut self, now: Moment) -> Vec<(RequestId, Submission)> {
         let is_done =
             |it: &HeldChange| it.unanswered.is_empty() || it.deadline.is_some_and(|at| now >= at);
         let done: Vec<RequestId> =

@@ -11,6 +11,8 @@ use crate::state::{ApplyError, NO_SUCH_TOKEN};
 /// A refused request. The message says what to do about it.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RequestError {
+    #[error("the node has no log entry for the request to {0}; this is a defect in rotad")]
+    Unroutable(&'static str),
     #[error(transparent)]
     Apply(#[from] ApplyError),
     #[error("cannot finalize the upgrade: {0}")]

@@ -33,3 +33,16 @@ pub enum ApiTokenChange {
     /// Deletes the token with this name.
     Revoke(Text),
 }
+
+/// A token that a client asks the daemon to generate.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewApiToken {
+    /// See [`ApiToken::name`].
+    pub name: String,
+    /// See [`ApiToken::user`]. The default is the caller.
+    pub user: Option<String>,
+    /// The token's lifetime.
+    pub valid_seconds: u64,
+    /// See [`ApiToken::read_only`].
+    pub read_only: bool,
+}

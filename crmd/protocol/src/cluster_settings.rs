@@ -20,6 +20,19 @@ pub enum ClusterSetting {
     LinkMode(LinkMode),
 }
 
+impl ClusterSetting {
+    /// The priority of a link.
+    ///
+    /// # Errors
+    /// When a number is out of range.
+    pub fn link_priority(link: u32, priority: u32) -> Result<Self, &'static str> {
+        match (u8::try_from(link), u8::try_from(priority)) {
+            (Ok(link), Ok(priority)) => Ok(Self::LinkPriority { link, priority }),
+            _ => Err("link numbers and link priorities must not exceed 255"),
+        }
+    }
+}
+
 /// Selects the links that carry traffic other than heartbeats, like `link_mode` in `corosync.conf(5)`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkMode {

@@ -20,6 +20,23 @@ pub struct CommandRecord {
     pub result: Option<CommandResult>,
 }
 
+/// A command as its own process reports it. The daemon makes a [`CommandRecord`] of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommandReport {
+    /// See [`CommandRecord::id`].
+    pub id: u64,
+    /// The program's name and its arguments, which may include secrets.
+    pub arguments: Vec<String>,
+    /// The exit code; `None` when the command begins.
+    pub exit_code: Option<u8>,
+    /// The error message, which may include secrets.
+    pub error: String,
+    /// See [`CommandRecord::token`]. It counts only if the daemon ran the command.
+    pub token: Option<String>,
+    /// See [`CommandRecord::client`]. It counts only if the daemon ran the command.
+    pub client: Option<String>,
+}
+
 /// How a command ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CommandResult {

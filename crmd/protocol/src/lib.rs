@@ -20,6 +20,7 @@ pub mod promotion_hold;
 pub mod quorum_device;
 pub mod refusal;
 pub mod remote;
+pub mod request;
 pub mod rolling;
 pub mod stream;
 pub mod ticket;

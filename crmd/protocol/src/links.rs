@@ -25,6 +25,30 @@ pub enum LinkChangeRequest {
     Update(u8, BTreeMap<NodeName, SocketAddr>),
 }
 
+impl LinkChangeRequest {
+    /// Parses `HOST:PORT` addresses by node name. Without a link number, the link is added. Without addresses, it is
+    /// removed.
+    ///
+    /// # Errors
+    /// When the link number or an address is invalid.
+    pub fn parse(
+        link: Option<u32>,
+        addresses: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, String> {
+        let link = link.map(u8::try_from).transpose().map_err(|_| "there is no such link")?;
+        let parse = |(node, address): (String, String)| match address.parse() {
+            Ok(parsed) => Ok((NodeName::from(node.as_str()), parsed)),
+            Err(_) => Err(format!("{address} is not an address with a port")),
+        };
+        let addresses = addresses.into_iter().map(parse).collect::<Result<BTreeMap<_, _>, _>>()?;
+        Ok(match link {
+            None => Self::Add(addresses),
+            Some(link) if addresses.is_empty() => Self::Remove(link),
+            Some(link) => Self::Update(link, addresses),
+        })
+    }
+}
+
 /// The most recent link change, and the progress of its test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTrial {

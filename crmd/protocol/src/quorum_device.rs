@@ -69,6 +69,15 @@ impl fmt::Display for DeviceStore {
     }
 }
 
+/// A store that a client asks the daemon to initialise.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NewDeviceStore {
+    /// The path of a shared disk.
+    Disk(String),
+    /// The output of `rota arbiter token`.
+    ArbiterToken(String),
+}
+
 /// One access to the tie-breaker: an optional write of this node's record, and then a read of both.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exchange {

@@ -12,7 +12,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::change::{AttributeChange, NewValue};
+use rota_protocol::entry::DampenedWrite;
 use rota_protocol::refusal::NO_QUORUM_MESSAGE;
+use rota_protocol::request::{RelayedChange, RelayedRequest};
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use tokio::net::UnixListener;
@@ -87,6 +89,17 @@ fn no_quorum_reply() -> Reply<wire::ChangeReply> {
     Ok(Response::new(wire::ChangeReply { refused: NO_QUORUM_MESSAGE.into(), ..Default::default() }))
 }
 
+fn set_delayed_request(dampened: &DampenedWrite) -> wire::SetDelayedRequest {
+    let write = dampened.write.as_ref();
+    wire::SetDelayedRequest {
+        name: dampened.name.to_string(),
+        delay_ms: u64::try_from(dampened.delay.as_millis()).unwrap_or(u64::MAX),
+        sets_delay: dampened.sets_delay,
+        node: write.map(|(node, _)| node.to_string()).unwrap_or_default(),
+        value: write.and_then(|(_, value)| value.encode().ok()).unwrap_or_default(),
+    }
+}
+
 fn retry_for(value: &[u8]) -> Retry {
     match NewValue::decode(value) {
         Ok(NewValue::Set(_) | NewValue::Unset) => Retry::Always,
@@ -135,6 +148,34 @@ impl Admin for Relay {
         match call.await {
             Some(reply) => self.cache.store(View::Private, reply),
             None => self.cache.load(View::Private).map(Response::new).ok_or_else(no_gateway_error),
+        }
+    }
+
+    /// Attribute writes use the calls that gateways of every release have, because they are retried or deferred.
+    async fn submit(&self, request: Request<wire::SubmitRequest>) -> Reply<wire::ChangeReply> {
+        match RelayedRequest::decode(&request.get_ref().request) {
+            Some(RelayedRequest::Change(RelayedChange::SetAttribute(write))) => {
+                let change = write.encode_as_change().unwrap_or_default();
+                self.change(request.map(|_| wire::ChangeRequest { change })).await
+            }
+            Some(RelayedRequest::Private { node, name, value }) => {
+                let (node, name) = (node.to_string(), name.to_string());
+                let value = value.encode().unwrap_or_default();
+                self.set_private(request.map(|_| wire::SetPrivateRequest { node, name, value }))
+                    .await
+            }
+            Some(RelayedRequest::Dampened(write)) => {
+                self.set_delayed(request.map(|_| set_delayed_request(&write))).await
+            }
+            // The history has no record of the commands on remote nodes, so they must not wait for a gateway.
+            Some(RelayedRequest::ReportCommand(_)) => {
+                Ok(Response::new(wire::ChangeReply::default()))
+            }
+            None => {
+                self.upstream
+                    .forward(request, |mut admin, it| async move { admin.submit(it).await })
+                    .await
+            }
         }
     }
 

@@ -102,7 +102,7 @@ impl World {
         &mut self,
         host_index: usize,
         action: ClientAction,
-        command: rota_node::ExtendedRequest,
+        command: rota_node::Submission,
     ) -> Option<RequestId> {
         self.hosts[host_index].is_working(self.now).then_some(())?;
         self.client.last_request_id += 1;
@@ -119,8 +119,8 @@ impl World {
         let now = crate::clock::wall_clock(self.now, 0);
         let calls =
             rota_node::planner::required_validations(node.state(), &change, now, node.zone());
-        let request = Box::new(ClientRequest::Change(change).into());
-        let request = rota_node::ExtendedRequest::Validated(calls, request);
+        let request = ClientRequest::Change(change);
+        let request = rota_node::Submission::validated(request, calls);
         self.send_extended_request(host, ClientAction::Admin, request);
     }
 
@@ -143,7 +143,7 @@ impl World {
         }
         self.client.pending_requests.insert(request, (host_index, action));
         let command = match is_agent {
-            true => rota_node::ExtendedRequest::FromTool(Box::new(command.into())),
+            true => rota_node::Submission::from_tool(command),
             false => command.into(),
         };
         self.push_input(host_index, Input::Request { id: request, request: command });

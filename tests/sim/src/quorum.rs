@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_membership::tie_breaker::Record;
-use rota_node::ExtendedRequest;
+use rota_node::Submission;
 use rota_node::quorum_device::{DeviceKey, DeviceStore, Exchange, ExchangeResult, QuorumDevice};
 
 use crate::client::ClientAction;
@@ -85,7 +85,10 @@ impl World {
             [self.hosts[0].id, self.hosts[1].id],
             DeviceStore::Disk("/dev/sim".into()),
         );
-        let request = ExtendedRequest::QuorumDevice(Some(Box::new(device)), "admin".into());
+        let request = Submission::by_user(
+            rota_node::ClientRequest::QuorumDevice(Some(Box::new(device))),
+            "admin".into(),
+        );
         self.send_extended_request(0, ClientAction::Admin, request);
         self.run_for(3 * SECOND);
         if self.tie_breaker.records.iter().flatten().any(|it| it.sequence == 0) {

@@ -4,7 +4,7 @@
 //! constraint that bans the promotion elsewhere. The checks use only the rows that each disk really has.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit, diff};
-use rota_node::{ClientRequest, ExtendedRequest};
+use rota_node::{ClientRequest, Submission};
 
 use crate::agent_models::AgentModel;
 use crate::bmc::BmcBehaviour;
@@ -168,11 +168,7 @@ impl ReplicatedPair {
     fn send(&mut self, host: usize, action: ClientAction, edits: Vec<Edit>) {
         let request =
             ClientRequest::Change(Change::Configure(Configure { edits, ..Configure::default() }));
-        self.world.send_extended_request(
-            host,
-            action,
-            ExtendedRequest::FromTool(Box::new(request.into())),
-        );
+        self.world.send_extended_request(host, action, Submission::from_tool(request));
     }
 
     /// The primary fails for good, and its peer can fence it. Nothing may then wait for it.

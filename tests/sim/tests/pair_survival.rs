@@ -5,7 +5,7 @@ use rota_cib::change::{
 };
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, ExtendedRequest, Input};
+use rota_node::{ClientRequest, Input, Submission};
 use rota_sim::agent_models::AgentModel;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
@@ -88,7 +88,7 @@ fn write_property(world: &mut World, host: usize, name: &str, value: Option<&str
 }
 
 fn request_as_tool(world: &mut World, host: usize, request: ClientRequest, timeout: Time) -> bool {
-    let request = ExtendedRequest::FromTool(Box::new(request.into()));
+    let request = Submission::from_tool(request);
     world.client.done.clear();
     world.send_extended_request(host, ClientAction::Admin, request);
     world.run_until_true(timeout, |w| w.client.done.contains(&ClientAction::Admin))

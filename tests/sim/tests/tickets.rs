@@ -2,7 +2,7 @@
 
 use rota_cib::change::TicketAction;
 use rota_cib::status::TicketState;
-use rota_node::ExtendedRequest;
+use rota_node::Submission;
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::ticket::TicketUpdate;
 use rota_sim::agent_models::AgentModel;
@@ -50,7 +50,10 @@ fn site(setup: ClusterSetup, loss_policy: &str) -> World {
 }
 
 fn update(world: &mut World, host: usize, actions: Vec<TicketAction>) {
-    let request = ExtendedRequest::Ticket(TicketUpdate::new("T".into(), actions), "booth".into());
+    let request = Submission::by_user(
+        rota_node::ClientRequest::Ticket(TicketUpdate::new("T".into(), actions)),
+        "booth".into(),
+    );
     world.send_extended_request(host, ClientAction::Admin, request).unwrap();
     world.run_for(200 * MS);
 }

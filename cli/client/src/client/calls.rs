@@ -109,15 +109,6 @@ impl Client {
         call(self.admin.clone()).await.map(Response::into_inner)
     }
 
-    /// Makes a call that changes the cluster, after recording this command in the history.
-    pub(super) fn call_write<T>(
-        &self,
-        call: impl AsyncFnOnce(Admin) -> Reply<T>,
-    ) -> Result<T, Error> {
-        self.record_command();
-        self.call_once(call)
-    }
-
     /// Makes a read that a write follows at once. Reloads are blocked from now on, so the read tests the connection.
     pub fn read_before_write<T>(
         &mut self,

@@ -5,12 +5,10 @@ use std::process::ExitCode;
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
-use rota_protocol::command::{API_TOKEN_VARIABLE, HTTP_CLIENT_VARIABLE};
-use rota_wire::admin::RecordCommandRequest;
-use rota_wire::admin::commands_client::CommandsClient;
+use rota_protocol::command::{API_TOKEN_VARIABLE, CommandReport, HTTP_CLIENT_VARIABLE};
+use rota_protocol::request::ClientRequest;
 
 use super::Client;
-use super::calls::ActingUser;
 
 /// The daemon answers without waiting for a commit, unless it has stalled.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(2);
@@ -23,7 +21,7 @@ const UNRECORDED_TOOLS: [&str; 5] =
 static ARGUMENTS: OnceLock<Vec<String>> = OnceLock::new();
 
 /// The socket that has received the first record, and that record.
-static STARTED: OnceLock<(PathBuf, RecordCommandRequest)> = OnceLock::new();
+static STARTED: OnceLock<(PathBuf, CommandReport)> = OnceLock::new();
 
 /// Names the command that this process runs. It is recorded only if it tries to change the cluster.
 pub fn begin(program: &str, arguments: &[String]) {
@@ -41,8 +39,8 @@ pub fn end(code: ExitCode, error: String) {
         && let Ok(client) = Client::connect_to(socket)
     {
         // `ExitCode` does not reveal its number.
-        let exit_code = (0..=u8::MAX).find(|it| ExitCode::from(*it) == code).map(u32::from);
-        client.send_record(RecordCommandRequest { exit_code, error, ..started.clone() });
+        let exit_code = (0..=u8::MAX).find(|it| ExitCode::from(*it) == code);
+        client.send_record(CommandReport { exit_code, error, ..started.clone() });
     }
 }
 
@@ -52,23 +50,24 @@ impl Client {
         let Some(arguments) = ARGUMENTS.get() else { return };
         STARTED.get_or_init(|| {
             let micros = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().subsec_micros();
-            let request = RecordCommandRequest {
+            let request = CommandReport {
                 id: u64::from(std::process::id()) << 20 | u64::from(micros),
                 arguments: arguments.clone(),
                 token: std::env::var(API_TOKEN_VARIABLE).ok(),
                 client: std::env::var(HTTP_CLIENT_VARIABLE).ok(),
-                ..RecordCommandRequest::default()
+                ..CommandReport::default()
             };
             self.send_record(request.clone());
             (self.socket.clone(), request)
         });
     }
 
-    /// Errors are ignored: older daemons and remote nodes keep no such record, and the change reports any other fault.
-    fn send_record(&self, request: RecordCommandRequest) {
-        let user = ActingUser(crate::host::acting_user());
-        let mut commands = CommandsClient::with_interceptor(self.channel.clone(), user);
-        let call = async { tokio::time::timeout(RECORD_TIMEOUT, commands.record(request)).await };
+    /// Errors are ignored: remote nodes keep no such record, and the change reports any other fault.
+    fn send_record(&self, report: CommandReport) {
+        let request = ClientRequest::ReportCommand(Box::new(report));
+        let call = async {
+            tokio::time::timeout(RECORD_TIMEOUT, self.send(&request, Duration::ZERO)).await
+        };
         let _ = self.runtime.block_on(call);
     }
 }

@@ -3,23 +3,12 @@
 use rota_edit::error::Error;
 use rota_ids::Text;
 use rota_wire::admin::instances_client::InstancesClient;
-use rota_wire::admin::{
-    AgentNodesRequest, ConfirmStoppedRequest, StoppedRequest, agent_nodes_reply,
-};
+use rota_wire::admin::{AgentNodesRequest, StoppedRequest, agent_nodes_reply};
 
 use super::Client;
 use super::calls::ActingUser;
 
 impl Client {
-    /// Records that the administrator has verified that a resource is stopped on a node.
-    pub fn confirm_stopped(&self, resource: &str, node: &str) -> Result<(), Error> {
-        let request = ConfirmStoppedRequest { resource: resource.into(), node: node.into() };
-        let user = ActingUser(crate::host::acting_user());
-        let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
-        let reply = self.call_write(async |_| instances.confirm_stopped(request).await)?;
-        if reply.refused.is_empty() { Ok(()) } else { Err(Error::Refused(reply.refused)) }
-    }
-
     /// The activity of an OCF agent on each member.
     pub fn agent_nodes(
         &self,

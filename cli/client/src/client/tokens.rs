@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use rota_edit::error::Error;
-use rota_wire::admin::{RemoteTokenRequest, TokenRequest, WebLinkRequest};
+use rota_protocol::request::ClientRequest;
+use rota_wire::admin::WebLinkRequest;
 
 use super::Client;
 
@@ -16,9 +17,7 @@ impl Client {
     /// # Errors
     /// When there is no such node, or the cluster has no quorum.
     pub fn create_remote_token(&mut self, node: &str, lifetime: Duration) -> Result<String, Error> {
-        let request =
-            RemoteTokenRequest { valid_seconds: lifetime.as_secs(), node: node.to_owned() };
-        Ok(self.call_write(async |mut admin| admin.remote_token(request).await)?.join_line)
+        self.submit_for_output(&ClientRequest::CreateRemoteToken(node.into(), lifetime))
     }
 
     /// Creates a token with which a host joins as a cluster member.
@@ -26,9 +25,7 @@ impl Client {
     /// # Errors
     /// When the cluster has no quorum.
     pub fn create_join_token(&mut self, lifetime: Duration) -> Result<String, Error> {
-        let request = TokenRequest { valid_seconds: lifetime.as_secs() };
-        let reply = self.call_write(async |mut admin| admin.token(request).await)?;
-        Ok(reply.join_line)
+        self.submit_for_output(&ClientRequest::CreateJoinToken(lifetime))
     }
 
     /// A sign-in link for the web UI, and the fingerprint of its certificate.

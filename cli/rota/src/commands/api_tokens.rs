@@ -6,7 +6,8 @@ use rota_client::host::clock::{ctime, parse_long_duration};
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_wire::admin::CreateApiTokenRequest;
+use rota_protocol::api_token::{ApiTokenChange, NewApiToken};
+use rota_protocol::request::ClientRequest;
 use serde_json::{Value, json};
 
 use super::history::wants_json;
@@ -31,13 +32,13 @@ fn token_name<'a>(args: &CommandArgs<'a>) -> Result<&'a str, Error> {
 
 fn create(args: &CommandArgs<'_>) -> Result<(), Error> {
     let parse = |text| parse_long_duration(text).ok_or_else(|| Error::invalid_duration(text));
-    let request = CreateApiTokenRequest {
+    let request = NewApiToken {
         name: token_name(args)?.to_owned(),
         user: args.value("--user").map(str::to_owned),
         valid_seconds: args.value("--valid").map_or(Ok(DEFAULT_TOKEN_LIFETIME), parse)?.as_secs(),
         read_only: args.has_option("--read-only"),
     };
-    let secret = Client::connect()?.create_api_token(request)?;
+    let secret = Client::connect()?.submit_for_output(&ClientRequest::CreateApiToken(request))?;
     out!("{secret}");
     Ok(())
 }
@@ -64,5 +65,5 @@ fn list(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 fn revoke(args: &CommandArgs<'_>) -> Result<(), Error> {
     let name = token_name(args)?;
-    Client::connect()?.revoke_api_token(name)
+    Client::connect()?.submit(&ClientRequest::ApiToken(ApiTokenChange::Revoke(name.into())))
 }

@@ -17,8 +17,6 @@ use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_protocol::cluster_settings::LinkMode;
 use rota_settings::Roster;
-use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};
 use serde::{Deserialize, Serialize};
 
 use crate::commands::cib;
@@ -236,17 +234,15 @@ fn restore_timing_and_links(
 ) -> Result<(), Error> {
     let lost_after_ms = backup.failure_timeout_ms;
     if client.cluster_settings()?.lost_after_ms != lost_after_ms {
-        client.update_cluster_setting(What::Timing(NewTiming { lost_after_ms })).map_err(
-            |error| {
-                Error::Unsettled(format!(
-                    "the backup's timing and link settings were not restored: {error}"
-                ))
-            },
-        )?;
+        client.set_detection_time(lost_after_ms).map_err(|error| {
+            Error::Unsettled(format!(
+                "the backup's timing and link settings were not restored: {error}"
+            ))
+        })?;
         crate::commands::cluster::timing::print_failure_timeout(client)?;
     }
     for (link, addresses) in missing_links(&backup.roster, roster) {
-        match client.update_cluster_setting(What::Link(LinkChange { link: None, addresses })) {
+        match client.change_link(None, addresses) {
             Ok(()) => {
                 out!(
                     "Link {link} of the backup was added; 'rota cluster link' shows its new number."
@@ -280,7 +276,7 @@ fn restore_link_options(
         .collect();
     for (link, priority) in wanted {
         if present.get(&link).copied().unwrap_or_default() != priority {
-            client.update_cluster_setting(What::Priority(LinkPriority { link, priority }))?;
+            client.set_link_priority(link, priority)?;
             out!("Link {link} has priority {priority}.");
         }
     }

@@ -39,6 +39,7 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_ids::{NodeId, NodeName};
+use rota_protocol::request::ClientRequest;
 use rota_settings::{
     CertificateAuthority, ConfigDir, DEFAULT_PORT, LinkKey, Member, Roster, Settings, Timing,
 };
@@ -195,7 +196,7 @@ fn print_join_token(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 /// Shuts this node down, and waits for its daemon to exit.
 fn stop_local_node(timeout: Duration) -> Result<(), Error> {
-    match Client::connect()?.shut_down_node() {
+    match Client::connect()?.submit(&ClientRequest::Leave) {
         Ok(()) => out!("Moving resources away …"),
         // Without quorum, the node stops its own resources and then leaves.
         Err(Error::NoDaemon(reason)) => out!("{reason}\nStopping the resources on this node …"),

@@ -5,6 +5,8 @@ use rota_client::command::Command;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
+use rota_protocol::entry::ConfirmStopped;
+use rota_protocol::request::ClientRequest;
 
 /// The commands of this module.
 pub(super) const COMMANDS: &[Command] = &[Command::new(
@@ -25,7 +27,12 @@ fn confirm_stopped(args: &CommandArgs<'_>) -> Result<(), Error> {
              verifying that it is stopped, repeat the command with --force"
         )));
     }
-    Client::connect()?.confirm_stopped(resource, node)?;
+    let confirmation = ConfirmStopped {
+        resource: (*resource).into(),
+        node: (*node).into(),
+        by: Default::default(),
+    };
+    Client::connect()?.submit(&ClientRequest::ConfirmStopped(confirmation))?;
     out!("{resource} is confirmed as stopped on {node}.");
     Ok(())
 }

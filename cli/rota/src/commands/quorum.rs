@@ -6,7 +6,8 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::{Error, UserError};
 use rota_protocol::quorum_device::DeviceHealth;
-use rota_wire::admin::add_quorum_device_request::Store;
+use rota_protocol::quorum_device::NewDeviceStore;
+use rota_protocol::request::ClientRequest;
 
 use super::stonith::{DEFAULT_FENCE_TIMEOUT, confirm};
 
@@ -62,7 +63,7 @@ fn check_expected_votes(args: &CommandArgs<'_>) -> Result<(), Error> {
 }
 
 fn add_device(args: &CommandArgs<'_>) -> Result<(), Error> {
-    Client::connect()?.set_quorum_device(Some(parse_store(args.positionals())?))?;
+    Client::connect()?.submit(&ClientRequest::AddQuorumDevice(parse_store(args.positionals())?))?;
     out!(
         "Both nodes can use the tie-breaker. It decides which node continues; that node still has to fence the other, \
          by a fence device or with stonith-watchdog-timeout."
@@ -70,12 +71,12 @@ fn add_device(args: &CommandArgs<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-fn parse_store(words: &[&str]) -> Result<Store, Error> {
+fn parse_store(words: &[&str]) -> Result<NewDeviceStore, Error> {
     let usage = |text: &str| Err(Error::Usage(text.to_owned()));
     match words {
         ["model", "disk", option] => {
             match option.strip_prefix("device=").filter(|path| path.starts_with('/')) {
-                Some(path) => Ok(Store::Disk(path.to_owned())),
+                Some(path) => Ok(NewDeviceStore::Disk(path.to_owned())),
                 None => usage(
                     "give the disk's absolute path, which must be the same on both nodes: device=/dev/disk/by-id/ID",
                 ),
@@ -88,7 +89,7 @@ fn parse_store(words: &[&str]) -> Result<Store, Error> {
             )
         }
         ["model", "net", token] => {
-            Ok(Store::ArbiterToken(token.trim_start_matches("token=").to_owned()))
+            Ok(NewDeviceStore::ArbiterToken(token.trim_start_matches("token=").to_owned()))
         }
         _ => usage("give 'model disk device=PATH' or 'model net token=TOKEN'"),
     }
@@ -96,7 +97,7 @@ fn parse_store(words: &[&str]) -> Result<Store, Error> {
 
 fn remove_device(args: &CommandArgs<'_>) -> Result<(), Error> {
     refuse_arguments(args)?;
-    Client::connect()?.set_quorum_device(None)?;
+    Client::connect()?.submit(&ClientRequest::QuorumDevice(None))?;
     out!("The tie-breaker is removed. Failover between two nodes now needs power fencing.");
     Ok(())
 }

@@ -6,7 +6,7 @@ use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist};
 use rota_access::{ACTING_USER_KEY, UNRESTRICTED_USERS};
 use rota_cib::change::{Author, Change};
 use rota_ids::Text;
-use rota_node::{ClientRequest, ExtendedRequest};
+use rota_node::{ClientRequest, Submission};
 use tonic::transport::server::UdsConnectInfo;
 use tonic::{Request, Status};
 
@@ -75,11 +75,13 @@ impl User {
     }
 
     /// Attributes a request to this user in the history.
-    pub fn request(&self, request: ClientRequest) -> ExtendedRequest {
+    pub fn request(&self, request: ClientRequest) -> Submission {
         match request {
             // A configuration change names its own author.
             ClientRequest::Change(ref change) if change.edits_configuration() => request.into(),
-            _ => ExtendedRequest::Attributed(Box::new(request), self.author()),
+            // Agents write private attributes all the time, and their entries name no user.
+            ClientRequest::Private { .. } => request.into(),
+            _ => Submission::by_user(request, self.author()),
         }
     }
 

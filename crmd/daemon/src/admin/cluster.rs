@@ -1,23 +1,22 @@
 //! Requests about cluster-wide daemon settings: keys, links, timing and the feature level.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use rota_cib::remote::Kind;
-use rota_ids::{NodeId, NodeName};
-use rota_node::cluster_settings::{ClusterSetting, LinkMode};
+use rota_ids::NodeId;
+use rota_node::Node;
+use rota_node::cluster_settings::LinkMode;
 use rota_node::level::LATEST;
 use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, Node};
 use rota_protocol::timers::Timers;
 use rota_store::BackgroundLog;
-use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
+use rota_wire::admin::{AgreedReply, NodeLevel};
 use tonic::Status;
 
-use crate::inputs::{InputSender, NodeReply};
+use crate::inputs::InputSender;
 use crate::peer::keys;
 
 /// How long the members may take to validate a link change.
@@ -31,50 +30,26 @@ const ENROLLMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Converts a gRPC request that alters a cluster setting into a request for the local node.
-pub fn parse_alter_request(request: AlterRequest, cluster: &str) -> Result<ClientRequest, Status> {
-    match request.what {
-        Some(What::Keys(_)) => generate_keys(cluster).map(ClientRequest::Rekey),
-        Some(What::Link(change)) => {
-            let link = change.link.map(u8::try_from).transpose();
-            let link = link.map_err(|_| Status::invalid_argument("there is no such link"))?;
-            let addresses = parse_addresses(change.addresses)?;
-            Ok(ClientRequest::Links(match link {
-                None => LinkChangeRequest::Add(addresses),
-                Some(link) if addresses.is_empty() => LinkChangeRequest::Remove(link),
-                Some(link) => LinkChangeRequest::Update(link, addresses),
-            }))
+/// Checks the addresses of a link change, and replaces their node names with the canonical spelling.
+pub async fn resolve_link_change(
+    inputs: &InputSender,
+    change: &mut LinkChangeRequest,
+) -> Result<(), Status> {
+    let addresses = match change {
+        LinkChangeRequest::Remove(_) => return Ok(()),
+        LinkChangeRequest::Update(_, addresses) if addresses.is_empty() => {
+            return Err(Status::invalid_argument("the link change has no address"));
         }
-        Some(What::Timing(new)) => {
-            Ok(ClientRequest::LostAfter(new.lost_after_ms.map(Duration::from_millis)))
+        LinkChangeRequest::Add(addresses) | LinkChangeRequest::Update(_, addresses) => addresses,
+    };
+    for (raw_name, address) in std::mem::take(addresses) {
+        if address.port() == 0 || address.ip().is_unspecified() {
+            return Err(Status::invalid_argument(format!(
+                "{address} is not an address with a port"
+            )));
         }
-        Some(What::Finalize(_)) => Ok(ClientRequest::Finalize),
-        Some(What::Name(name)) => Ok(ClientRequest::Agree(ClusterSetting::Name(name.into()))),
-        Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
-            (Ok(link), Ok(priority)) => {
-                Ok(ClientRequest::Agree(ClusterSetting::LinkPriority { link, priority }))
-            }
-            _ => Err(Status::invalid_argument(
-                "link numbers and link priorities must not exceed 255",
-            )),
-        },
-        Some(What::LinkMode(name)) => match LinkMode::from_name(&name) {
-            Some(mode) => Ok(ClientRequest::Agree(ClusterSetting::LinkMode(mode))),
-            None => Err(Status::invalid_argument(format!("there is no link_mode {name:?}"))),
-        },
-        None => Err(Status::invalid_argument(
-            "rotad does not support this change; it may be an older release than the \
-                 'rota' command",
-        )),
-    }
-}
-
-/// Replaces the node names in a link change with their canonical spelling.
-pub async fn resolve_nodes(inputs: &InputSender, request: &mut AlterRequest) -> Result<(), Status> {
-    let Some(What::Link(change)) = &mut request.what else { return Ok(()) };
-    for (raw_name, address) in std::mem::take(&mut change.addresses) {
-        let node = super::fence::resolve_node_name(inputs, raw_name).await?;
-        if change.addresses.insert(node.to_string(), address).is_some() {
+        let node = super::fence::resolve_node_name(inputs, raw_name.to_string()).await?;
+        if addresses.insert(node.clone(), address).is_some() {
             return Err(Status::invalid_argument(format!("{node} is given two addresses")));
         }
     }
@@ -116,22 +91,6 @@ pub fn cluster_settings_reply(
         nodes: nodes.collect(),
         quorum: node.is_quorate(),
     }
-}
-
-fn parse_addresses(
-    by_node: HashMap<String, String>,
-) -> Result<BTreeMap<NodeName, SocketAddr>, Status> {
-    by_node
-        .into_iter()
-        .map(|(node, address)| match address.parse::<SocketAddr>() {
-            Ok(parsed) if parsed.port() != 0 && !parsed.ip().is_unspecified() => {
-                Ok((NodeName::from(node.as_str()), parsed))
-            }
-            Ok(_) | Err(_) => {
-                Err(Status::invalid_argument(format!("{address} is not an address with a port")))
-            }
-        })
-        .collect()
 }
 
 /// Waits briefly until the members that have just started have compared their states.
@@ -200,12 +159,4 @@ pub fn join_addresses(node: &Node<BackgroundLog>, me: NodeId) -> Vec<SocketAddr>
 /// Generates new cluster keys.
 pub fn generate_keys(cluster: &str) -> Result<Box<rota_node::keys::KeySet>, Status> {
     keys::generate(cluster).map_err(|error| Status::internal(format!("{error:#}")))
-}
-
-/// Whether a request succeeded, and otherwise the reason.
-pub fn success_and_reason(reply: NodeReply) -> (bool, String) {
-    match reply {
-        Err(reason) => (false, reason.to_string()),
-        Ok(_) => (true, String::new()),
-    }
 }

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use rota_cib::change::Change;
 use rota_host::clock::now;
 use rota_node::planner::{may_change_parameters, required_validations};
-use rota_node::{ClientReply, ExtendedRequest, Node};
-use rota_protocol::refusal::RefusalKind;
+use rota_node::{ClientReply, Node, Submission};
+use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_store::BackgroundLog;
 use rota_wire::admin::ChangeReply;
@@ -57,12 +57,25 @@ pub fn encode_reply(reply: NodeReply) -> Response<ChangeReply> {
     response
 }
 
+/// The gRPC reply to a request that produces text for its client. A refused request reveals none.
+pub fn encode_output(reply: NodeReply, output: String) -> Response<ChangeReply> {
+    let output = if reply.is_ok() { output } else { String::new() };
+    encode_reply(reply).map(|reply| ChangeReply { output, ..reply })
+}
+
+/// The gRPC reply to a request that was committed, and then did not have its effect.
+pub fn encode_failure(reason: &str) -> Response<ChangeReply> {
+    // Clients take an empty reason for success.
+    let reason = if reason.is_empty() { "the request failed" } else { reason };
+    encode_reply(Err(Refusal::new(RefusalKind::Other, reason)))
+}
+
 /// Builds the request for a change, which the agents validate first if it edits the parameters of running instances.
 pub async fn with_validation(
     inputs: &InputSender,
     change: Change,
-    to_request: impl FnOnce(Change) -> ExtendedRequest,
-) -> Result<ExtendedRequest, Status> {
+    to_request: impl FnOnce(Change) -> Submission,
+) -> Result<Submission, Status> {
     if !may_change_parameters(&change) {
         return Ok(to_request(change));
     }
@@ -74,14 +87,14 @@ pub async fn with_validation(
     Ok(if calls.as_ref().is_ok_and(Vec::is_empty) {
         request
     } else {
-        ExtendedRequest::Validated(calls, Box::new(request))
+        Submission::validated(request, calls)
     })
 }
 
 /// Submits a request and waits for the node's reply.
 pub async fn submit(
     inputs: &InputSender,
-    request: ExtendedRequest,
+    request: Submission,
     wait: CommitWait,
 ) -> Result<NodeReply, Status> {
     tokio::select! {

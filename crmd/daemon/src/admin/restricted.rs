@@ -29,9 +29,6 @@ use crate::access::UserAccess;
 use crate::inputs::InputSender;
 use crate::rpc::{Detail, RequestGate, run_blocking, shutting_down_error};
 
-/// The longest attribute dampening that a remote node may set, since it also delays other nodes' values.
-const DELAY_MAX: Duration = Duration::from_secs(300);
-
 const RESTRICTION: &str =
     "a remote node may only read its own resources and record their state; run this on a member";
 
@@ -69,7 +66,35 @@ impl RestrictedAdmin {
         Ok((caller, snapshot, request))
     }
 
-    async fn submit(&self, request: ClientRequest) -> Reply<wire::ChangeReply> {
+    /// Commits a request if it is on the allow-list.
+    async fn execute(
+        &self,
+        caller: RemoteNode,
+        state: &ClusterState,
+        mut request: ClientRequest,
+    ) -> Reply<wire::ChangeReply> {
+        if let ClientRequest::Change(change) = &mut request {
+            node_ids::to_stored(change, state);
+        }
+        let verdict = Permissions::new(&caller, state).check_request(&mut request);
+        match verdict {
+            Ok(()) => {}
+            Err(Denial::Administration) => return permission_denied(),
+            Err(denial) => return self.deny(&caller, state, denial).await,
+        }
+        if let ClientRequest::Change(change) = &mut request {
+            if let Change::Configure(request) = change {
+                // The edits were authorized against this version, and must not revert a later change.
+                let checked = state.cib.header.version;
+                request.base = Some(request.base.map_or(checked, |base| base.min(checked)));
+                request.author.origin = caller.node.name.0;
+            }
+            UserAccess::ANONYMOUS.authorize_change(&self.inputs, change).await?;
+        }
+        self.commit(request).await
+    }
+
+    async fn commit(&self, request: ClientRequest) -> Reply<wire::ChangeReply> {
         let _permit = self.write_permits.acquire().await.map_err(|_| shutting_down_error())?;
         let _no_reload = self.gate.begin_write()?;
         Ok(commit::encode_reply(
@@ -84,7 +109,7 @@ impl RestrictedAdmin {
             tracing::warn!(%node, denials = %value, "denied a request of a remote node");
             let (name, value) = (report::DENIALS_ATTRIBUTE.into(), NewValue::Set(value));
             // The request is denied even if the record cannot be committed.
-            let _ = self.submit(ClientRequest::Private { node, name, value }).await;
+            let _ = self.commit(ClientRequest::Private { node, name, value }).await;
         }
         Err(Status::permission_denied(format!("not allowed to {denial}: {RESTRICTION}")))
     }
@@ -134,22 +159,16 @@ impl Admin for RestrictedAdmin {
         .await
     }
 
+    async fn submit(&self, request: Request<wire::SubmitRequest>) -> Reply<wire::ChangeReply> {
+        let (caller, snapshot, request) = self.authorize(request).await?;
+        let request = ClientRequest::decode(&request.request).map_err(decode_error)?;
+        self.execute(caller, &snapshot.state, request).await
+    }
+
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
         let (caller, snapshot, request) = self.authorize(request).await?;
-        let mut change = decode_change(&request.change).map_err(decode_error)?;
-        let state = &snapshot.state;
-        node_ids::to_stored(&mut change, state);
-        if let Err(denial) = Permissions::new(&caller, state).check_change(&mut change) {
-            return self.deny(&caller, state, denial).await;
-        }
-        if let Change::Configure(request) = &mut change {
-            // The edits were authorized against this version, and must not revert a later change.
-            let checked = state.cib.header.version;
-            request.base = Some(request.base.map_or(checked, |base| base.min(checked)));
-            request.author.origin = caller.node.name.0;
-        }
-        UserAccess::ANONYMOUS.authorize_change(&self.inputs, &mut change).await?;
-        self.submit(ClientRequest::Change(change)).await
+        let change = decode_change(&request.change).map_err(decode_error)?;
+        self.execute(caller, &snapshot.state, ClientRequest::Change(change)).await
     }
 
     async fn set_private(
@@ -159,12 +178,8 @@ impl Admin for RestrictedAdmin {
         let (caller, snapshot, wire::SetPrivateRequest { node, name, value }) =
             self.authorize(request).await?;
         let (node, value) = (node.as_str().into(), NewValue::decode(&value).map_err(decode_error)?);
-        if let Err(denial) =
-            Permissions::new(&caller, &snapshot.state).check_attribute(&node, &name)
-        {
-            return self.deny(&caller, &snapshot.state, denial).await;
-        }
-        self.submit(ClientRequest::Private { node, name: name.into(), value }).await
+        let request = ClientRequest::Private { node, name: name.into(), value };
+        self.execute(caller, &snapshot.state, request).await
     }
 
     async fn set_delayed(
@@ -172,27 +187,13 @@ impl Admin for RestrictedAdmin {
         request: Request<wire::SetDelayedRequest>,
     ) -> Reply<wire::ChangeReply> {
         let (caller, snapshot, request) = self.authorize(request).await?;
-        let (node, delay) = (request.node.as_str().into(), Duration::from_millis(request.delay_ms));
-        let delays_promotions = request.name.starts_with("master-") && !delay.is_zero();
-        let state = &snapshot.state;
-        if delay > DELAY_MAX
-            || delays_promotions
-            || ["standby", "maintenance"].contains(&request.name.as_str())
-        {
-            return self.deny(&caller, state, Denial::Dampening(request.name.into())).await;
-        }
-        if let Err(denial) = Permissions::new(&caller, state).check_attribute(&node, &request.name)
-        {
-            return self.deny(&caller, state, denial).await;
-        }
-        let write = Some((node, NewValue::decode(&request.value).map_err(decode_error)?));
-        self.submit(ClientRequest::Dampened(DampenedWrite {
-            name: request.name.into(),
-            delay,
-            sets_delay: request.sets_delay,
-            write,
-        }))
-        .await
+        let write = match request.node.as_str() {
+            "" => None,
+            node => Some((node.into(), NewValue::decode(&request.value).map_err(decode_error)?)),
+        };
+        let (name, delay) = (request.name.into(), Duration::from_millis(request.delay_ms));
+        let write = DampenedWrite { name, delay, sets_delay: request.sets_delay, write };
+        self.execute(caller, &snapshot.state, ClientRequest::Dampened(write)).await
     }
 
     async fn private(&self, request: Request<wire::PrivateRequest>) -> Reply<wire::PrivateReply> {

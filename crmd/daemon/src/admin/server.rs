@@ -5,40 +5,31 @@ mod commands;
 mod disks;
 mod health;
 mod instances;
+mod join_tokens;
 mod quorum_devices;
-mod rolling;
-mod tickets;
+mod release_0_4;
+mod requests;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use rota_cib::change::NewValue;
 use rota_cib::codec::DecodeError;
-use rota_fencing::FenceGoal;
-use rota_ids::{NodeName, WallTime};
-use rota_node::entry::DampenedWrite;
-use rota_node::remotes::RemoteEvent;
+use rota_node::ClientRequest;
 use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, ExtendedRequest};
-use rota_protocol::entry::decode_change;
-use rota_settings::{JoinToken, Settings, secret_digest};
+use rota_settings::Settings;
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::api_tokens_server::ApiTokensServer;
-use rota_wire::admin::commands_server::CommandsServer;
 use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::health_server::HealthServer;
 use rota_wire::admin::instances_server::InstancesServer;
-use rota_wire::admin::quorum_devices_server::QuorumDevicesServer;
-use rota_wire::admin::rolling_server::RollingServer;
-use rota_wire::admin::tickets_server::TicketsServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
     CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
     PrivateReply, PrivateRequest, RemoteTokenRequest, RemoveNodeReply, RemoveNodeRequest,
     SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest, StopReply, StopRequest,
-    TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply, WaitRequest,
-    WebLinkReply, WebLinkRequest,
+    SubmitRequest, TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply,
+    WaitRequest, WebLinkReply, WebLinkRequest,
 };
 use rota_wire::storage::storage_server::StorageServer;
 use tokio_stream::wrappers::UnixListenerStream;
@@ -47,19 +38,16 @@ use tonic::{Request, Response, Status};
 
 use crate::access::user::{self, ADMIN_GROUP, User};
 use crate::access::{RequiredPermission, UserAccess};
-use crate::admin::commit::{self, CommitWait};
-use crate::admin::fence::{self, FenceWaiter};
 use crate::admin::restore::RestoreService;
 use crate::admin::status::{self, StatusReporter};
 use crate::admin::web::WebServer;
 use crate::admin::{attributes, cib, cluster, history, node_ids};
 use crate::fencing::reachability::DeviceChecker;
-use crate::inputs::{InputSender, NodeReply};
+use crate::inputs::InputSender;
 use crate::peer::keys::KeyManager;
 use crate::rpc::{Detail, RequestGate, run_blocking, shutting_down_error};
 use crate::scheduler_inputs::SchedulerInputStore;
 use crate::storage::saved_configs::SavedConfigurations;
-use rota_host::clock::now;
 use rota_host::socket;
 
 /// The maximum gRPC message size, which must fit a large CIB.
@@ -103,29 +91,22 @@ pub fn serve(
         request_permits: tokio::sync::Semaphore::new(PENDING_MAX),
     };
     let service = Arc::new(service);
-    let commands = CommandsServer::from_arc(Arc::clone(&service));
     let disks = DisksServer::from_arc(Arc::clone(&service));
     let api_tokens = ApiTokensServer::from_arc(Arc::clone(&service));
     let health = HealthServer::from_arc(Arc::clone(&service));
-    let tickets = TicketsServer::from_arc(Arc::clone(&service));
-    let rolling = RollingServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
-    let quorum_devices = QuorumDevicesServer::from_arc(Arc::clone(&service));
-    let service = AdminServer::from_arc(service)
+    let admin = AdminServer::from_arc(Arc::clone(&service))
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
         let server = Server::builder()
-            .add_service(service)
+            .add_service(admin)
             .add_service(storage)
             .add_service(api_tokens)
-            .add_service(tickets)
             .add_service(health)
-            .add_service(rolling)
             .add_service(instances)
-            .add_service(quorum_devices)
-            .add_service(commands)
             .add_service(disks);
+        let server = release_0_4::add_services(server, &service);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");
         }
@@ -158,54 +139,11 @@ impl AdminService {
         access.require(self.inputs(), permission).await?;
         Ok((user, access))
     }
-
-    async fn submit_with_timeout(
-        &self,
-        client_request: impl Into<ExtendedRequest>,
-    ) -> Result<NodeReply, Status> {
-        self.submit(client_request, CommitWait::Limited).await
-    }
-
-    async fn issue_token(
-        &self,
-        user: &User,
-        build_request: impl FnOnce([u8; 32]) -> ClientRequest,
-    ) -> Result<Response<TokenReply>, Status> {
-        let internal = |error: rota_settings::Error| Status::internal(error.to_string());
-        let mut token =
-            JoinToken::new(Vec::new(), self.handlers.keys.ca_certificates()).map_err(internal)?;
-        if let (false, reason) = cluster::success_and_reason(
-            self.submit_with_timeout(user.request(build_request(secret_digest(&token.secret))))
-                .await?,
-        ) {
-            return Err(Status::failed_precondition(reason));
-        }
-        // Read the addresses after the token is committed: a new cluster has no node list before that.
-        let me = self.settings.node_id;
-        let addresses = self.inputs().query(move |node| cluster::join_addresses(node, me));
-        token.addresses = addresses.await.ok_or_else(shutting_down_error)?;
-        Ok(Response::new(TokenReply { join_line: token.encode().map_err(internal)? }))
-    }
-
-    async fn submit(
-        &self,
-        client_request: impl Into<ExtendedRequest>,
-        wait: CommitWait,
-    ) -> Result<NodeReply, Status> {
-        let _no_reload = self.handlers.gate.begin_write()?;
-        // Cap the pending requests, which would otherwise accumulate while there is no quorum.
-        let Ok(_permit) = self.request_permits.try_acquire() else {
-            return Err(Status::resource_exhausted(format!(
-                "{PENDING_MAX} requests are already waiting for the cluster; see 'rota status'"
-            )));
-        };
-        commit::submit(self.inputs(), client_request.into(), wait).await
-    }
 }
 
 pub(super) fn decode_error(error: DecodeError) -> Status {
     Status::invalid_argument(format!(
-        "could not decode the change ({error}); are rota and rotad the same version?"
+        "could not decode the request ({error}); are rota and rotad the same version?"
     ))
 }
 
@@ -234,59 +172,13 @@ impl Admin for AdminService {
         .map(Response::new)
     }
 
-    async fn change(
+    async fn submit(
         &self,
-        request: Request<ChangeRequest>,
+        request: Request<SubmitRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
-        let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
-        let wait = CommitWait::from_request(&request);
-        let is_tool = request.metadata().contains_key(rota_protocol::command::TOOL_KEY);
-        let mut change = decode_change(&request.into_inner().change).map_err(decode_error)?;
-        user.set_change_author(&mut change, &self.settings.node);
-        let translated = self.inputs().query(move |node| {
-            node_ids::to_stored(&mut change, node.state());
-            (change, Arc::clone(&node.state().cib))
-        });
-        let (mut change, cib) = translated.await.ok_or_else(shutting_down_error)?;
-        access.authorize_change_of(cib, self.inputs(), &mut change).await?;
-        let attribute = |change| user.request(ClientRequest::Change(change));
-        let request = match is_tool {
-            // An agent that calls a tool would wait for a validation that is queued behind its own action.
-            true => ExtendedRequest::FromTool(Box::new(attribute(change))),
-            false => commit::with_validation(self.inputs(), change, attribute).await?,
-        };
-        Ok(commit::encode_reply(self.submit(request, wait).await?))
-    }
-
-    async fn set_private(
-        &self,
-        request: Request<SetPrivateRequest>,
-    ) -> Result<Response<ChangeReply>, Status> {
-        self.authorize(&request, RequiredPermission::Administer).await?;
-        let SetPrivateRequest { node, name, value } = request.into_inner();
-        let value = NewValue::decode(&value).map_err(decode_error)?;
-        let node = NodeName::from(node.as_str());
-        let client_request = ClientRequest::Private { node, name: name.into(), value };
-        Ok(commit::encode_reply(self.submit_with_timeout(client_request).await?))
-    }
-
-    async fn set_delayed(
-        &self,
-        request: Request<SetDelayedRequest>,
-    ) -> Result<Response<ChangeReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let request = request.into_inner();
-        let write = match request.node.as_str() {
-            "" => None,
-            node => Some((node.into(), NewValue::decode(&request.value).map_err(decode_error)?)),
-        };
-        let client_request = ClientRequest::Dampened(DampenedWrite {
-            name: request.name.into(),
-            delay: Duration::from_millis(request.delay_ms),
-            sets_delay: request.sets_delay,
-            write,
-        });
-        Ok(commit::encode_reply(self.submit_with_timeout(user.request(client_request)).await?))
+        let (mut caller, body) = self.accept(request).await?;
+        caller.fence_timeout = Duration::from_millis(body.fence_timeout_ms);
+        self.execute(&caller, ClientRequest::decode(&body.request).map_err(decode_error)?).await
     }
 
     async fn private(
@@ -332,117 +224,12 @@ impl Admin for AdminService {
         Ok(Response::new(reply))
     }
 
-    async fn fence(&self, request: Request<FenceRequest>) -> Result<Response<FenceReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let requester = user.author();
-        let FenceRequest { node, action, timeout_ms } = request.into_inner();
-        let node = fence::resolve_node_name(self.inputs(), node).await?;
-        let target = node.clone();
-        let client_request = match action.as_str() {
-            "confirm" => {
-                fence::check_confirmation_loses_nothing(self.inputs(), &target).await?;
-                ClientRequest::Confirm { target, by: requester }
-            }
-            "unblock" => ClientRequest::Confirm { target, by: requester },
-            "cancel" => ClientRequest::TakeBack { target, by: requester },
-            "off" => ClientRequest::Fence { target, wish: FenceGoal::Off, by: requester },
-            "on" => ClientRequest::Fence { target, wish: FenceGoal::On, by: requester },
-            "" | "reboot" => {
-                ClientRequest::Fence { target, wish: FenceGoal::Reboot, by: requester }
-            }
-            other => {
-                return Err(Status::invalid_argument(format!(
-                    "'{other}' is not one of off, reboot, on, cancel, confirm, unblock"
-                )));
-            }
-        };
-        let waiter = match &client_request {
-            ClientRequest::Fence { wish, by, .. } => Some((
-                FenceWaiter::new(self.inputs(), &node, *wish).await?,
-                fence::CancelOnDrop::new(self.inputs(), node, by.clone()),
-            )),
-            _ => None,
-        };
-        let (done, message) = cluster::success_and_reason(
-            self.submit_with_timeout(user.request(client_request)).await?,
-        );
-        let reply = match waiter.filter(|_| done) {
-            Some((waiter, guard)) => {
-                let timeout = Duration::from_millis(timeout_ms);
-                waiter.wait(self.inputs(), &self.settings.node, timeout, guard).await?
-            }
-            None => FenceReply { done, message },
-        };
-        Ok(Response::new(reply))
-    }
-
     async fn try_devices(
         &self,
         request: Request<TryDevicesRequest>,
     ) -> Result<Response<TryDevicesReply>, Status> {
         self.authorize(&request, RequiredPermission::Administer).await?;
         self.handlers.checker.handle_request(request.into_inner()).await.map(Response::new)
-    }
-
-    async fn token(&self, request: Request<TokenRequest>) -> Result<Response<TokenReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let valid = i64::try_from(request.into_inner().valid_seconds).unwrap_or(i64::MAX);
-        let expires = WallTime(now().wall.0.saturating_add(valid));
-        self.issue_token(&user, |digest| ClientRequest::Token { digest, expires }).await
-    }
-
-    async fn remote_token(
-        &self,
-        request: Request<RemoteTokenRequest>,
-    ) -> Result<Response<TokenReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let RemoteTokenRequest { valid_seconds: seconds, node } = request.into_inner();
-        let node = cluster::await_remote_enrollment(self.inputs(), node).await?;
-        self.issue_token(&user, |digest| {
-            ClientRequest::Remote(RemoteEvent::TokenMade { node, digest, seconds })
-        })
-        .await
-    }
-
-    async fn stop(&self, request: Request<StopRequest>) -> Result<Response<StopReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let (stopped, message) = cluster::success_and_reason(
-            self.submit_with_timeout(user.request(ClientRequest::Leave)).await?,
-        );
-        Ok(Response::new(StopReply { stopped, message }))
-    }
-
-    async fn remove_node(
-        &self,
-        request: Request<RemoveNodeRequest>,
-    ) -> Result<Response<RemoveNodeReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let name = fence::resolve_node_name(self.inputs(), request.into_inner().node).await?;
-        // The removed node still holds the keys, so they are rotated.
-        let keys = Some(cluster::generate_keys(&self.settings.cluster)?);
-        let (done, message) = cluster::success_and_reason(
-            self.submit_with_timeout(user.request(ClientRequest::Remove { node: name, keys }))
-                .await?,
-        );
-        Ok(Response::new(RemoveNodeReply { done, message }))
-    }
-
-    async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let mut request = request.into_inner();
-        cluster::resolve_nodes(self.inputs(), &mut request).await?;
-        let client_request = cluster::parse_alter_request(request, &self.settings.cluster)?;
-        if client_request == ClientRequest::Finalize {
-            cluster::await_comparison(self.inputs()).await;
-        }
-        let needs_trial = matches!(client_request, ClientRequest::Links(_));
-        let (done, message) = match cluster::success_and_reason(
-            self.submit_with_timeout(user.request(client_request)).await?,
-        ) {
-            (true, _) if needs_trial => cluster::await_link_validation(self.inputs()).await,
-            reply => reply,
-        };
-        Ok(Response::new(AlterReply { done, message }))
     }
 
     async fn agreed(
@@ -489,5 +276,56 @@ impl Admin for AdminService {
     ) -> Result<Response<WebLinkReply>, Status> {
         let (user, _) = self.authorize(&request, RequiredPermission::PerElement).await?;
         self.handlers.web.create_login_link(user).map(Response::new)
+    }
+
+    async fn change(
+        &self,
+        request: Request<ChangeRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        release_0_4::change(self, request).await
+    }
+
+    async fn set_private(
+        &self,
+        request: Request<SetPrivateRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        release_0_4::set_private(self, request).await
+    }
+
+    async fn set_delayed(
+        &self,
+        request: Request<SetDelayedRequest>,
+    ) -> Result<Response<ChangeReply>, Status> {
+        release_0_4::set_delayed(self, request).await
+    }
+
+    async fn fence(&self, request: Request<FenceRequest>) -> Result<Response<FenceReply>, Status> {
+        release_0_4::fence(self, request).await
+    }
+
+    async fn token(&self, request: Request<TokenRequest>) -> Result<Response<TokenReply>, Status> {
+        release_0_4::token(self, request).await
+    }
+
+    async fn remote_token(
+        &self,
+        request: Request<RemoteTokenRequest>,
+    ) -> Result<Response<TokenReply>, Status> {
+        release_0_4::remote_token(self, request).await
+    }
+
+    async fn stop(&self, request: Request<StopRequest>) -> Result<Response<StopReply>, Status> {
+        release_0_4::stop(self, request).await
+    }
+
+    async fn remove_node(
+        &self,
+        request: Request<RemoveNodeRequest>,
+    ) -> Result<Response<RemoveNodeReply>, Status> {
+        release_0_4::remove_node(self, request).await
+    }
+
+    async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
+        release_0_4::alter(self, request).await
     }
 }

@@ -64,7 +64,7 @@ impl Batch {
 mod tests {
     use std::sync::Arc;
 
-    use rota_node::{ClientRequest, ExtendedRequest};
+    use rota_node::ClientRequest;
     use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
     use super::*;
@@ -74,10 +74,10 @@ mod tests {
     }
 
     fn pop_request(batch: &mut Batch) -> ClientRequest {
-        let Some(LoopInput::Request(ExtendedRequest::Base(request), ..)) = batch.pop() else {
+        let Some(LoopInput::Request(submission, ..)) = batch.pop() else {
             panic!("the next input is not a request");
         };
-        *request
+        *submission.request
     }
 
     #[test]

@@ -9,8 +9,8 @@ use rota_membership::Report;
 #[cfg(doc)]
 use super::Output;
 use super::{
-    AgentOutcome, ExtendedRequest, HostAcknowledgement, MonitoredPower, ObservedPowerStatus,
-    RequestId, RunId,
+    AgentOutcome, HostAcknowledgement, MonitoredPower, ObservedPowerStatus, RequestId, RunId,
+    Submission,
 };
 use crate::planner::SchedulerResult;
 use crate::protocol::disk::DiskReport;
@@ -98,7 +98,7 @@ pub enum Input {
         /// The id under which the reply to the client is sent.
         id: RequestId,
         /// What the client requests.
-        request: ExtendedRequest,
+        request: Submission,
     },
     /// The result of [`Output::AccessTieBreaker`] for the tie-breaker with this key.
     TieBreakerReplied(DeviceKey, ExchangeResult),

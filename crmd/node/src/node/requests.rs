@@ -4,12 +4,12 @@ use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
 use super::Node;
-use crate::event::{ClientRequest, ExtendedRequest, Output, RequestId};
+use crate::event::{ClientRequest, Output, RequestId, Submission};
 use crate::fencing::Fencing;
 use crate::import::ImportWait;
 use crate::limits::CLIENTS_MAX;
 use crate::protocol::entry::Entry;
-use crate::protocol::level::RELEASE_0_5;
+use crate::protocol::level::{FLOOR, RELEASE_0_5};
 use crate::protocol::promotion_hold::HoldUpdate;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_quorum_device, check_removal, refuse_if,
@@ -20,40 +20,18 @@ use crate::{fencing, tickets, upgrade};
 
 impl<S: LogStore> Node<S> {
     /// Handles a local client's request. A later output has the reply.
-    pub(super) fn route_client_request(&mut self, id: RequestId, request: ExtendedRequest) {
+    pub(super) fn route_client_request(&mut self, id: RequestId, mut submission: Submission) {
         if let Some(wait) = self.import.wait(&self.cx, &self.health) {
-            return self.refuse_until_imported(id, &request, wait);
+            return self.refuse_until_imported(id, &submission.request, wait);
         }
-        let result = match request {
-            ExtendedRequest::Base(request) => self.route_request(id, *request, None),
-            ExtendedRequest::Attributed(request, user) => {
-                self.route_request(id, *request, Some(user))
-            }
-            ExtendedRequest::FromTool(request) => {
-                self.provisional.requested_by_tool(id, &self.cx);
-                return self.route_client_request(id, *request);
-            }
-            ExtendedRequest::Validated(calls, request) => {
-                self.parameter_checks.hold(id, calls, *request, &mut self.cx)
-            }
-            ExtendedRequest::RecordCommand(command) => {
-                return self.record_command(id, Entry::Command(command));
-            }
-            ExtendedRequest::Ticket(update, user) => {
-                self.submit_entry(id, Entry::Ticket(update, user))
-            }
-            ExtendedRequest::ApiToken(change, user) => {
-                self.submit_entry(id, Entry::ApiToken(change, user))
-            }
-            ExtendedRequest::Rolling(update, user) => {
-                self.submit_entry(id, Entry::Rolling(update, user))
-            }
-            ExtendedRequest::ConfirmStopped(it) => self.submit_entry(id, Entry::ConfirmStopped(it)),
-            ExtendedRequest::QuorumDevice(device, user) => {
-                let allowed =
-                    device.as_ref().map_or(Ok(()), |_| check_quorum_device(&self.cx).map(drop));
-                allowed.and_then(|()| self.submit_entry(id, Entry::QuorumDevice(device, user)))
-            }
+        if std::mem::take(&mut submission.is_from_tool) {
+            self.provisional.requested_by_tool(id, &self.cx);
+        }
+        let level = submission.request.level();
+        let result = match submission.validations.take() {
+            _ if level > FLOOR && self.cx.state.reached < level => Err(RequestError::NotFinalized),
+            Some(calls) => self.parameter_checks.hold(id, calls, submission, &mut self.cx),
+            None => self.route_request(id, *submission.request, submission.user),
         };
         if let Err(error) = result {
             self.cx.refuse(id, error);
@@ -61,15 +39,8 @@ impl<S: LogStore> Node<S> {
     }
 
     /// A node without a state can only leave. The cluster keeps its record of what runs here.
-    fn refuse_until_imported(
-        &mut self,
-        id: RequestId,
-        request: &ExtendedRequest,
-        wait: ImportWait,
-    ) {
-        let is_leave = |it: &ClientRequest| *it == ClientRequest::Leave;
-        if matches!(request, ExtendedRequest::Base(it) | ExtendedRequest::Attributed(it, _) if is_leave(it))
-        {
+    fn refuse_until_imported(&mut self, id: RequestId, request: &ClientRequest, wait: ImportWait) {
+        if *request == ClientRequest::Leave {
             self.execution.record_shutdown();
             self.cx.reply_done(id);
             self.cx.outputs.push(Output::Depart);
@@ -150,8 +121,36 @@ impl<S: LogStore> Node<S> {
                 return Ok(());
             }
             ClientRequest::Leave => self.shutdown.request(cx),
+            other => return self.route_request_with_author(id, other, user.unwrap_or_default()),
         };
         self.submit_for_user(id, entry, user)
+    }
+
+    /// Routes the requests whose entries name their author themselves.
+    fn route_request_with_author(
+        &mut self,
+        id: RequestId,
+        request: ClientRequest,
+        user: Text,
+    ) -> Result<(), RequestError> {
+        let entry = match request {
+            ClientRequest::Ticket(update) => Entry::Ticket(update, user),
+            ClientRequest::ApiToken(change) => Entry::ApiToken(change, user),
+            ClientRequest::Rolling(update) => Entry::Rolling(update, user),
+            ClientRequest::ConfirmStopped(confirmation) => Entry::ConfirmStopped(confirmation),
+            ClientRequest::QuorumDevice(device) => {
+                if device.is_some() {
+                    check_quorum_device(&self.cx)?;
+                }
+                Entry::QuorumDevice(device, user)
+            }
+            ClientRequest::RecordCommand(command) => {
+                self.record_command(id, Entry::Command(command));
+                return Ok(());
+            }
+            other => return Err(RequestError::Unroutable(other.audit_text())),
+        };
+        self.submit_entry(id, entry)
     }
 
     fn confirm_fencing(

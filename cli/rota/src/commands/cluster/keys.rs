@@ -6,9 +6,8 @@ use rota_client::client::Client;
 use rota_client::command::Command;
 use rota_client::out;
 use rota_edit::error::Error;
+use rota_protocol::request::ClientRequest;
 use rota_status::KeysReport;
-use rota_wire::admin::NewKeys;
-use rota_wire::admin::alter_request::What;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -29,7 +28,7 @@ const ROTATION_TIMEOUT: Duration = Duration::from_secs(10);
 /// When the key rotation is refused, or the cluster has no quorum.
 pub fn rotate_keys() -> Result<(), Error> {
     let mut client = Client::connect()?;
-    client.update_cluster_setting(What::Keys(NewKeys {}))?;
+    client.submit(&ClientRequest::RotateKeys)?;
     let keys = poll_key_generation(&mut client, 0)?;
     let has_remotes = !client.status()?.remotes.is_empty();
     if !keys.is_changing && has_remotes {

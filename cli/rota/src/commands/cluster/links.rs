@@ -9,11 +9,10 @@ use rota_client::host::config_directory;
 use rota_client::{out, out_part};
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_protocol::cluster_settings::LinkMode;
+use rota_protocol::cluster_settings::{ClusterSetting, LinkMode};
+use rota_protocol::request::ClientRequest;
 use rota_settings::DEFAULT_PORT;
 use rota_status::LinkReport;
-use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{LinkChange, LinkPriority};
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -51,7 +50,7 @@ pub fn add_link(args: &CommandArgs<'_>) -> Result<(), Error> {
     // The new link gets the lowest free number.
     let before = priority.map(|_| links_in_use()).transpose()?.unwrap_or_default();
     let link = (0..=u8::MAX.into()).find(|link| !before.contains(link)).unwrap_or_default();
-    commit_link_change(LinkChange { link: None, addresses })?;
+    Client::connect()?.change_link(None, addresses)?;
     priority.map_or(Ok(()), |priority| set_link_priority(link, priority))?;
     show_links()
 }
@@ -70,7 +69,7 @@ pub fn remove_links(args: &CommandArgs<'_>) -> Result<(), Error> {
         check_removable(&links, &links_in_use()?)?;
     }
     for link in links {
-        commit_link_change(LinkChange { link: Some(link), addresses: Default::default() })?;
+        Client::connect()?.change_link(Some(link), [])?;
         out!("Link {link} is no longer used.");
     }
     Ok(())
@@ -106,10 +105,8 @@ pub fn update_link(args: &CommandArgs<'_>) -> Result<(), Error> {
     let (link, (given, priority)) = (parse_link_number(link)?, split_priority_option(rest)?);
     // An empty address list would remove the link.
     if !given.is_empty() {
-        commit_link_change(LinkChange {
-            link: Some(link),
-            addresses: parse_node_addresses(given)?,
-        })?;
+        let addresses = parse_node_addresses(given)?;
+        Client::connect()?.change_link(Some(link), addresses)?;
     }
     priority.map_or(Ok(()), |priority| set_link_priority(link, priority))?;
     show_links()
@@ -137,8 +134,7 @@ fn split_priority_option<'w, 'a>(
 }
 
 fn set_link_priority(link: u32, priority: u8) -> Result<(), Error> {
-    Client::connect()?
-        .update_cluster_setting(What::Priority(LinkPriority { link, priority: priority.into() }))
+    Client::connect()?.set_link_priority(link, priority.into())
 }
 
 /// Sets the link mode for all nodes.
@@ -146,7 +142,7 @@ fn set_link_priority(link: u32, priority: u8) -> Result<(), Error> {
 /// # Errors
 /// When the cluster refuses the link mode.
 pub fn set_link_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
-    client.update_cluster_setting(What::LinkMode(mode.name().to_owned()))?;
+    client.submit(&ClientRequest::Agree(ClusterSetting::LinkMode(mode)))?;
     out!("{}", describe_link_mode(mode));
     Ok(())
 }
@@ -161,10 +157,6 @@ fn describe_link_mode(mode: LinkMode) -> String {
         "link_mode is {}: heartbeats use every link, and other traffic goes {routing}.",
         mode.name()
     )
-}
-
-fn commit_link_change(change: LinkChange) -> Result<(), Error> {
-    Client::connect()?.update_cluster_setting(What::Link(change))
 }
 
 fn parse_link_number(arg: &str) -> Result<u32, Error> {

@@ -15,8 +15,9 @@ use rota_client::out;
 use rota_edit::args::{Arguments, CommandArgs};
 use rota_edit::error::Error;
 use rota_ids::NodeName;
+use rota_protocol::cluster_settings::ClusterSetting;
+use rota_protocol::request::ClientRequest;
 use rota_status::{NodeCondition, Status, removed_node_settings};
-use rota_wire::admin::alter_request::What;
 
 use super::ssh::{self, SshHost};
 use super::{keys, members, setup, start_stop};
@@ -53,7 +54,7 @@ pub fn rename_cluster(args: &CommandArgs<'_>) -> Result<(), Error> {
     let dependent_rules =
         ["#cluster-name", "#site-name"].map(|word| references::ids_containing(&cib.config, word));
     require_force(args, "these rules may depend on the cluster's name", &dependent_rules.concat())?;
-    client.update_cluster_setting(What::Name((*name).to_owned()))?;
+    client.submit(&ClientRequest::Agree(ClusterSetting::Name((*name).into())))?;
     out!("The cluster is now named {name}.");
     Ok(())
 }
@@ -134,7 +135,7 @@ pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     let entry = Node { uname: new.into(), ..entry };
     // Print recovery steps first: after the removal, killing this process would lose the node's attributes.
     out!("{}", manual_recovery_steps(old, &join, &entry));
-    if let Err(error) = client.remove_node(old) {
+    if let Err(error) = client.submit(&ClientRequest::Remove { node: old.into(), keys: None }) {
         ssh::run_on_host(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
         return Err(Error::Refused(format!(
             "the rename failed: {old} keeps its name, and was started again. Check that node for \

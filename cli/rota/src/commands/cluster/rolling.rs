@@ -14,6 +14,7 @@ use rota_client::host::clock::now;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
+use rota_protocol::request::ClientRequest;
 use rota_protocol::rolling::RollingUpdate;
 
 use super::start_stop::TargetHosts;
@@ -69,7 +70,7 @@ fn abort(_: &CommandArgs<'_>) -> Result<(), Error> {
     if !progress::read()?.is_empty() {
         // This comes first, so that the owner takes no further step.
         let runner = lease::runner(local.clone());
-        client.update_rolling_job(&RollingUpdate::Abort(runner))?;
+        client.submit(&ClientRequest::Rolling(Box::new(RollingUpdate::Abort(runner))))?;
     }
     let progress = progress::read()?;
     // A node counts as being maintained for as long as its command runs.

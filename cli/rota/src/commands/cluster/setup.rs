@@ -9,6 +9,7 @@ use rota_client::host::config_directory;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
+use rota_protocol::request::ClientRequest;
 use rota_settings::DEFAULT_PORT;
 use rota_status::{NodeCondition, Status, removed_node_settings, votes};
 
@@ -337,7 +338,7 @@ pub fn remove_nodes(args: &CommandArgs<'_>) -> Result<(), Error> {
     }
     let mut keys_number = report.keys.number;
     for node in targets {
-        Client::connect()?.remove_node(node)?;
+        Client::connect()?.submit(&ClientRequest::Remove { node: (*node).into(), keys: None })?;
         // Each removal rotates the keys, because the node keeps a copy.
         keys_number += 1;
         out!("{node} is no longer a node of this cluster.");

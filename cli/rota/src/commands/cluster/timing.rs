@@ -9,8 +9,6 @@ use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_protocol::cluster_settings::LinkMode;
 use rota_status::{DetectionTimeSource, FailureDetection, Status};
-use rota_wire::admin::NewTiming;
-use rota_wire::admin::alter_request::What;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -70,7 +68,7 @@ pub fn update_config(args: &CommandArgs<'_>) -> Result<(), Error> {
 
 fn set_failure_timeout(timeout_ms: Option<u64>) -> Result<(), Error> {
     let mut client = Client::connect()?;
-    client.update_cluster_setting(What::Timing(NewTiming { lost_after_ms: timeout_ms }))?;
+    client.set_detection_time(timeout_ms)?;
     print_failure_timeout(&mut client)
 }
 

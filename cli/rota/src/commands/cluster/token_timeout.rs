@@ -8,8 +8,6 @@ use rota_client::out;
 use rota_edit::error::Error;
 use rota_protocol::timers::Timers;
 use rota_protocol::timing::LOST_AFTER_MAX;
-use rota_wire::admin::NewTiming;
-use rota_wire::admin::alter_request::What;
 
 const DEFAULT_DETECTION_TIME: Duration = Timers::DEFAULT.detection();
 
@@ -63,9 +61,7 @@ impl TokenTimeout {
         let reason = match client.cluster_settings()?.lost_after_ms {
             set if set == wanted_ms => return Ok(()),
             Some(set) => format!("it is already set to {:?}", Duration::from_millis(set)),
-            None => match client
-                .update_cluster_setting(What::Timing(NewTiming { lost_after_ms: wanted_ms }))
-            {
+            None => match client.set_detection_time(wanted_ms) {
                 Err(Error::Refused(reason)) => reason,
                 result => return result,
             },

@@ -7,8 +7,8 @@ use rota_client::command::Command;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
+use rota_protocol::request::ClientRequest;
+use rota_wire::admin::{AgreedReply, NodeLevel};
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -56,7 +56,7 @@ pub fn finalize() -> Result<(), Error> {
     for notice in pending_changes(&mut client, &before) {
         out!("Warning: {notice}.");
     }
-    client.update_cluster_setting(What::Finalize(FinalizeUpgrade {}))?;
+    client.submit(&ClientRequest::Finalize)?;
     let after = client.cluster_settings()?;
     match after.level {
         level if level == before.level => out!("The cluster is already at feature level {level}."),

@@ -1,6 +1,7 @@
 //! What one remote node may write. That follows from the resources that it runs, not from their agents' names.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rota_cib::Config;
 use rota_cib::change::{AttributeKind, Change, Edit, InsertPosition, Item};
@@ -12,6 +13,8 @@ use rota_cib::remote::{NETWORK_ATTRIBUTE, promoted_replicas};
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::rule::{Condition, Rule};
 use rota_ids::{NodeName, Text, strip_instance_suffix};
+use rota_node::ClientRequest;
+use rota_node::entry::DampenedWrite;
 use rota_node::state::{ClusterState, RemoteNode};
 
 use super::scope::{bundle_id, redact};
@@ -29,6 +32,9 @@ const RESERVED_PREFIXES: [&str; 8] = [
     "evacuate",
 ];
 
+/// The longest attribute dampening that a remote node may set, since it also delays other nodes' values.
+const DELAY_MAX: Duration = Duration::from_secs(300);
+
 /// A request that a remote node may not make. The text never includes a value, which could be a secret.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Denial {
@@ -44,6 +50,9 @@ pub enum Denial {
     Change,
     #[error("fence {0}")]
     Fence(Text),
+    /// No agent makes such a request, so the attempt is not recorded.
+    #[error("administer the cluster")]
+    Administration,
 }
 
 /// A primitive that the remote node runs.
@@ -79,6 +88,35 @@ impl<'s> Permissions<'s> {
             }
         }
         Self { caller: &caller.node.name, config, services }
+    }
+
+    /// The allow-list. It denies every kind of request that it does not name, whatever permission that needs on a member.
+    pub fn check_request(&self, request: &mut ClientRequest) -> Result<(), Denial> {
+        match request {
+            ClientRequest::Change(change) => self.check_change(change),
+            ClientRequest::Private { node, name, .. } => self.check_attribute(node, name),
+            ClientRequest::Dampened(write) => self.check_dampening(write),
+            ClientRequest::Ticket(_) => Err(Denial::Change),
+            ClientRequest::Fence { target, .. }
+            | ClientRequest::TakeBack { target, .. }
+            | ClientRequest::Confirm { target, .. }
+            | ClientRequest::Unblock(target) => Err(Denial::Fence(target.0.clone())),
+            _ => Err(Denial::Administration),
+        }
+    }
+
+    fn check_dampening(
+        &self,
+        DampenedWrite { name, delay, write, .. }: &DampenedWrite,
+    ) -> Result<(), Denial> {
+        let delays_promotions = name.starts_with("master-") && !delay.is_zero();
+        let is_node_mode = ["standby", "maintenance"].contains(&name.as_str());
+        match write {
+            Some((node, _)) if *delay <= DELAY_MAX && !delays_promotions && !is_node_mode => {
+                self.check_attribute(node, name)
+            }
+            _ => Err(Denial::Dampening(name.clone())),
+        }
     }
 
     /// Authorizes the write of a node attribute. The instances of a clone elect their primary through each other's.
@@ -281,10 +319,12 @@ fn is_referenced(config: &Config, source: &NvSet) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use rota_cib::change::{Configure, diff};
+    use rota_cib::change::{Configure, NewValue, TicketAction, diff};
     use rota_cib::secret::REDACTED;
+    use rota_protocol::ticket::TicketUpdate;
 
     use super::*;
+    use crate::access::sample_requests;
 
     const CIB: &str = "<cib><configuration><crm_config>
         <cluster_property_set id='cib-bootstrap-options'><nvpair id='p0' name='site' value='v0'/></cluster_property_set>
@@ -318,6 +358,34 @@ mod tests {
         let edits = diff(&parse(&visible), &parse(&visible.replace(from, to)));
         let mut change = Change::Configure(Configure { edits, ..Configure::default() });
         with_permissions(|it| it.check_change(&mut change)).map(|()| change)
+    }
+
+    #[test]
+    fn a_remote_node_submits_only_what_is_on_the_allow_list() {
+        let is_allowed =
+            |mut request| with_permissions(|it| it.check_request(&mut request).is_ok());
+        let ticket = TicketUpdate::new("T".into(), vec![TicketAction::Grant]);
+        let others =
+            vec![ClientRequest::Ticket(ticket), ClientRequest::ReportCommand(Box::default())];
+        for request in
+            [sample_requests::administrative(), sample_requests::daemon_only(), others].concat()
+        {
+            assert!(!is_allowed(request.clone()), "{request:?}");
+        }
+        let dampened = |name: &str, seconds| {
+            let (delay, write) =
+                (Duration::from_secs(seconds), Some(("r1".into(), NewValue::Unset)));
+            ClientRequest::Dampened(DampenedWrite {
+                name: name.into(),
+                delay,
+                sets_delay: true,
+                write,
+            })
+        };
+        assert!(is_allowed(dampened("pingd", 5)));
+        assert!(!is_allowed(dampened("pingd", 301)));
+        assert!(!is_allowed(dampened("master-db", 5)));
+        assert!(!is_allowed(dampened("terminate", 0)));
     }
 
     #[test]

@@ -3,8 +3,8 @@
 use rota_host::clock::now;
 use rota_ids::WallTime;
 use rota_monitoring::web::TokenSecret;
-use rota_node::ExtendedRequest;
-use rota_protocol::api_token::{ApiToken, ApiTokenChange};
+use rota_node::ClientRequest;
+use rota_protocol::api_token::{ApiToken, ApiTokenChange, NewApiToken};
 use rota_wire::admin::api_tokens_server::ApiTokens;
 use rota_wire::admin::{
     ApiTokenInfo, CreateApiTokenReply, CreateApiTokenRequest, ListApiTokensReply,
@@ -12,9 +12,11 @@ use rota_wire::admin::{
 };
 use tonic::{Request, Response, Status};
 
-use super::AdminService;
+use super::requests::{Caller, SubmitResult};
+use super::{AdminService, release_0_4};
 use crate::access::RequiredPermission;
 use crate::access::user::User;
+use crate::admin::commit;
 use crate::rpc::{run_blocking, shutting_down_error};
 
 const NAME_BYTES_MAX: usize = 64;
@@ -26,21 +28,7 @@ impl ApiTokens for AdminService {
         &self,
         request: Request<CreateApiTokenRequest>,
     ) -> Result<Response<CreateApiTokenReply>, Status> {
-        let (caller, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let CreateApiTokenRequest { name, user, valid_seconds, read_only } = request.into_inner();
-        validate(&name, valid_seconds)?;
-        let user = user.unwrap_or_else(|| caller.name().to_owned());
-        if user != caller.name() && !caller.is_root() {
-            return Err(Status::permission_denied("only root can create a token for another user"));
-        }
-        let user = run_blocking(move || User::from_account(&user)).await?;
-        let secret =
-            TokenSecret::generate().map_err(|error| Status::internal(error.to_string()))?;
-        let expires = WallTime(now().wall.0.saturating_add_unsigned(valid_seconds));
-        let mut token = ApiToken::new(name.into(), user.author(), secret.digest(), expires);
-        token.read_only = read_only;
-        self.change_tokens(ApiTokenChange::Create(token), &caller).await?;
-        Ok(Response::new(CreateApiTokenReply { secret: secret.into_text() }))
+        release_0_4::create_api_token(self, request).await
     }
 
     async fn list(
@@ -65,18 +53,31 @@ impl ApiTokens for AdminService {
         &self,
         request: Request<RevokeApiTokenRequest>,
     ) -> Result<Response<RevokeApiTokenReply>, Status> {
-        let (caller, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let name = request.into_inner().name.into();
-        self.change_tokens(ApiTokenChange::Revoke(name), &caller).await?;
-        Ok(Response::new(RevokeApiTokenReply {}))
+        release_0_4::revoke_api_token(self, request).await
     }
 }
 
 impl AdminService {
-    async fn change_tokens(&self, change: ApiTokenChange, caller: &User) -> Result<(), Status> {
-        let request = ExtendedRequest::ApiToken(change, caller.author());
-        let reply = self.submit_with_timeout(request).await?;
-        reply.map(drop).map_err(|refusal| Status::failed_precondition(refusal.to_string()))
+    pub(super) async fn create_api_token(
+        &self,
+        caller: &Caller,
+        token: NewApiToken,
+    ) -> SubmitResult {
+        let NewApiToken { name, user, valid_seconds, read_only } = token;
+        validate(&name, valid_seconds)?;
+        let user = user.unwrap_or_else(|| caller.user.name().to_owned());
+        if user != caller.user.name() && !caller.user.is_root() {
+            return Err(Status::permission_denied("only root can create a token for another user"));
+        }
+        let user = run_blocking(move || User::from_account(&user)).await?;
+        let secret =
+            TokenSecret::generate().map_err(|error| Status::internal(error.to_string()))?;
+        let expires = WallTime(now().wall.0.saturating_add_unsigned(valid_seconds));
+        let mut token = ApiToken::new(name.into(), user.author(), secret.digest(), expires);
+        token.read_only = read_only;
+        let reply =
+            self.commit(caller, ClientRequest::ApiToken(ApiTokenChange::Create(token))).await?;
+        Ok(commit::encode_output(reply, secret.into_text()))
     }
 }
 

@@ -2,26 +2,23 @@
 
 use rota_access::RedactedCommand;
 use rota_ids::Text;
-use rota_node::ExtendedRequest;
-use rota_protocol::command::{CommandRecord, CommandResult};
-use rota_wire::admin::commands_server::Commands;
-use rota_wire::admin::{RecordCommandReply, RecordCommandRequest};
-use tonic::{Request, Response, Status};
+use rota_node::ClientRequest;
+use rota_protocol::command::{CommandRecord, CommandReport, CommandResult};
+use rota_wire::admin::ChangeReply;
+use tonic::Response;
 
 use super::AdminService;
-use crate::access::RequiredPermission;
+use super::requests::{Caller, SubmitResult};
 use crate::rpc::{run_blocking, shutting_down_error};
 
-#[tonic::async_trait]
-impl Commands for AdminService {
-    async fn record(
+impl AdminService {
+    pub(super) async fn record_command(
         &self,
-        request: Request<RecordCommandRequest>,
-    ) -> Result<Response<RecordCommandReply>, Status> {
-        // The attempts of users without permission are worth recording too.
-        let (user, _) = self.authorize(&request, RequiredPermission::PerElement).await?;
-        let RecordCommandRequest { id, arguments, exit_code, error, token, client } =
-            request.into_inner();
+        caller: &Caller,
+        report: CommandReport,
+    ) -> SubmitResult {
+        let CommandReport { id, arguments, exit_code, error, token, client } = report;
+        let user = caller.user.clone();
         let record = run_blocking(move || {
             let command = RedactedCommand::new(&arguments);
             // Any other process could name another user's token.
@@ -32,8 +29,8 @@ impl Commands for AdminService {
                 token: trusted(token).map(Text::from),
                 client: trusted(client).map(Text::from),
                 line: command.line().into(),
-                result: exit_code.map(|code| CommandResult {
-                    exit_code: u8::try_from(code).unwrap_or(u8::MAX),
+                result: exit_code.map(|exit_code| CommandResult {
+                    exit_code,
                     error: command.redact_error(&error).into(),
                 }),
             })
@@ -47,12 +44,12 @@ impl Commands for AdminService {
             Some(result) => tracing::info!(%user, result.exit_code, "command ended: {line}"),
         }
         let has_ended = result.is_some();
-        let request = ExtendedRequest::RecordCommand(Box::new(record));
+        let request = ClientRequest::RecordCommand(Box::new(record));
         let reply = match has_ended {
             true => self.inputs().submit(request).await.map(drop),
             // The command's first change follows at once, and would otherwise wait for this record's commit.
-            false => self.inputs().defer(request).await,
+            false => self.inputs().defer(request.into()).await,
         };
-        reply.map(|()| Response::new(RecordCommandReply {})).ok_or_else(shutting_down_error)
+        reply.map(|()| Response::new(ChangeReply::default())).ok_or_else(shutting_down_error)
     }
 }

@@ -1,11 +1,9 @@
-//! Queries and corrects the instance table (the recorded state of each resource instance on each node).
+//! Queries the instance table (the recorded state of each resource instance on each node).
 
 use std::sync::Arc;
 
 use rota_host::clock::now;
 use rota_ids::Text;
-use rota_node::ExtendedRequest;
-use rota_node::entry::ConfirmStopped;
 use rota_node::report::{AgentActivity, agent_activity, are_stopped};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::agent_nodes_reply::{self, Activity};
@@ -16,10 +14,8 @@ use rota_wire::admin::{
 };
 use tonic::{Request, Response, Status};
 
-use super::AdminService;
+use super::{AdminService, release_0_4};
 use crate::access::RequiredPermission;
-use crate::admin::commit;
-use crate::admin::fence::resolve_node_name;
 use crate::rpc::{run_blocking, shutting_down_error};
 
 #[tonic::async_trait]
@@ -28,12 +24,7 @@ impl Instances for AdminService {
         &self,
         request: Request<ConfirmStoppedRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let ConfirmStoppedRequest { resource, node } = request.into_inner();
-        let node = resolve_node_name(self.inputs(), node).await?;
-        let confirmation = ConfirmStopped { resource: resource.into(), node, by: user.author() };
-        let reply = self.submit_with_timeout(ExtendedRequest::ConfirmStopped(confirmation)).await?;
-        Ok(commit::encode_reply(reply))
+        release_0_4::confirm_stopped(self, request).await
     }
 
     async fn agent_nodes(

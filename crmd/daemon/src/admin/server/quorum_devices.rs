@@ -1,19 +1,18 @@
-//! Adds and removes the tie-breaker of a pair.
+//! Adds the tie-breaker of a pair.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, Text};
-use rota_node::{ExtendedRequest, Node};
-use rota_protocol::quorum_device::{DeviceHealth, DeviceKey, DeviceStore, QuorumDevice};
+use rota_node::{ClientRequest, Node, Submission};
+use rota_protocol::quorum_device::{
+    DeviceHealth, DeviceKey, DeviceStore, NewDeviceStore, QuorumDevice,
+};
 use rota_store::BackgroundLog;
-use rota_wire::admin::add_quorum_device_request::Store;
-use rota_wire::admin::quorum_devices_server::QuorumDevices;
-use rota_wire::admin::{AddQuorumDeviceRequest, ChangeReply, RemoveQuorumDeviceRequest};
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 use super::AdminService;
-use crate::access::RequiredPermission;
+use super::requests::{Caller, SubmitResult};
 use crate::admin::commit::{self, CommitWait};
 use crate::inputs::InputSender;
 use crate::rpc::shutting_down_error;
@@ -24,13 +23,12 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-#[tonic::async_trait]
-impl QuorumDevices for AdminService {
-    async fn add(
+impl AdminService {
+    pub(super) async fn add_quorum_device(
         &self,
-        request: Request<AddQuorumDeviceRequest>,
-    ) -> Result<Response<ChangeReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
+        caller: &Caller,
+        store: &NewDeviceStore,
+    ) -> SubmitResult {
         let nodes = self
             .inputs()
             .query(Node::pair_for_quorum_device)
@@ -43,51 +41,38 @@ impl QuorumDevices for AdminService {
             .directory
             .cluster_id()
             .map_err(|it| Status::internal(it.to_string()))?;
-        let store = request
-            .into_inner()
-            .store
-            .ok_or_else(|| Status::invalid_argument("name a disk or an arbiter"))?;
-        let initialise = initialise(&store, &cluster, &self.handlers.reporter.settings.run_dir);
+        let initialise = initialise(store, &cluster, &self.handlers.reporter.settings.run_dir);
         let (key, store) = tokio::time::timeout(TEST_TIMEOUT, initialise)
             .await
             .map_err(|_| Status::failed_precondition("the disk does not respond"))?
             .map_err(|error| Status::failed_precondition(error.to_string()))?;
         let device = Box::new(QuorumDevice::new(key, nodes, store));
-        let reply = self
-            .submit_with_timeout(ExtendedRequest::QuorumDevice(Some(device), user.author()))
-            .await?;
+        let reply = self.commit(caller, ClientRequest::QuorumDevice(Some(device))).await?;
         if reply.is_ok() {
             // Use a task, so that a client that disconnects does not leave an unusable tie-breaker behind.
-            let test =
-                tokio::spawn(remove_unless_usable(self.inputs().clone(), nodes, user.author()));
+            let test = tokio::spawn(remove_unless_usable(
+                self.inputs().clone(),
+                nodes,
+                caller.user.author(),
+            ));
             test.await.map_err(|_| shutting_down_error())??;
         }
-        Ok(commit::encode_reply(reply))
-    }
-
-    async fn remove(
-        &self,
-        request: Request<RemoveQuorumDeviceRequest>,
-    ) -> Result<Response<ChangeReply>, Status> {
-        let (user, _) = self.authorize(&request, RequiredPermission::Administer).await?;
-        let reply =
-            self.submit_with_timeout(ExtendedRequest::QuorumDevice(None, user.author())).await?;
         Ok(commit::encode_reply(reply))
     }
 }
 
 async fn initialise(
-    store: &Store,
+    store: &NewDeviceStore,
     cluster_id: &str,
     run_dir: &Path,
 ) -> Result<(DeviceKey, DeviceStore), Text> {
     match store {
-        Store::Disk(path) => {
+        NewDeviceStore::Disk(path) => {
             let key =
                 SharedDisk::new(run_dir, path.as_bytes()).initialise(path, cluster_id).await?;
             Ok((key, DeviceStore::Disk(path.as_str().into())))
         }
-        Store::ArbiterToken(token) => {
+        NewDeviceStore::ArbiterToken(token) => {
             rota_tiebreaker::register_with_arbiter(token).await.map_err(|it| it.to_string().into())
         }
     }
@@ -115,9 +100,12 @@ async fn remove_unless_usable(
             Some((_, None)) => tokio::time::sleep(POLL_INTERVAL).await,
         }
     };
-    let removal =
-        commit::submit(&inputs, ExtendedRequest::QuorumDevice(None, user), CommitWait::Limited)
-            .await;
+    let removal = commit::submit(
+        &inputs,
+        Submission::by_user(ClientRequest::QuorumDevice(None), user),
+        CommitWait::Limited,
+    )
+    .await;
     Err(Status::failed_precondition(match removal {
         Ok(_) => format!("{problem}. It was not added; an arbiter needs a new token"),
         Err(_) => format!("{problem}. Remove it with 'rota quorum device remove'"),

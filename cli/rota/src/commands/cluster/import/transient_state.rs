@@ -8,6 +8,7 @@ use rota_client::out;
 use rota_client::status_view::node_id;
 use rota_edit::error::Error;
 use rota_ids::shell::quote;
+use rota_protocol::request::ClientRequest;
 use rota_protocol::ticket::TicketUpdate;
 
 /// The tickets, transient node attributes and fail counts in an exported CIB.
@@ -156,7 +157,8 @@ impl<'c> TransientState<'c> {
             };
             let actions =
                 [grant].into_iter().chain(ticket.standby.map(TicketAction::Standby)).chain(others);
-            client.update_ticket(TicketUpdate::new(ticket.id.clone(), actions.collect()))?;
+            let update = TicketUpdate::new(ticket.id.clone(), actions.collect());
+            client.submit(&ClientRequest::Ticket(update))?;
             undo.push(Change::Ticket { id: ticket.id.clone(), action: TicketAction::Forget });
         }
         Ok(undo)

@@ -12,6 +12,7 @@ use rota_client::host::clock::now;
 use rota_client::out;
 use rota_edit::error::Error;
 use rota_ids::NodeName;
+use rota_protocol::request::ClientRequest;
 use rota_protocol::rolling::{
     RollingCheckpoint, RollingConflict, RollingJob, RollingResult, RollingUpdate, Runner,
 };
@@ -112,8 +113,9 @@ impl Lease {
         if std::mem::replace(&mut holder.standing, Standing::Ended) != Standing::Owner {
             return;
         }
-        let update = RollingUpdate::End(holder.runner.clone(), result);
-        if let Err(error) = Client::connect().and_then(|it| it.update_rolling_job(&update)) {
+        let request =
+            ClientRequest::Rolling(Box::new(RollingUpdate::End(holder.runner.clone(), result)));
+        if let Err(error) = Client::connect().and_then(|it| it.submit(&request)) {
             eprintln!("Warning: failed to record the result of the rolling maintenance: {error}");
         }
     }
@@ -139,7 +141,8 @@ impl Holder {
     }
 
     fn submit(&mut self, update: &RollingUpdate) -> Result<(), Error> {
-        Client::connect()?.update_rolling_job(update).inspect_err(|error| {
+        let request = ClientRequest::Rolling(Box::new(update.clone()));
+        Client::connect()?.submit(&request).inspect_err(|error| {
             if matches!(error, Error::Stale(_)) {
                 self.standing = Standing::Superseded;
             }
