@@ -16,7 +16,6 @@ use rota_node::{HostAcknowledgement, Input, Node, ObserverEvent, Output, Request
 use rota_protocol::entry::Entry;
 use rota_protocol::timers::Timers;
 use rota_settings::{ConfigDir, Settings};
-use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::agents::Agents;
@@ -199,7 +198,7 @@ impl EffectDispatcher {
     }
 
     /// Records a completed graceful shutdown, and returns the exit code.
-    pub fn finish_shutdown(&mut self, node: &Node<BackgroundLog>) -> ExitCode {
+    pub fn finish_shutdown(&mut self, node: &Node) -> ExitCode {
         runtime::record_shutdown(&self.settings.run_dir);
         self.config_saver.save_now(node);
         self.files.flush();

@@ -13,7 +13,6 @@ use rota_membership::Report;
 use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
 use rota_node::{HostAcknowledgement, Input, Node, Now, Output, RequestId};
 use rota_replica::limits::TICK_MS;
-use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use self::batch::Batch;
@@ -24,7 +23,7 @@ use rota_host::systemd;
 
 /// The daemon's main loop, which owns the node state machine.
 pub struct EventLoop {
-    node: Node<BackgroundLog>,
+    node: Node,
     effects: EffectDispatcher,
     queue: Receiver<LoopInput>,
     pending_replies: BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
@@ -40,11 +39,7 @@ pub struct EventLoop {
 
 impl EventLoop {
     /// Creates the loop, and tells systemd that the daemon is ready.
-    pub fn new(
-        node: Node<BackgroundLog>,
-        effects: EffectDispatcher,
-        queue: Receiver<LoopInput>,
-    ) -> Self {
+    pub fn new(node: Node, effects: EffectDispatcher, queue: Receiver<LoopInput>) -> Self {
         let pending_replies = BTreeMap::new();
         let next_tick = now().moment;
         let watchdog = systemd::Watchdog::start(next_tick, node.timers().grace());
@@ -125,9 +120,7 @@ impl EventLoop {
 }
 
 impl Driver for EventLoop {
-    type Store = BackgroundLog;
-
-    fn node(&mut self) -> Option<&mut Node<BackgroundLog>> {
+    fn node(&mut self) -> Option<&mut Node> {
         self.exit_code.is_none().then_some(&mut self.node)
     }
 

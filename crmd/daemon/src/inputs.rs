@@ -5,7 +5,6 @@ use std::sync::mpsc::Sender;
 
 use rota_node::{ClientReply, Input, Node, Submission};
 use rota_protocol::refusal::Refusal;
-use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 /// The maximum number of queued peer messages. When it is reached, the peer streams wait.
@@ -18,8 +17,8 @@ const REQUESTS_MAX: usize = 1_024;
 pub type NodeReply = Result<ClientReply, Refusal>;
 
 /// A call that reads the node's state.
-pub type NodeQuery = Box<dyn FnOnce(&Node<BackgroundLog>) + Send>;
-type NodeUpdate = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
+pub type NodeQuery = Box<dyn FnOnce(&Node) + Send>;
+type NodeUpdate = Box<dyn FnOnce(&mut Node) + Send>;
 
 /// An input to the event loop. Its back-pressure permit, if any, is released when the loop dequeues it.
 pub enum LoopInput {
@@ -84,7 +83,7 @@ impl InputSender {
     /// Runs `read` in the event loop, so it must be fast; `None` during shutdown.
     pub async fn query<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&Node<BackgroundLog>) -> T + Send + 'static,
+        read: impl FnOnce(&Node) -> T + Send + 'static,
     ) -> Option<T> {
         let (sender, reply) = oneshot::channel();
         let permit = self.request_permit().await?;
@@ -99,7 +98,7 @@ impl InputSender {
     /// As [`Self::query`], for a call that changes the node.
     pub async fn update<T: Send + 'static>(
         &self,
-        call: impl FnOnce(&mut Node<BackgroundLog>) -> T + Send + 'static,
+        call: impl FnOnce(&mut Node) -> T + Send + 'static,
     ) -> Option<T> {
         let (sender, reply) = oneshot::channel();
         self.send(LoopInput::Update(Box::new(move |node| drop(sender.send(call(node))))));

@@ -84,7 +84,11 @@ fn metric_names(text: &str) -> BTreeSet<&str> {
 
 fn single_node_snapshot() -> StatusSnapshot {
     let (me, incarnation) = (NodeId(1), Incarnation { boot: BootId(1), start: StartId(1) });
-    let replica = Replica::open(rota_replica::Config::new(me), MemStore::new(StoreId(1))).unwrap();
+    let replica = Replica::open(
+        rota_replica::Config::new(me),
+        Box::new(MemStore::new(StoreId(1))) as Box<dyn rota_replica::LogStore>,
+    )
+    .unwrap();
     let config = rota_node::Config {
         me,
         name: "n1".into(),

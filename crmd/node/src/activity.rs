@@ -2,7 +2,6 @@
 
 use rota_executor::action_request::ActionRequestId;
 use rota_ids::NodeId;
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::controller::{Controller, Input};
@@ -38,12 +37,12 @@ impl ActivityReports {
         self.received.remove_completed(id);
     }
 
-    pub fn current(&self, sources: &Sources<'_>, cx: &Context<impl LogStore>) -> PendingActions {
+    pub fn current(&self, sources: &Sources<'_>, cx: &Context) -> PendingActions {
         sources.build_report(&self.received, cx)
     }
 
     /// Sends the DC's report to the other members, if one is due.
-    pub fn publish(&mut self, sources: &Sources<'_>, cx: &mut Context<impl LogStore>) {
+    pub fn publish(&mut self, sources: &Sources<'_>, cx: &mut Context) {
         self.received.expire_if_stale(cx.now.moment);
         let Some(controller) = sources.controller else { return };
         let is_idle = controller.is_idle()
@@ -59,11 +58,7 @@ impl ActivityReports {
 }
 
 impl Sources<'_> {
-    fn build_report(
-        &self,
-        received: &ReceivedActivity,
-        cx: &Context<impl LogStore>,
-    ) -> PendingActions {
+    fn build_report(&self, received: &ReceivedActivity, cx: &Context) -> PendingActions {
         let mut report = match self.controller {
             Some(controller) => {
                 let jobs = self.fencing.jobs().map(|job| {
@@ -92,11 +87,7 @@ pub(crate) struct IdleWaiters(Vec<RequestId>);
 
 impl IdleWaiters {
     /// Registers a waiting client and asks the DC to report when idle. If this node leads, returns that query instead.
-    pub fn add(
-        &mut self,
-        request: RequestId,
-        cx: &mut Context<impl LogStore>,
-    ) -> Option<Input<'static>> {
+    pub fn add(&mut self, request: RequestId, cx: &mut Context) -> Option<Input<'static>> {
         if self.0.len() >= CLIENTS_MAX {
             // Evict the oldest waiter, which is the most likely to have disconnected.
             cx.refuse(self.0.remove(0), RequestError::TooManyWaiters);
@@ -106,16 +97,12 @@ impl IdleWaiters {
     }
 
     /// Sends all waiting clients' idle queries to `leader`. If that is this node, returns the queries instead.
-    pub fn query_all(
-        &self,
-        leader: NodeId,
-        cx: &mut Context<impl LogStore>,
-    ) -> Vec<Input<'static>> {
+    pub fn query_all(&self, leader: NodeId, cx: &mut Context) -> Vec<Input<'static>> {
         self.0.iter().filter_map(|request| query_leader(*request, leader, cx)).collect()
     }
 
     /// Periodically resends the idle queries to the leader, in case a message was lost.
-    pub fn resend_queries(&self, cx: &mut Context<impl LogStore>) {
+    pub fn resend_queries(&self, cx: &mut Context) {
         if let Some(leader) =
             cx.replica.leader().filter(|it| *it != cx.config.me && !self.0.is_empty())
             && cx.claim_retry(Retry::IdleQuery)
@@ -125,7 +112,7 @@ impl IdleWaiters {
     }
 
     /// Tells a client of `node` that the cluster is idle.
-    pub fn notify(&mut self, node: NodeId, request: RequestId, cx: &mut Context<impl LogStore>) {
+    pub fn notify(&mut self, node: NodeId, request: RequestId, cx: &mut Context) {
         if node != cx.config.me {
             cx.send(node, Message::IdleNow { question: request.0 });
         } else if let Some(position) = self.0.iter().position(|it| *it == request) {
@@ -134,11 +121,7 @@ impl IdleWaiters {
     }
 }
 
-fn query_leader(
-    request: RequestId,
-    leader: NodeId,
-    cx: &mut Context<impl LogStore>,
-) -> Option<Input<'static>> {
+fn query_leader(request: RequestId, leader: NodeId, cx: &mut Context) -> Option<Input<'static>> {
     if leader == cx.config.me {
         return Some(Input::WaitForIdle { node: leader, request: request.0 });
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
-use rota_replica::{LogStore, Replica, Role};
+use rota_replica::{Replica, Role};
 
 use crate::cib;
 use crate::consensus::proposals::{ProposalPurpose, Proposals};
@@ -36,7 +36,7 @@ pub struct Config {
 }
 
 /// The shared inputs and output queues that are passed to each node component. It holds no component's own state.
-pub(crate) struct Context<S: LogStore> {
+pub(crate) struct Context {
     /// The time of the event that is being handled.
     pub now: Now,
     pub config: Config,
@@ -49,14 +49,14 @@ pub(crate) struct Context<S: LogStore> {
     pub peers: Peers,
     /// The nodes that cannot use the pair's tie-breaker, and so cannot continue alone.
     pub without_tie_breaker: BTreeSet<NodeId>,
-    pub replica: Replica<S>,
+    pub replica: Replica,
     pub proposals: Proposals,
     pub retries: RetryTimers,
     pub outputs: Vec<Output>,
 }
 
-impl<S: LogStore> Context<S> {
-    pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
+impl Context {
+    pub fn new(config: Config, replica: Replica, now: Now) -> Self {
         Self {
             now,
             zone: Zone::default(),

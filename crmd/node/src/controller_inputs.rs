@@ -2,7 +2,6 @@
 
 use rota_ids::NodeId;
 use rota_membership::ViewChange;
-use rota_replica::LogStore;
 use rota_transition::AbortReason;
 
 use crate::consensus::proposals::ProposalPurpose;
@@ -14,10 +13,7 @@ use crate::state::RemoteChange;
 
 /// Translates a membership change into controller events. A lost node's actions count as in flight until it is fenced;
 /// if fencing is disabled, the node is assumed to be down.
-pub(crate) fn for_membership(
-    change: &ViewChange,
-    cx: &Context<impl LogStore>,
-) -> Vec<Input<'static>> {
+pub(crate) fn for_membership(change: &ViewChange, cx: &Context) -> Vec<Input<'static>> {
     let awaits_fencing = |node| cx.is_fencing_enabled() && !cx.state.is_idle_witness(node);
     let left = change.left.iter().map(|&(node, _)| Input::NodeDown(node));
     let lost = change.lost.iter().map(|&(node, _)| {
@@ -33,13 +29,13 @@ pub(crate) fn for_membership(
 }
 
 /// Abandons the actions of lost nodes once fencing is disabled. Their resources would otherwise stay blocked forever.
-pub(crate) fn for_disabled_fencing(cx: &Context<impl LogStore>) -> Vec<Input<'static>> {
+pub(crate) fn for_disabled_fencing(cx: &Context) -> Vec<Input<'static>> {
     let lost = cx.state.lost_nodes().take_while(|_| !cx.is_fencing_enabled());
     lost.map(|(node, _)| Input::NodeDown(node)).collect()
 }
 
 /// If fencing is disabled, abandons a lost node's logged operation requests, so that they do not run on its return.
-pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
+pub(crate) fn assume_lost_nodes_down(cx: &mut Context) {
     let table = cx.state.instance_table();
     for (node, incarnation) in cx.state.lost_nodes() {
         if table.rows_on(node).any(|(_, row)| !row.pending.is_empty())
@@ -73,7 +69,7 @@ pub(crate) fn for_remote(
     node: NodeId,
     change: RemoteChange,
     is_guest: bool,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
 ) -> Option<Input<'static>> {
     Some(match change {
         RemoteChange::Joined | RemoteChange::Returned => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{Moment, Text};
-use rota_replica::{LogStore, Role};
+use rota_replica::Role;
 
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
@@ -14,7 +14,7 @@ use crate::protocol::entry::Entry;
 pub(crate) struct DampeningTimers(BTreeMap<Text, Option<Moment>>);
 
 impl DampeningTimers {
-    pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn advance(&mut self, cx: &mut Context) {
         if cx.replica.role() != Role::Leader {
             return self.0.clear();
         }

@@ -15,7 +15,6 @@ use rota_executor::{
 };
 use rota_ids::{Moment, OpKind, Text};
 use rota_instance::{OcfCode, Op, ProbeCause};
-use rota_replica::LogStore;
 use rota_transition::{Graph, ResourceOp};
 
 use crate::consensus::proposals::ProposalPurpose;
@@ -62,7 +61,7 @@ pub(crate) struct Execution {
 
 impl Execution {
     /// Continues from the saved runtime state, if it belongs to this cluster. Returns the saved power-ons too.
-    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, SavedPowerOns) {
+    pub fn load(cx: &mut Context) -> (Self, SavedPowerOns) {
         let node = cx.config.name.clone();
         match cx.config.memory.as_deref().map(RuntimeState::decode) {
             Some(Ok(saved)) if saved.cluster == cx.config.cluster => {
@@ -83,11 +82,7 @@ impl Execution {
         (Self::new(PersistentState::default(), reprobe, cx), SavedPowerOns::default())
     }
 
-    fn new(
-        memory: PersistentState,
-        reprobe: Option<ProbeCause>,
-        cx: &Context<impl LogStore>,
-    ) -> Self {
+    fn new(memory: PersistentState, reprobe: Option<ProbeCause>, cx: &Context) -> Self {
         let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
         Self {
             executor: Executor::new(cx.config.name.clone(), cx.config.life, memory, last_run),
@@ -103,7 +98,7 @@ impl Execution {
         }
     }
 
-    fn from_saved(saved: RuntimeState<'_>, cx: &Context<impl LogStore>) -> Self {
+    fn from_saved(saved: RuntimeState<'_>, cx: &Context) -> Self {
         let mut execution = Self::new(saved.executor.into_owned(), saved.reprobe, cx);
         (execution.takeover, execution.has_lost_state) = (saved.takeover, saved.is_in_doubt);
         // Ignore a token from a term beyond the Raft log's, which means the log was restored from a backup.
@@ -129,7 +124,7 @@ impl Execution {
     pub fn finish_flush(
         &mut self,
         (power_ons, have_changed): (&SavedPowerOns, bool),
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         if !(self.executor.take_dirty() | std::mem::take(&mut self.is_unsaved) | have_changed) {
             return;
@@ -156,7 +151,7 @@ impl Execution {
     }
 
     /// Loads the state of all of this node's resource instances from the instance table into the executor.
-    pub fn load_rows(&mut self, cx: &Context<impl LogStore>) {
+    pub fn load_rows(&mut self, cx: &Context) {
         let table = cx.state.instance_table();
         self.executor.replace_rows(table.rows_on(cx.config.me).map(|(key, row)| (&key.name, row)));
         for (key, _) in table.rows_on(cx.config.me) {
@@ -170,7 +165,7 @@ impl Execution {
         proposal: &Proposal,
         is_accepted: bool,
         rows: &[Key],
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         if let Entry::Dispatch(request) = &proposal.entry
             && is_accepted
@@ -194,7 +189,7 @@ impl Execution {
     }
 
     /// Proposes this daemon's registration once the previous daemon's operation results are committed.
-    pub fn register(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn register(&mut self, cx: &mut Context) {
         let (node, incarnation) = (cx.config.me, cx.config.life);
         let table = cx.state.instance_table();
         if table.is_registered(node, incarnation) {
@@ -218,7 +213,7 @@ impl Execution {
         }
     }
 
-    pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context<impl LogStore>) {
+    pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context) {
         let (now, connections) = (cx.now, &mut self.guest_connections);
         let blocked = cx
             .proposals
@@ -247,16 +242,11 @@ impl Execution {
         }
     }
 
-    pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &Context<impl LogStore>) {
+    pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &Context) {
         self.executor.resume(cx.now, journaled);
     }
 
-    pub fn agent_ended(
-        &mut self,
-        run: RunId,
-        mut outcome: AgentOutcome,
-        cx: &Context<impl LogStore>,
-    ) {
+    pub fn agent_ended(&mut self, run: RunId, mut outcome: AgentOutcome, cx: &Context) {
         // A fence device's host list is reported only if the log does not have it.
         let logged = self.executor.instance_of(run).and_then(|device| cx.state.listed.get(device));
         outcome.listed.take_if(|hosts| Some(&*hosts) == logged);
@@ -273,26 +263,22 @@ impl Execution {
         }
     }
 
-    pub fn monitor_now(&mut self, instance: &Text, cx: &Context<impl LogStore>) {
+    pub fn monitor_now(&mut self, instance: &Text, cx: &Context) {
         self.executor.monitor_now(cx.now, instance);
     }
 
     /// The transition that `no-quorum-policy` calls for. A node that `is_leaving` or is fenced stops everything.
-    pub fn plan_without_quorum(&self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
+    pub fn plan_without_quorum(&self, is_leaving: bool, cx: &Context) -> Graph {
         stopping::plan_without_quorum(self.executor.persistent_state(), is_leaving, cx)
     }
 
     /// The transition that the loss of these tickets calls for.
-    pub fn plan_ticket_loss(&self, tickets: &BTreeSet<Text>, cx: &Context<impl LogStore>) -> Graph {
+    pub fn plan_ticket_loss(&self, tickets: &BTreeSet<Text>, cx: &Context) -> Graph {
         stopping::plan_ticket_loss(self.executor.persistent_state(), tickets, cx)
     }
 
     /// Starts a stop or demotion without quorum. Returns the ID of the agent call, if one is needed.
-    pub fn run_without_quorum(
-        &mut self,
-        call: ResourceOp,
-        cx: &Context<impl LogStore>,
-    ) -> Option<RunId> {
+    pub fn run_without_quorum(&mut self, call: ResourceOp, cx: &Context) -> Option<RunId> {
         let op = if call.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
         self.executor.run_unlogged(cx.now, op, call, self.newest_token)
     }
@@ -350,7 +336,7 @@ impl Execution {
     }
 }
 
-fn permit(conditions: Conditions, cx: &Context<impl LogStore>) -> ExecutionPermit {
+fn permit(conditions: Conditions, cx: &Context) -> ExecutionPermit {
     let is_registered = cx.state.instance_table().is_registered(cx.config.me, cx.config.life);
     if !is_registered || conditions.is_departing || !cx.is_member() {
         ExecutionPermit::Nothing

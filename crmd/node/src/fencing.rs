@@ -29,7 +29,7 @@ use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{AttemptId, Event, FenceCause, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
 use rota_membership::survival::Means;
-use rota_replica::{LogIndex, LogStore};
+use rota_replica::LogIndex;
 use rota_status::PendingFencing;
 use rota_transition::FenceAction;
 
@@ -128,14 +128,14 @@ pub(crate) struct Fencing {
 }
 
 /// The parts of [`Fencing`] that act only on the DC.
-struct DcParts<'a, S: LogStore> {
+struct DcParts<'a> {
     jobs: &'a mut Jobs,
     manual: &'a mut ManualQueue,
-    context: JobContext<'a, S>,
+    context: JobContext<'a>,
 }
 
 impl Fencing {
-    pub fn new(saved: SavedPowerOns, cx: &Context<impl LogStore>) -> Self {
+    pub fn new(saved: SavedPowerOns, cx: &Context) -> Self {
         Self {
             phase: Phase::Follower,
             devices: DeviceRunner::new(saved, cx.now),
@@ -148,12 +148,7 @@ impl Fencing {
     }
 
     /// The entry point for all events.
-    pub fn step(
-        &mut self,
-        input: Input<'_>,
-        cx: &mut Context<impl LogStore>,
-        deps: &mut Dependencies<'_>,
-    ) {
+    pub fn step(&mut self, input: Input<'_>, cx: &mut Context, deps: &mut Dependencies<'_>) {
         let (devices, two_node) = (&mut self.devices, &mut self.two_node);
         match input {
             Input::QueryPower(nodes) => self.power.advance(nodes, cx, devices, two_node),
@@ -211,19 +206,19 @@ impl Fencing {
     pub fn confirm(
         target: &NodeName,
         administrator: Text,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         remotes: &Remotes,
     ) -> Result<Verdict, RequestError> {
         confirmation::verdict(target, administrator, cx, remotes)
     }
 
     /// Whether this node has to delay its shutdown, because no other node would power a fenced host on.
-    pub fn delays_shutdown(&mut self, cx: &mut Context<impl LogStore>) -> bool {
+    pub fn delays_shutdown(&mut self, cx: &mut Context) -> bool {
         self.devices.delays_shutdown(cx)
     }
 
     /// The pending power-ons for the runtime state, and whether they have changed since the last call.
-    pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&SavedPowerOns, bool) {
+    pub fn power_ons_to_save(&mut self, cx: &Context) -> (&SavedPowerOns, bool) {
         self.devices.power_ons_to_save(cx)
     }
 
@@ -253,7 +248,7 @@ impl Fencing {
     }
 
     /// Tells the peers about power-offs that have cost the quorum, so that they can answer their clients.
-    pub fn publish_power_offs(&mut self, cx: &Context<impl LogStore>, health: &mut ReplicaHealth) {
+    pub fn publish_power_offs(&mut self, cx: &Context, health: &mut ReplicaHealth) {
         let power_offs = self.devices.uncommitted_power_offs(cx);
         if health.own_status().power_offs != power_offs {
             health.update_status(|own| own.power_offs = power_offs);
@@ -266,12 +261,12 @@ impl Fencing {
     }
 
     /// How this node could fence its only peer.
-    pub fn means_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Means {
+    pub fn means_against(&self, peer: NodeId, cx: &Context) -> Means {
         self.two_node.means_against(peer, cx)
     }
 
     /// The turns of a fence race against this peer.
-    pub fn turns_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Turns {
+    pub fn turns_against(&self, peer: NodeId, cx: &Context) -> Turns {
         self.two_node.turns_against(peer, cx)
     }
 
@@ -303,11 +298,11 @@ impl Fencing {
         if let Phase::Dc(term, _) = self.phase { Some(term) } else { None }
     }
 
-    fn dc_parts<'a, S: LogStore>(
+    fn dc_parts<'a>(
         &'a mut self,
-        cx: &'a mut Context<S>,
+        cx: &'a mut Context,
         deps: &'a mut Dependencies<'_>,
-    ) -> Option<DcParts<'a, S>> {
+    ) -> Option<DcParts<'a>> {
         let Self { phase: Phase::Dc(_, jobs), manual, devices, two_node, .. } = self else {
             return None;
         };
@@ -319,12 +314,7 @@ impl Fencing {
         })
     }
 
-    fn step_jobs(
-        &mut self,
-        event: Event,
-        cx: &mut Context<impl LogStore>,
-        deps: &mut Dependencies<'_>,
-    ) {
+    fn step_jobs(&mut self, event: Event, cx: &mut Context, deps: &mut Dependencies<'_>) {
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             dc.jobs.step(event, &mut dc.context);
         }
@@ -333,7 +323,7 @@ impl Fencing {
     fn change_phase(
         &mut self,
         dc_term: Option<Term>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &mut Dependencies<'_>,
     ) {
         if dc_term == self.dc_term() {
@@ -351,7 +341,7 @@ impl Fencing {
         }
     }
 
-    fn advance(&mut self, cx: &mut Context<impl LogStore>, deps: &mut Dependencies<'_>) {
+    fn advance(&mut self, cx: &mut Context, deps: &mut Dependencies<'_>) {
         self.manual.drop_completed(&cx.state);
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             dc.jobs.refresh_if_outdated(&mut dc.context);
@@ -372,7 +362,7 @@ impl Fencing {
         }
     }
 
-    fn retry_failed(&mut self, cx: &mut Context<impl LogStore>, deps: &mut Dependencies<'_>) {
+    fn retry_failed(&mut self, cx: &mut Context, deps: &mut Dependencies<'_>) {
         if let Some(mut dc) = self.dc_parts(cx, deps) {
             admission::retry_failed(dc.jobs, dc.manual, &mut dc.context);
         }
@@ -382,7 +372,7 @@ impl Fencing {
         &mut self,
         change: &StateChange,
         origin: ProposalId,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &mut Dependencies<'_>,
     ) {
         let may_affect_devices = match change {
@@ -431,7 +421,7 @@ impl Fencing {
     }
 
     /// One node asks about each suspect: the DC while it reaches a majority, or the other node of a pair.
-    fn query_suspects(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
+    fn query_suspects(&mut self, cx: &mut Context, deps: &Dependencies<'_>) {
         let mut suspects = cx.peers.suspect_members(&cx.state);
         suspects.extend(deps.remotes.suspects());
         if !suspects.is_empty() {
@@ -446,7 +436,7 @@ impl Fencing {
     fn record_power_status(
         &mut self,
         reports: Vec<ObservedPowerStatus>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &mut Dependencies<'_>,
     ) {
         if deps.controller.is_some() {
@@ -461,7 +451,7 @@ impl Fencing {
         &mut self,
         attempt: AttemptId,
         reply: Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &mut Dependencies<'_>,
     ) {
         self.devices.readings.device_replied(attempt, &reply, cx, deps.remotes);
@@ -477,7 +467,7 @@ impl Fencing {
         &mut self,
         attempt: AttemptId,
         reply: Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &mut Dependencies<'_>,
     ) {
         self.unfencing.device_replied(attempt, &reply, cx);
@@ -489,6 +479,6 @@ impl Fencing {
     }
 }
 
-fn is_other_voter(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+fn is_other_voter(node: NodeId, cx: &Context) -> bool {
     cx.replica.members().voters == BTreeSet::from([cx.config.me, node])
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{LinkId, Moment, NodeId, Text};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::event::Output;
@@ -33,7 +32,7 @@ pub(crate) struct HostSettings {
 
 impl HostSettings {
     /// Asks the daemon to apply each cluster-wide change on this host, and repeats unconfirmed requests.
-    pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn advance(&mut self, cx: &mut Context) {
         self.propose_due_keys(cx);
         let (state, now) = (&cx.state, cx.now.moment);
         let timers = cx.timers();
@@ -68,7 +67,7 @@ impl HostSettings {
     }
 
     /// Asks the daemon to save the cluster's feature level, so that an older daemon refuses to start.
-    pub fn record_feature_level(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn record_feature_level(&mut self, cx: &mut Context) {
         if cx.state.reached > self.feature_level {
             self.feature_level = cx.state.reached;
             cx.replica.request_commit_save();
@@ -81,12 +80,7 @@ impl HostSettings {
         self.keys_after_removal.push((node, keys, now));
     }
 
-    pub fn key_step_completed(
-        &mut self,
-        number: u64,
-        step: RotationStep,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn key_step_completed(&mut self, number: u64, step: RotationStep, cx: &mut Context) {
         self.completed_key_step = Some((number, step));
         let node = cx.config.me;
         let is_awaited = |it: &KeyRotation| {
@@ -99,13 +93,13 @@ impl HostSettings {
         }
     }
 
-    pub fn link_trial_completed(number: u64, error: Option<Text>, cx: &mut Context<impl LogStore>) {
+    pub fn link_trial_completed(number: u64, error: Option<Text>, cx: &mut Context) {
         if cx.state.links.as_ref().is_some_and(|it| it.number == number && it.outcome.is_none()) {
             cx.propose(Entry::LinksTried { node: cx.config.me, number, refused: error });
         }
     }
 
-    fn propose_due_keys(&mut self, cx: &mut Context<impl LogStore>) {
+    fn propose_due_keys(&mut self, cx: &mut Context) {
         for (node, keys, since) in std::mem::take(&mut self.keys_after_removal) {
             let since = if cx.is_quorate() { since } else { cx.now.moment };
             let is_in_roster = cx.state.roster.contains_key(&node);
@@ -129,7 +123,7 @@ impl HostSettings {
         }
     }
 
-    fn is_key_step_due(&self, change: &KeyRotation, cx: &Context<impl LogStore>) -> bool {
+    fn is_key_step_due(&self, change: &KeyRotation, cx: &Context) -> bool {
         let current = (change.number, change.step);
         let Some((.., requested_at)) = self.requested_key_step.filter(|it| (it.0, it.1) == current)
         else {
@@ -143,7 +137,7 @@ impl HostSettings {
         !is_done && cx.now.moment.since(requested_at) >= RESEND_KEYS
     }
 
-    fn is_link_trial_due(&self, trial: &LinkTrial, cx: &Context<impl LogStore>) -> bool {
+    fn is_link_trial_due(&self, trial: &LinkTrial, cx: &Context) -> bool {
         let is_done = trial.outcome.is_some() || trial.agreed.contains(&cx.config.me);
         let is_pending =
             |(number, at)| number == trial.number && cx.now.moment.since(at) < RESEND_LINK_TEST;

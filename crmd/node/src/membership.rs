@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use rota_fencing::Phase as JobPhase;
 use rota_ids::{Moment, NodeId};
 use rota_membership::{JoinKind, Report};
-use rota_replica::{self as replica, LogStore, Role};
+use rota_replica::{self as replica, Role};
 
 use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
@@ -68,12 +68,7 @@ pub(crate) struct Membership {
 
 impl Membership {
     /// Handles one membership event; all events enter here.
-    pub fn step(
-        &mut self,
-        input: Input<'_>,
-        cx: &mut Context<impl LogStore>,
-        deps: &Dependencies<'_>,
-    ) {
+    pub fn step(&mut self, input: Input<'_>, cx: &mut Context, deps: &Dependencies<'_>) {
         let is_dc = deps.controller.is_some();
         if matches!(input, Input::ProposeMembership) {
             self.interruptions.propose(cx);
@@ -107,11 +102,7 @@ impl Membership {
         }
     }
 
-    fn suspicion_changed(
-        &mut self,
-        changes: &[(NodeId, Suspicion)],
-        cx: &mut Context<impl LogStore>,
-    ) {
+    fn suspicion_changed(&mut self, changes: &[(NodeId, Suspicion)], cx: &mut Context) {
         for &(node, change) in changes {
             if let Suspicion::Ended(silence) = change {
                 self.interruptions.record(node, silence, cx);
@@ -138,7 +129,7 @@ impl Membership {
     /// What the DC knows about the members beyond the committed membership.
     pub fn member_health(
         &self,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         fencing: &Fencing,
         health: &ReplicaHealth,
     ) -> MemberHealth {
@@ -174,7 +165,7 @@ impl Membership {
 
     /// Checks which nodes respond to this leader. If too few do, the fault is the leader's, whatever the heartbeats
     /// show.
-    fn check_followers(&mut self, cx: &mut Context<impl LogStore>) {
+    fn check_followers(&mut self, cx: &mut Context) {
         if !cx.is_elected() {
             return;
         }
@@ -221,7 +212,7 @@ impl Membership {
     }
 
     /// Starts a reply deadline for each queued request to a member. Non-members accept no requests, and get none.
-    fn start_reply_deadlines(&mut self, cx: &Context<impl LogStore>) {
+    fn start_reply_deadlines(&mut self, cx: &Context) {
         let Phase::Leader(followers) = &mut self.phase else { return };
         for output in &cx.outputs {
             if let Output::Peer { to, message } = output
@@ -232,7 +223,7 @@ impl Membership {
         }
     }
 
-    fn propose_membership(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
+    fn propose_membership(&mut self, cx: &mut Context, deps: &Dependencies<'_>) {
         let Some(controller) = deps.controller else { return };
         let (state, peers, now) = (&cx.state, &cx.peers, cx.now.moment);
         if controller.is_cluster_shutdown_ready() {
@@ -262,7 +253,7 @@ impl Membership {
 pub(crate) fn receive_raft_message(
     from: NodeId,
     message: Vec<u8>,
-    cx: &mut Context<impl LogStore>,
+    cx: &mut Context,
     voting: &Voting,
 ) -> Result<(), replica::Error> {
     let is_ignored = matches!(cx.replica.role(), Role::Follower | Role::Candidate)
@@ -283,7 +274,7 @@ pub(crate) fn receive_raft_message(
 /// Starts an election at once if a report of the failure detector shows that the leader is gone or suspect.
 pub(crate) fn replace_absent_leader(
     report: &Report,
-    cx: &mut Context<impl LogStore>,
+    cx: &mut Context,
 ) -> Result<(), replica::Error> {
     let leader = cx.replica.leader();
     let (lost, excluded) = match *report {

@@ -9,7 +9,7 @@ mod requests;
 
 use std::collections::BTreeSet;
 
-use rota_replica::{self as replica, LogStore, Replica};
+use rota_replica::{self as replica, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
 use crate::consensus::proposals::ProposalPurpose;
@@ -42,8 +42,8 @@ pub use crate::context::Config;
 pub use error::Error;
 
 /// One cluster node. The event loop passes it inputs, and executes its outputs.
-pub struct Node<S: LogStore> {
-    cx: Context<S>,
+pub struct Node {
+    cx: Context,
     health: ReplicaHealth,
     import: Import,
     snapshot_level: SnapshotLevel,
@@ -73,9 +73,9 @@ pub struct Node<S: LogStore> {
     has_more_effects: bool,
 }
 
-impl<S: LogStore> Node<S> {
+impl Node {
     /// Creates a node from a Raft replica that has just been opened.
-    pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
+    pub fn new(config: Config, replica: Replica, now: Now) -> Self {
         let mut cx = Context::new(config, replica, now);
         let (execution, power_ons) = Execution::load(&mut cx);
         Self {

@@ -14,7 +14,6 @@ use rota_executor::action_request::{
 use rota_executor::{Report, is_validation};
 use rota_ids::{Moment, Term, strip_instance_suffix};
 use rota_policy::ValidationCalls;
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::event::{RequestId, Submission};
@@ -47,7 +46,7 @@ impl ParameterChecks {
         id: RequestId,
         calls: ValidationCalls,
         request: Submission,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) -> Result<(), RequestError> {
         let calls = calls.map_err(RequestError::WithheldSecret)?;
         if self.held.len() >= CLIENTS_MAX {
@@ -69,7 +68,7 @@ impl ParameterChecks {
     }
 
     /// No DC has term 0, and the random boot ID separates the nodes.
-    fn next_call_id(&mut self, cx: &Context<impl LogStore>) -> ActionRequestId {
+    fn next_call_id(&mut self, cx: &Context) -> ActionRequestId {
         self.calls_made += 1;
         let daemon = cx.config.life.boot.0.wrapping_add(u64::from(cx.config.life.start.0) << 32);
         ActionRequestId {
@@ -79,12 +78,7 @@ impl ParameterChecks {
     }
 
     /// Follows the calls through the log, and refuses a change at its first rejection.
-    pub fn entry_applied(
-        &mut self,
-        proposal: &Proposal,
-        is_accepted: bool,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn entry_applied(&mut self, proposal: &Proposal, is_accepted: bool, cx: &mut Context) {
         let (call, report) = match &proposal.entry {
             Entry::Validation(dispatch) => (dispatch.intent.payload.id, None),
             Entry::Report(report) => (report.order, Some(report)),
@@ -119,7 +113,7 @@ impl ParameterChecks {
 }
 
 /// Whether a call is queued, as it is if the log has merely refused a duplicate of its proposal.
-fn is_pending(call: ActionRequestId, proposal: &Proposal, cx: &Context<impl LogStore>) -> bool {
+fn is_pending(call: ActionRequestId, proposal: &Proposal, cx: &Context) -> bool {
     let Entry::Validation(dispatch) = &proposal.entry else { return false };
     let row = cx.state.instance_table().get(&dispatch.key);
     row.is_some_and(|row| row.intent(call.into()).is_some())

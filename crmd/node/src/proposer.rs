@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{Moment, NodeId, Text};
-use rota_replica::{LogIndex, LogStore, Role};
+use rota_replica::{LogIndex, Role};
 
 use crate::consensus::appender::Appender;
 use crate::consensus::proposals::ProposalPurpose;
@@ -49,7 +49,7 @@ enum PendingRead {
 }
 
 impl Proposer {
-    pub fn role_changed(&mut self, role: Role, cx: &mut Context<impl LogStore>) {
+    pub fn role_changed(&mut self, role: Role, cx: &mut Context) {
         cx.proposals.leader_changed();
         self.validation
             .role_changed(matches!(role, Role::Leader | Role::Elected), cx.replica.last_index());
@@ -60,7 +60,7 @@ impl Proposer {
         &mut self,
         request: RequestId,
         (entry, user): (Entry, Option<Text>),
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &ReplicaHealth,
     ) {
         if cx.proposals.is_empty()
@@ -78,7 +78,7 @@ impl Proposer {
         &mut self,
         from: NodeId,
         bytes: &[u8],
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &ReplicaHealth,
     ) {
         let Ok(proposal) = Proposal::decode(bytes) else { return };
@@ -92,12 +92,7 @@ impl Proposer {
     }
 
     /// Handles a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
-    pub fn receive_proposal(
-        &mut self,
-        bytes: &[u8],
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) {
+    pub fn receive_proposal(&mut self, bytes: &[u8], cx: &mut Context, health: &ReplicaHealth) {
         // Drop an undecodable proposal: in the log, it would stop the daemon of every replica.
         if let Ok(proposal) = Proposal::decode(bytes) {
             self.append_for_peer(proposal, cx, health);
@@ -107,7 +102,7 @@ impl Proposer {
     fn append_for_peer(
         &mut self,
         mut proposal: Proposal,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &ReplicaHealth,
     ) {
         // Forwarded operation requests can only be the last decisions of a deposed DC.
@@ -124,12 +119,7 @@ impl Proposer {
     }
 
     /// Takes a request for a watchdog lease. A node that does not lead ignores it, and the peer retries.
-    pub fn receive_lease_request(
-        &mut self,
-        from: NodeId,
-        lease: Lease,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn receive_lease_request(&mut self, from: NodeId, lease: Lease, cx: &mut Context) {
         if let Some(id) = self.begin_read(cx) {
             self.pending_reads.insert(id, PendingRead::WatchdogLease(from, lease));
         }
@@ -141,7 +131,7 @@ impl Proposer {
         &mut self,
         id: u64,
         index: Option<LogIndex>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) -> Option<Lease> {
         let applied = cx.replica.applied_index();
         let is_current = index.is_some_and(|index| applied >= index);
@@ -174,11 +164,7 @@ impl Proposer {
     }
 
     /// Appends or answers the changes whose leadership check has ended.
-    pub fn settle_checked_changes(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) {
+    pub fn settle_checked_changes(&mut self, cx: &mut Context, health: &ReplicaHealth) {
         for proposal in std::mem::take(&mut self.checked_changes) {
             self.append_for_peer(proposal, cx, health);
         }
@@ -193,7 +179,7 @@ impl Proposer {
     }
 
     /// The node whose removal waits for it to lose its vote. The proposal is resent until then.
-    pub fn delayed_removal(&self, cx: &Context<impl LogStore>) -> Option<NodeId> {
+    pub fn delayed_removal(&self, cx: &Context) -> Option<NodeId> {
         let (node, at) = self.delayed_removal?;
         (cx.now.moment.since(at) < 5 * RESEND_PROPOSAL && cx.state.check_removable(node).is_ok())
             .then_some(node)
@@ -202,7 +188,7 @@ impl Proposer {
     /// Sends this node's proposals. Returns whether anything was appended to its own log.
     pub fn send_proposals(
         &mut self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &ReplicaHealth,
         controller: Option<&Controller>,
     ) -> bool {
@@ -229,11 +215,7 @@ impl Proposer {
         controller.is_some() && self.append_validated(cx, health) || appended
     }
 
-    fn append_validated(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) -> bool {
+    fn append_validated(&mut self, cx: &mut Context, health: &ReplicaHealth) -> bool {
         let Some(proposal) = self.validation.next(cx.replica.applied_index()) else { return false };
         // Recheck a finalize entry: a node may have been rolled back.
         if let Entry::Finalize { level } = proposal.entry
@@ -252,7 +234,7 @@ impl Proposer {
     }
 
     /// Begins a leadership check, and returns its ID.
-    fn begin_read(&mut self, cx: &mut Context<impl LogStore>) -> Option<u64> {
+    fn begin_read(&mut self, cx: &mut Context) -> Option<u64> {
         let id = self.next_read_id;
         let has_begun =
             self.pending_reads.len() < PENDING_NO_OPS_MAX && cx.replica.read_barrier(id).is_ok();
@@ -262,7 +244,7 @@ impl Proposer {
 }
 
 /// Whether this node leads, has applied all that its log holds, and the entry would change nothing.
-fn is_likely_no_op(entry: &Entry, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> bool {
+fn is_likely_no_op(entry: &Entry, cx: &Context, health: &ReplicaHealth) -> bool {
     cx.replica.role() == Role::Leader
         && health.is_trusted()
         && cx.replica.applied_index() == cx.replica.last_index()

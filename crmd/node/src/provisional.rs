@@ -17,7 +17,6 @@ use std::sync::Arc;
 use rota_cib::Config;
 use rota_cib::change::Change;
 use rota_ids::{BootId, Text};
-use rota_replica::LogStore;
 use serde::{Deserialize, Serialize};
 
 use self::properties::SetReplacement;
@@ -69,7 +68,7 @@ pub(crate) struct ProvisionalWrites {
 
 impl ProvisionalWrites {
     /// Takes the file that an earlier daemon has saved.
-    pub fn load(&mut self, bytes: &[u8], cx: &mut Context<impl LogStore>) {
+    pub fn load(&mut self, bytes: &[u8], cx: &mut Context) {
         match rmp_serde::from_slice::<Saved>(bytes) {
             Ok(saved) if saved.cluster == cx.config.cluster => self.saved = saved,
             Ok(_) => {}
@@ -86,14 +85,14 @@ impl ProvisionalWrites {
     }
 
     /// Marks a pending request as coming from a tool that agents call.
-    pub fn requested_by_tool(&mut self, request: RequestId, cx: &Context<impl LogStore>) {
+    pub fn requested_by_tool(&mut self, request: RequestId, cx: &Context) {
         self.tool_requests.retain(|it| cx.proposals.has_pending(ProposalPurpose::Client(*it)));
         self.tool_requests.insert(request);
     }
 
     /// Withdraws the changes of clients that have stopped waiting, which could otherwise take effect hours later. An
     /// agent's write records a fact, and stays.
-    pub fn abandon(&self, requests: &[RequestId], cx: &mut Context<impl LogStore>) {
+    pub fn abandon(&self, requests: &[RequestId], cx: &mut Context) {
         cx.proposals.take_requests(|request, entry| {
             requests.contains(&request)
                 && matches!(entry, Entry::Change(_))
@@ -113,7 +112,7 @@ impl ProvisionalWrites {
     }
 
     /// The committed state with the provisional writes.
-    pub fn overlay(&self, cx: &Context<impl LogStore>) -> ClusterState {
+    pub fn overlay(&self, cx: &Context) -> ClusterState {
         let mut state = cx.state.clone();
         for write in &self.saved.writes {
             // The write was valid when it was accepted, and otherwise its commit fails too.
@@ -127,7 +126,7 @@ impl ProvisionalWrites {
     }
 
     /// Accepts the waiting writes if `may_accept`, and otherwise commits the accepted ones or sets them aside.
-    pub fn advance(&mut self, may_accept: bool, cx: &mut Context<impl LogStore>) {
+    pub fn advance(&mut self, may_accept: bool, cx: &mut Context) {
         self.advance_revocations(cx);
         if may_accept {
             return self.accept(cx);
@@ -148,7 +147,7 @@ impl ProvisionalWrites {
     }
 
     /// Records that this node has lost its vote since its last write, which shows that its peer has continued alone.
-    pub fn note_if_superseded(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn note_if_superseded(&mut self, cx: &mut Context) {
         if self.saved.has_writes()
             && !self.saved.is_superseded
             && cx.replica.applied_index().0 >= self.saved.index
@@ -160,7 +159,7 @@ impl ProvisionalWrites {
         }
     }
 
-    fn set_aside(&mut self, cx: &mut Context<impl LogStore>) {
+    fn set_aside(&mut self, cx: &mut Context) {
         let changes = self.saved.writes.iter().filter(|it| !cx.state.is_noop(it));
         let mut lines: Vec<String> = changes.map(|it| describe(it, &cx.state)).collect();
         if lines.is_empty() && self.saved.may_have_outdated {
@@ -178,12 +177,7 @@ impl ProvisionalWrites {
     }
 
     /// Answers the clients whose writes the save with this number contains.
-    pub fn save_ended(
-        &mut self,
-        serial: u64,
-        error: Option<&Text>,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn save_ended(&mut self, serial: u64, error: Option<&Text>, cx: &mut Context) {
         for (_, request) in self.unsaved.extract_if(.., |(needed, _)| *needed <= serial) {
             match error {
                 None => cx.reply_done(request),
@@ -194,7 +188,7 @@ impl ProvisionalWrites {
         }
     }
 
-    fn accept(&mut self, cx: &mut Context<impl LogStore>) {
+    fn accept(&mut self, cx: &mut Context) {
         self.withdraw(cx);
 
         let taken = cx.proposals.take_requests(|request, entry| {
@@ -222,7 +216,7 @@ impl ProvisionalWrites {
         &mut self,
         entry: Entry,
         visible: &ClusterState,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
     ) -> Result<(), ApplyError> {
         let mut writes = match SetReplacement::parse(&entry, &cx.state.cib.config) {
             Some(replacement) => replacement.changed_properties(&cx.state.cib, &visible.cib)?,
@@ -242,7 +236,7 @@ impl ProvisionalWrites {
         Ok(())
     }
 
-    fn propose(&mut self, is_held: bool, cx: &mut Context<impl LogStore>) {
+    fn propose(&mut self, is_held: bool, cx: &mut Context) {
         // A write that a client has made since is ahead in the queue, and must not be overwritten.
         let is_replaced =
             |write: &&Entry| cx.proposals.requests().any(|(it, _)| target(it) == target(write));
@@ -259,20 +253,20 @@ impl ProvisionalWrites {
         self.is_proposed = true;
     }
 
-    fn withdraw(&mut self, cx: &mut Context<impl LogStore>) {
+    fn withdraw(&mut self, cx: &mut Context) {
         if std::mem::take(&mut self.is_proposed) {
             cx.proposals.withdraw(|_, purpose| purpose == ProposalPurpose::Provisional);
         }
     }
 
-    fn clear(&mut self, cx: &mut Context<impl LogStore>) {
+    fn clear(&mut self, cx: &mut Context) {
         self.is_proposed = false;
         self.saved =
             Saved { revocations: std::mem::take(&mut self.saved.revocations), ..Saved::default() };
         self.save(cx);
     }
 
-    fn save(&mut self, cx: &mut Context<impl LogStore>) {
+    fn save(&mut self, cx: &mut Context) {
         let saved = &mut self.saved;
         (saved.cluster, saved.boot) = (cx.config.cluster.clone(), Some(cx.config.life.boot));
         self.serial += 1;

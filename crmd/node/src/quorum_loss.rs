@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rota_ids::{Moment, NodeId};
-use rota_replica::LogStore;
 
 use crate::context::{Config, Context};
 use crate::event::observer::ObserverEvent;
@@ -77,12 +76,7 @@ impl QuorumLoss {
     }
 
     /// Updates the phase and runs the stops that are due.
-    pub fn advance(
-        &mut self,
-        quorate: bool,
-        cx: &mut Context<impl LogStore>,
-        deps: Dependencies<'_>,
-    ) {
+    pub fn advance(&mut self, quorate: bool, cx: &mut Context, deps: Dependencies<'_>) {
         let Dependencies { execution, fencing, shutdown, health, voting, watchdog_timeout } = deps;
         let (is_leaving, was_alone) = (shutdown.is_requested(), self.is_alone());
         let leaves_during_stall = is_leaving
@@ -122,7 +116,7 @@ impl QuorumLoss {
         &mut self,
         is_leaving: bool,
         watchdog_timeout: Option<Duration>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         execution: &mut Execution,
     ) {
         match &mut self.phase {
@@ -162,11 +156,7 @@ impl QuorumLoss {
     }
 
     /// Whether this node keeps its resources although stalled disks prevent an election.
-    fn keeps_resources_during_stall(
-        &self,
-        cx: &Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) -> bool {
+    fn keeps_resources_during_stall(&self, cx: &Context, health: &ReplicaHealth) -> bool {
         let Some(stall) = health.commit_stall() else { return false };
         // A node with a watchdog cannot wait: it gets no lease, and is reset unless it stops its resources.
         cx.state.watchdog_of(&cx.config.name).is_none()
@@ -176,7 +166,7 @@ impl QuorumLoss {
     }
 
     /// Reports changes in the set of unreachable members, because no new membership can record them without quorum.
-    fn report_missing_members(&mut self, cx: &mut Context<impl LogStore>) {
+    fn report_missing_members(&mut self, cx: &mut Context) {
         let others = cx.state.view.members.iter().filter(|(id, _)| **id != cx.config.me);
         let missing =
             others.filter(|(id, incarnation)| cx.peers.incarnation_of(**id) != Some(**incarnation));
@@ -190,16 +180,12 @@ impl QuorumLoss {
 
 /// Whether this daemon has just restarted, as in an upgrade, and follows a leader. It then waits to join and stops
 /// nothing.
-fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
+fn is_about_to_rejoin(cx: &Context) -> bool {
     cx.replica.is_quorate() && cx.is_member_in_this_boot()
 }
 
 /// How long quorum may be absent before `no-quorum-policy` applies.
-fn grace_period(
-    is_leaving: bool,
-    watchdog_timeout: Option<Duration>,
-    cx: &Context<impl LogStore>,
-) -> Duration {
+fn grace_period(is_leaving: bool, watchdog_timeout: Option<Duration>, cx: &Context) -> Duration {
     // A node that leaves during a blip would be fenced for the results that it could not report.
     if is_leaving && cx.peers.suspect_members(&cx.state).is_empty() {
         return QUORUM_GRACE;

@@ -18,7 +18,6 @@ use std::time::Duration;
 use rota_cib::remote::MANAGEMENT_NETWORK;
 use rota_executor::remote::{DownstreamMessage, IDLE_TIMEOUT, PING_INTERVAL};
 use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
@@ -104,7 +103,7 @@ pub(crate) struct Remotes {
 
 impl Remotes {
     /// The entry point for all events. `is_current` says that this node has quorum and is not diverged.
-    pub fn step(&mut self, input: Input<'_>, is_current: bool, cx: &mut Context<impl LogStore>) {
+    pub fn step(&mut self, input: Input<'_>, is_current: bool, cx: &mut Context) {
         match input {
             Input::Advance => self.advance(is_current, cx),
             Input::Elected => {
@@ -156,7 +155,7 @@ impl Remotes {
     pub fn send_overdue_stops(
         &mut self,
         overdue: &BTreeMap<NodeId, BTreeSet<Text>>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         if std::mem::replace(&mut self.has_overdue_stops, !overdue.is_empty())
             || !overdue.is_empty()
@@ -176,7 +175,7 @@ impl Remotes {
         dead.map(|node| (*node, Suspicion::Confirmed(Evidence::PoweredOff))).collect()
     }
 
-    pub fn observations(&self, cx: &Context<impl LogStore>) -> RemoteObservations {
+    pub fn observations(&self, cx: &Context) -> RemoteObservations {
         let kept_out = cx.state.remotes().filter(|remote| {
             remote.loss.is_some()
                 && self.configuration.definition_of(remote).is_some_and(|it| {
@@ -213,7 +212,7 @@ impl Remotes {
 
     fn with_gateway(
         &mut self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         act: impl FnOnce(&mut Gateway, &mut gateway::GatewayContext<'_>),
     ) {
         let mut entries = Vec::new();
@@ -243,7 +242,7 @@ impl Remotes {
     }
 
     /// Records the results of this member's network checks, and reports them to the DC.
-    fn report_checks(&mut self, answered: &[bool], cx: &mut Context<impl LogStore>) {
+    fn report_checks(&mut self, answered: &[bool], cx: &mut Context) {
         self.checks.record_results(answered);
         if cx.is_quorate() {
             self.checks.distrust_blocked(&cx.state, &self.configuration);
@@ -260,7 +259,7 @@ impl Remotes {
         }
     }
 
-    fn read_configuration(&mut self, cx: &mut Context<impl LogStore>) {
+    fn read_configuration(&mut self, cx: &mut Context) {
         self.configuration.set_timers(cx.timers());
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
@@ -269,7 +268,7 @@ impl Remotes {
         }
     }
 
-    fn advance(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
+    fn advance(&mut self, is_current: bool, cx: &mut Context) {
         self.read_configuration(cx);
         // The membership that admits this node can make the hosts unknown.
         let is_joining = cx.state.remotes().len() > 0 && !cx.is_member();
@@ -303,7 +302,7 @@ impl Remotes {
         }
     }
 
-    fn run_round(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
+    fn run_round(&mut self, is_current: bool, cx: &mut Context) {
         if cx.now.moment >= self.next_maintenance_check
             || self.configuration.maintenance.is_outdated(&cx.state, cx.now.wall, &cx.zone)
         {
@@ -330,7 +329,7 @@ impl Remotes {
         }
     }
 
-    fn supervise(&mut self, cx: &mut Context<impl LogStore>) {
+    fn supervise(&mut self, cx: &mut Context) {
         debug_assert!(cx.is_quorate(), "a node without quorum must not declare remote nodes lost");
         let (state, now, is_fencing_enabled) = (&cx.state, cx.now.wall, cx.is_fencing_enabled());
         let events = self.supervisor.run_round(&SupervisorInput {
@@ -362,12 +361,7 @@ impl Remotes {
         }
     }
 
-    fn node_changed(
-        &mut self,
-        node: NodeId,
-        change: RemoteChange,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    fn node_changed(&mut self, node: NodeId, change: RemoteChange, cx: &mut Context) {
         self.checks.mark_outdated();
         self.with_gateway(cx, |gateway, context| gateway.close_if_ended(node, context));
         match change {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rota_ids::{Moment, NodeId};
-use rota_replica::{LogIndex, LogStore, Role};
+use rota_replica::{LogIndex, Role};
 
 use crate::consensus::consistency::{Consistency, Reachable, ReplicaStatus};
 use crate::consensus::stall::{CommitStall, StalledDisk};
@@ -53,12 +53,12 @@ impl ReplicaHealth {
         self.consistency.receive(from, status, wants_reply);
     }
 
-    pub fn peer_status(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Option<&ReplicaStatus> {
+    pub fn peer_status(&self, peer: NodeId, cx: &Context) -> Option<&ReplicaStatus> {
         self.consistency.peer_status(peer, cx.peers.incarnation_of(peer)?)
     }
 
     /// The statuses of this node and of its reachable peers.
-    pub fn statuses(&self, cx: &Context<impl LogStore>) -> BTreeMap<NodeId, ReplicaStatus> {
+    pub fn statuses(&self, cx: &Context) -> BTreeMap<NodeId, ReplicaStatus> {
         let reachable = cx.peers.reachable_incarnations().collect();
         self.consistency.statuses(&reachable).map(|(node, status)| (node, status.clone())).collect()
     }
@@ -72,7 +72,7 @@ impl ReplicaHealth {
         self.own_status().diverged
     }
 
-    pub fn set_diverged(&mut self, diverged: bool, cx: &mut Context<impl LogStore>) {
+    pub fn set_diverged(&mut self, diverged: bool, cx: &mut Context) {
         self.consistency.update(|own| own.diverged = diverged);
         cx.replica.set_quarantined(diverged);
     }
@@ -83,14 +83,14 @@ impl ReplicaHealth {
     }
 
     /// A reachable voter that can take over the leadership.
-    pub fn successor(&self, cx: &Context<impl LogStore>) -> Option<NodeId> {
+    pub fn successor(&self, cx: &Context) -> Option<NodeId> {
         let members = cx.replica.members();
         let is_sound =
             |peer| self.peer_status(peer, cx).is_none_or(|it| !it.diverged && !it.disk_stalled);
         cx.peers.reachable_peers().find(|peer| members.voters.contains(peer) && is_sound(*peer))
     }
 
-    pub fn begin_comparison(&mut self, leader: NodeId, index: u64, cx: &Context<impl LogStore>) {
+    pub fn begin_comparison(&mut self, leader: NodeId, index: u64, cx: &Context) {
         // A sole voter follows no other leader, whose history may have forked from its own.
         if index >= cx.replica.applied_index().0
             && (leader == cx.config.me || !cx.replica.is_sole_voter())
@@ -100,7 +100,7 @@ impl ReplicaHealth {
     }
 
     /// Requests a state digest if a replica comparison waits for this index. Call it before each entry is applied.
-    pub fn log_applied(&mut self, index: LogIndex, cx: &mut Context<impl LogStore>) {
+    pub fn log_applied(&mut self, index: LogIndex, cx: &mut Context) {
         cx.outputs.extend(self.consistency.digest_job(index.0, &cx.state));
     }
 
@@ -109,7 +109,7 @@ impl ReplicaHealth {
     }
 
     /// Advances the comparison of replicas. Returns whether [`Self::is_diverged`] has changed.
-    pub fn compare_replicas(&mut self, cx: &mut Context<impl LogStore>) -> bool {
+    pub fn compare_replicas(&mut self, cx: &mut Context) -> bool {
         let (reachable, now): (Reachable, _) =
             (cx.peers.reachable_incarnations().collect(), cx.now.moment);
         if cx.replica.role() == Role::Leader && self.consistency.is_due(now, &reachable) {
@@ -129,7 +129,7 @@ impl ReplicaHealth {
     }
 
     /// Sends this replica's status to its peers, and transfers leadership if this node is a diverged leader.
-    pub fn publish_status(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn publish_status(&mut self, cx: &mut Context) {
         self.consistency.publish(
             cx.now.moment,
             &cx.peers.reachable_incarnations().collect(),
@@ -156,20 +156,20 @@ impl ReplicaHealth {
     }
 
     /// The statuses of the reachable nodes, including this one, whose disks are stalled.
-    pub fn stalled_statuses(&self, cx: &Context<impl LogStore>) -> BTreeMap<NodeId, ReplicaStatus> {
+    pub fn stalled_statuses(&self, cx: &Context) -> BTreeMap<NodeId, ReplicaStatus> {
         let statuses = self.consistency.has_stalled_disk().then(|| self.statuses(cx));
         statuses.into_iter().flatten().filter(|(_, it)| it.disk_stalled).collect()
     }
 
     /// Whether a recovery is overdue, and only the disk of this peer has prevented it for that long.
-    pub fn blocks_recovery(&self, peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+    pub fn blocks_recovery(&self, peer: NodeId, cx: &Context) -> bool {
         let mut statuses = self.peer_status(peer, cx).into_iter().chain([self.own_status()]);
         self.sole_stalled.is_some_and(|(node, since)| {
             node == peer && cx.now.moment.since(since) >= STALL_TIMEOUT
         }) && statuses.any(|status| status.recovery_overdue)
     }
 
-    pub fn check_disks(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn check_disks(&mut self, cx: &mut Context) {
         let oldest = self.stall.as_ref().and_then(|_| cx.proposals.oldest_recovery_step());
         let is_overdue = oldest.is_some_and(|since| cx.now.moment.since(since) >= STALL_TIMEOUT);
         let (own, flags) = (self.own_status(), (cx.replica.is_disk_stalled(), is_overdue));
@@ -189,11 +189,7 @@ impl ReplicaHealth {
     }
 
     /// Refuses a client's entry that must not wait for stalled disks, or was computed from a diverged state.
-    pub fn check_entry(
-        &self,
-        entry: &Entry,
-        cx: &Context<impl LogStore>,
-    ) -> Result<(), RequestError> {
+    pub fn check_entry(&self, entry: &Entry, cx: &Context) -> Result<(), RequestError> {
         let may_wait = || {
             entry.writes_transient_attribute()
                 || is_shutdown_request(entry, cx.config.me)
@@ -209,7 +205,7 @@ impl ReplicaHealth {
         }
     }
 
-    fn detect_stall(&self, cx: &Context<impl LogStore>) -> Option<CommitStall> {
+    fn detect_stall(&self, cx: &Context) -> Option<CommitStall> {
         let disks = self.stalled_statuses(cx).into_iter().filter_map(|(id, status)| {
             Some((
                 id,
@@ -224,7 +220,7 @@ impl ReplicaHealth {
 
 /// Answers or times out transient attribute writes during a commit stall. Many monitors write an attribute on every
 /// run; if they timed out, healthy services would be restarted after the stall.
-fn answer_attribute_writes(stall: &CommitStall, cx: &mut Context<impl LogStore>) {
+fn answer_attribute_writes(stall: &CommitStall, cx: &mut Context) {
     let (me, now) = (cx.config.me, cx.now.moment);
     let is_attribute =
         |entry: &Entry| entry.writes_transient_attribute() && !is_shutdown_request(entry, me);

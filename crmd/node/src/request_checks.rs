@@ -1,7 +1,6 @@
 //! The checks that a client's request passes on this node before it is proposed.
 
 use rota_ids::{NodeId, NodeName};
-use rota_replica::LogStore;
 use std::time::Duration;
 
 use crate::cib;
@@ -24,7 +23,7 @@ pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), 
 pub(crate) fn check_entry(
     entry: &Entry,
     is_alone: bool,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
     if cx.state.reached < entry.level() && entry.level() > FLOOR {
@@ -52,7 +51,7 @@ pub(crate) fn check_entry(
 /// node would keep its resources for the old detection time.
 pub(crate) fn check_detection_time(
     time: Option<Duration>,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
 ) -> Result<(), RequestError> {
     let state = &cx.state;
 
@@ -68,10 +67,7 @@ pub(crate) fn check_detection_time(
     }
 }
 
-pub(crate) fn check_join(
-    token_digest: &[u8; 32],
-    cx: &Context<impl LogStore>,
-) -> Result<(), RequestError> {
+pub(crate) fn check_join(token_digest: &[u8; 32], cx: &Context) -> Result<(), RequestError> {
     let state = &cx.state;
     if !state.has_join_token(token_digest) {
         // This request is unauthenticated, so it goes no further without a valid token.
@@ -89,9 +85,7 @@ pub(crate) fn check_join(
 }
 
 /// Returns the two nodes, if a tie-breaker may be added now.
-pub(crate) fn check_quorum_device(
-    cx: &Context<impl LogStore>,
-) -> Result<[NodeId; 2], RequestError> {
+pub(crate) fn check_quorum_device(cx: &Context) -> Result<[NodeId; 2], RequestError> {
     let nodes: Vec<NodeId> = cx.state.roster.keys().copied().collect();
     let nodes = nodes.try_into().map_err(|_| ApplyError::QuorumDeviceNeedsPair)?;
     cx.state.check_new_quorum_device(nodes)?;
@@ -102,10 +96,7 @@ pub(crate) fn check_quorum_device(
 }
 
 /// Returns the ID of a node that may be removed. A running node may not, because it would keep its resources.
-pub(crate) fn check_removal(
-    node: NodeName,
-    cx: &Context<impl LogStore>,
-) -> Result<NodeId, RequestError> {
+pub(crate) fn check_removal(node: NodeName, cx: &Context) -> Result<NodeId, RequestError> {
     let id = match cx.state.node_named(&node).map(|member| member.id) {
         None => return Err(RequestError::UnknownNode(node)),
         Some(id) if cx.state.remote(id).is_some() => return Err(RequestError::RemoveRemote(node)),

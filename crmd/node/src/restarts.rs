@@ -12,7 +12,6 @@ use rota_cib::remote::history_ids;
 use rota_cib::resource::{Primitive, Resource};
 use rota_cib::{Config, Text};
 use rota_ids::Moment;
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::limits::ABANDONED_RESTART_WAIT;
@@ -41,7 +40,7 @@ struct Restart {
 impl Restarts {
     /// Proposes to remove the bans that have outlasted their purpose. If the cluster `is_idle`, an instance that is
     /// still active cannot be stopped, and must not keep the others down.
-    pub fn advance(&mut self, is_idle: bool, cx: &mut Context<impl LogStore>) {
+    pub fn advance(&mut self, is_idle: bool, cx: &mut Context) {
         self.read_configuration(&cx.state);
         let (now, mut abandoned) = (cx.now.moment, BTreeSet::new());
         for (id, restart) in &mut self.pending {
@@ -114,7 +113,7 @@ fn instance_ids(config: &Config, id: &Text) -> Vec<Text> {
 }
 
 /// The change that ends the restarts of these resources.
-fn removal(ids: &BTreeSet<Text>, cx: &Context<impl LogStore>) -> Change {
+fn removal(ids: &BTreeSet<Text>, cx: &Context) -> Change {
     let cib = &cx.state.cib;
     let mut config = cib.config.clone();
     config.constraints.retain(|it| restart_ban(it).is_none_or(|(id, _)| !ids.contains(id)));

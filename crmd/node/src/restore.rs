@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{NodeName, Term, Text};
-use rota_replica::{LogIndex, LogStore, Position};
+use rota_replica::{LogIndex, Position};
 
 use crate::consensus::lost_logs::newest_copy;
 use crate::context::Context;
@@ -45,7 +45,7 @@ pub const fn beyond_lost_log(saved: Position) -> Position {
 pub(crate) fn start_log(
     saved: ClusterState,
     at: Position,
-    cx: &mut Context<impl LogStore>,
+    cx: &mut Context,
     health: &ReplicaHealth,
 ) -> Result<(), RestoreError> {
     let statuses = health.statuses(cx);

@@ -2,7 +2,6 @@
 
 use rota_executor::action_request::{ActionRequest, FencingToken};
 use rota_ids::{Moment, NodeId};
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::context::Context;
@@ -39,7 +38,7 @@ pub(crate) fn is_shutdown_request(entry: &Entry, node: NodeId) -> bool {
 }
 
 /// Answers the clients that asked for the shutdown, because this node will leave without a log entry.
-pub(crate) fn answer_shutdown_requests(cx: &mut Context<impl LogStore>) {
+pub(crate) fn answer_shutdown_requests(cx: &mut Context) {
     for request in
         cx.proposals.withdraw_requests(|entry, _| is_shutdown_request(entry, cx.config.me))
     {
@@ -49,13 +48,13 @@ pub(crate) fn answer_shutdown_requests(cx: &mut Context<impl LogStore>) {
 
 impl Shutdown {
     /// Records a client's shutdown request. Returns the entry that asks the DC to drain this node.
-    pub fn request(&mut self, cx: &Context<impl LogStore>) -> Entry {
+    pub fn request(&mut self, cx: &Context) -> Entry {
         self.is_requested = true;
         Entry::Change(cib::request_shutdown(cx.config.me, cx.now.wall))
     }
 
     /// Proposes a pending shutdown request again, because a join clears it and it cannot be committed without quorum.
-    pub fn repeat_request(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn repeat_request(&mut self, cx: &mut Context) {
         if self.is_requested {
             cx.propose(self.request(cx));
         }
@@ -88,7 +87,7 @@ impl Shutdown {
         matches!(self.phase, Phase::HandingOver { since, .. } if now.since(since) < LEADER_TRANSFER_TIMEOUT)
     }
 
-    pub fn state_changed(&mut self, change: &StateChange, cx: &Context<impl LogStore>) {
+    pub fn state_changed(&mut self, change: &StateChange, cx: &Context) {
         let own = (cx.config.me, cx.config.life);
         match change {
             // Remember a logged shutdown request, so that the node leaves even if quorum is lost first.
@@ -143,7 +142,7 @@ impl Shutdown {
     }
 
     /// Completes the shutdown. A leader first transfers its leadership, which saves the others an election timeout.
-    pub fn advance_handover(&mut self, successor: Option<NodeId>, cx: &mut Context<impl LogStore>) {
+    pub fn advance_handover(&mut self, successor: Option<NodeId>, cx: &mut Context) {
         debug_assert!(matches!(self.phase, Phase::HandingOver { .. }));
         let Some(successor) =
             successor.filter(|_| cx.is_elected() && self.has_handover_time(cx.now.moment))
@@ -158,7 +157,7 @@ impl Shutdown {
 
     /// Exits or resets the host if this running incarnation is recorded as fenced. The nodes that recovered its
     /// resources rely on it being off.
-    pub fn exit_if_fenced(&self, awaits_watchdog_reset: bool, cx: &mut Context<impl LogStore>) {
+    pub fn exit_if_fenced(&self, awaits_watchdog_reset: bool, cx: &mut Context) {
         const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
         let (own, ended) = (cx.config.life, cx.state.last_ended_incarnation(cx.config.me));
         if self.is_requested

@@ -8,7 +8,6 @@ use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
 use rota_membership::Reachability;
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::consistency::ReplicaStatus;
@@ -71,7 +70,7 @@ pub struct StatusSnapshot {
 
 impl StatusSnapshot {
     /// Takes the snapshot.
-    pub fn capture<S: LogStore>(node: &Node<S>) -> Self {
+    pub fn capture(node: &Node) -> Self {
         let quorum = node.is_quorate();
         let can_commit = quorum && node.commit_stall().is_none();
         let uncommitted_results = if can_commit {

@@ -12,7 +12,6 @@ use rota_cib::status::TicketState;
 use rota_ids::{Moment, NodeId, OpKind, Text, WallTime};
 use rota_instance::{Op, Role};
 use rota_policy::lifecycle::{TicketDependent, ticket_dependents, unmanaged_resources};
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
@@ -81,12 +80,7 @@ impl Tickets {
     }
 
     /// Proposes the expiries and runs the stops that are due.
-    pub fn advance(
-        &mut self,
-        quorate: bool,
-        cx: &mut Context<impl LogStore>,
-        deps: Dependencies<'_>,
-    ) {
+    pub fn advance(&mut self, quorate: bool, cx: &mut Context, deps: Dependencies<'_>) {
         self.read_configuration(cx);
         let can_commit = quorate && deps.health.commit_stall().is_none();
         let mut revoked: BTreeSet<Text> =
@@ -125,7 +119,7 @@ impl Tickets {
         }
     }
 
-    fn read_configuration(&mut self, cx: &Context<impl LogStore>) {
+    fn read_configuration(&mut self, cx: &Context) {
         let header = &cx.state.cib.header;
         let epochs = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
         if self.config_epochs.replace(epochs) != Some(epochs) {
@@ -139,7 +133,7 @@ impl Tickets {
         }
     }
 
-    fn record_deadlines(&mut self, cx: &Context<impl LogStore>) {
+    fn record_deadlines(&mut self, cx: &Context) {
         for ticket in cx.state.cib.status.tickets.iter().filter(|it| it.is_granted()) {
             match ticket.expires() {
                 Some(expiry) => self.deadlines.insert(ticket.id.clone(), expiry),
@@ -148,7 +142,7 @@ impl Tickets {
         }
     }
 
-    fn track_remote_nodes(&mut self, cx: &Context<impl LogStore>) {
+    fn track_remote_nodes(&mut self, cx: &Context) {
         let (before, now) = (std::mem::take(&mut self.remote_delays), cx.now.moment);
         self.overdue_on_remotes.clear();
         if !(cx.state.remotes().len() > 0) {
@@ -181,12 +175,7 @@ impl Tickets {
 
     /// Whether an instance still runs on a node without its ticket, and the DC has not requested its stop. Until the last
     /// grant would have expired, it may wait for other stops, which keeps a planned handover to another site orderly.
-    fn is_stop_overdue(
-        &self,
-        dependent: &TicketDependent,
-        node: NodeId,
-        cx: &Context<impl LogStore>,
-    ) -> bool {
+    fn is_stop_overdue(&self, dependent: &TicketDependent, node: NodeId, cx: &Context) -> bool {
         let (cib, table) = (&cx.state.cib, cx.state.instance_table());
         if is_granted(&dependent.ticket, cx)
             || !may_be_active_on(dependent, node, cx)
@@ -214,7 +203,7 @@ impl Tickets {
     }
 
     /// Only the DC and the nodes that depend on a ticket expire it, so that a wrong clock elsewhere stops nothing.
-    fn propose_expiries(&self, expired: &BTreeSet<Text>, cx: &mut Context<impl LogStore>) {
+    fn propose_expiries(&self, expired: &BTreeSet<Text>, cx: &mut Context) {
         for id in expired {
             let is_concerned = cx.is_elected()
                 || self
@@ -230,7 +219,7 @@ impl Tickets {
         }
     }
 
-    fn enforce(&mut self, cx: &mut Context<impl LogStore>, deps: Dependencies<'_>) {
+    fn enforce(&mut self, cx: &mut Context, deps: Dependencies<'_>) {
         let is_lost = |id: &Text| self.uncommitted_losses.contains(id) || !is_granted(id, cx);
         let affected = self.dependents.iter().filter(|it| {
             !self.enforced.contains(&it.ticket)
@@ -253,7 +242,7 @@ impl Tickets {
 
 /// Withdraws what a client's revocation supersedes. Resent proposals can overtake each other, so an earlier grant could
 /// otherwise be committed after it. Dropping the revocations that are already answered bounds their number.
-pub(crate) fn withdraw_superseded(entry: &Entry, cx: &mut Context<impl LogStore>) {
+pub(crate) fn withdraw_superseded(entry: &Entry, cx: &mut Context) {
     let Some((id, false)) = requested_grant(entry) else { return };
     let is_superseded = |proposal: &Proposal, purpose| {
         requested_grant(&proposal.entry).is_some_and(|(ticket, grants)| {
@@ -266,7 +255,7 @@ pub(crate) fn withdraw_superseded(entry: &Entry, cx: &mut Context<impl LogStore>
 }
 
 /// Withdraws the grants that have no expiry. By the time that quorum returns, another site may hold the ticket.
-fn withdraw_unlimited_grants(cx: &mut Context<impl LogStore>) {
+fn withdraw_unlimited_grants(cx: &mut Context) {
     let sets_expiry = |action: &TicketAction| matches!(action, TicketAction::Attribute(name, Some(_)) if name == TicketState::EXPIRES);
     let is_unlimited = |proposal: &Proposal, _| {
         matches!(requested_grant(&proposal.entry), Some((_, true)))
@@ -282,23 +271,19 @@ fn revoked_ticket(proposal: &Proposal) -> Option<&Text> {
     (!grants).then_some(id)
 }
 
-fn pending_expiries<S: LogStore>(cx: &Context<S>) -> impl Iterator<Item = &Text> {
+fn pending_expiries(cx: &Context) -> impl Iterator<Item = &Text> {
     cx.proposals.iter().filter_map(|proposal| match &proposal.entry {
         Entry::TicketExpired(id, _) => Some(id),
         _ => None,
     })
 }
 
-fn is_granted(ticket: &Text, cx: &Context<impl LogStore>) -> bool {
+fn is_granted(ticket: &Text, cx: &Context) -> bool {
     cib::ticket(&cx.state.cib, ticket).is_some_and(TicketState::is_granted)
 }
 
 /// Whether a node may have an instance that the loss of the ticket stops or demotes.
-fn may_be_active_on(
-    dependent: &TicketDependent,
-    node: NodeId,
-    cx: &Context<impl LogStore>,
-) -> bool {
+fn may_be_active_on(dependent: &TicketDependent, node: NodeId, cx: &Context) -> bool {
     let lowest = if dependent.promoted_only { Role::Promoted } else { Role::Started };
     let mut rows = cx.state.instance_table().rows_of(&dependent.resource);
     !dependent.freezes

@@ -18,7 +18,7 @@ const FINALIZE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Checks that the cluster's feature level can be raised to `level` now.
 pub(crate) fn check_finalize(
     level: u32,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
     if cx.state.reached >= level {
@@ -51,7 +51,7 @@ pub(crate) fn check_finalize(
 pub(crate) fn finalize_upgrade(
     request: RequestId,
     user: Option<rota_ids::Text>,
-    cx: &mut Context<impl LogStore>,
+    cx: &mut Context,
     health: &ReplicaHealth,
 ) {
     let level = health.own_status().level;
@@ -62,7 +62,7 @@ pub(crate) fn finalize_upgrade(
     }
 }
 
-pub(crate) fn expire_finalize_requests(cx: &mut Context<impl LogStore>) {
+pub(crate) fn expire_finalize_requests(cx: &mut Context) {
     let is_expired = |entry: &Entry, at| {
         matches!(entry, Entry::Finalize { .. }) && cx.now.moment.since(at) >= FINALIZE_TIMEOUT
     };
@@ -82,12 +82,12 @@ pub(crate) struct SnapshotLevel {
 }
 
 impl SnapshotLevel {
-    pub const fn is_outdated(&self, cx: &Context<impl LogStore>) -> bool {
+    pub const fn is_outdated(&self, cx: &Context) -> bool {
         self.level < cx.state.reached
     }
 
     /// Records that the store has got a snapshot of the current state.
-    pub fn snapshot_stored(&mut self, cx: &Context<impl LogStore>) {
+    pub fn snapshot_stored(&mut self, cx: &Context) {
         if std::mem::replace(&mut self.level, cx.state.reached) != self.level && self.level > FLOOR
         {
             self.pending_sync = Some(cx.replica.store().sync_progress().requested);
@@ -99,7 +99,7 @@ impl SnapshotLevel {
         self.waiting.push((request, now));
     }
 
-    pub fn advance(&mut self, cx: &mut Context<impl LogStore>, health: &mut ReplicaHealth) {
+    pub fn advance(&mut self, cx: &mut Context, health: &mut ReplicaHealth) {
         if self
             .pending_sync
             .take_if(|it| cx.replica.store().sync_progress().completed >= *it)

@@ -27,7 +27,7 @@ use rota_fencing::two_node::LogState;
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_membership::survival::{Claim, Finding, Reason, Wait};
-use rota_replica::{LogStore, StoreId};
+use rota_replica::StoreId;
 
 use crate::context::Context;
 use crate::event::Output;
@@ -112,7 +112,7 @@ pub(crate) struct Voting {
 
 impl Voting {
     /// `takeover` is what the previous daemon of this boot has saved.
-    pub fn new(takeover: Option<SavedTakeover>, cx: &mut Context<impl LogStore>) -> Self {
+    pub fn new(takeover: Option<SavedTakeover>, cx: &mut Context) -> Self {
         Self {
             waiting: None,
             blocked_since: cx.now.moment,
@@ -128,7 +128,7 @@ impl Voting {
     }
 
     /// Handles one event.
-    pub fn step(&mut self, input: Input, is_dc: bool, cx: &mut Context<impl LogStore>) {
+    pub fn step(&mut self, input: Input, is_dc: bool, cx: &mut Context) {
         match input {
             Input::RosterChanged => self.introductions.publish_roster(cx),
             Input::ReconcileVoters => cx.retries.make_due(Retry::ReconcileVoters),
@@ -151,11 +151,7 @@ impl Voting {
     }
 
     /// Decides whether this node continues alone, and takes the steps that are due.
-    pub fn advance(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        deps: Dependencies<'_>,
-    ) -> FencingOrders {
+    pub fn advance(&mut self, cx: &mut Context, deps: Dependencies<'_>) -> FencingOrders {
         self.tie_breaker.follow_configuration(cx);
         if self.waiting.is_none() {
             self.blocked_since = cx.now.moment;
@@ -189,7 +185,7 @@ impl Voting {
         &mut self,
         target: &NodeName,
         administrator: &Text,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &Dependencies<'_>,
     ) -> Option<Option<Verdict>> {
         let node = cx.state.node_named(target)?.id;
@@ -221,12 +217,12 @@ impl Voting {
     }
 
     /// Whether this node is the only voter, and may elect itself.
-    pub fn is_in_charge_alone(&self, cx: &Context<impl LogStore>) -> bool {
+    pub fn is_in_charge_alone(&self, cx: &Context) -> bool {
         self.pair.is_in_charge_alone(cx)
     }
 
     /// Whether this node drops all Raft messages, because its only peer has not accepted its history yet.
-    pub fn withholds_history(&self, cx: &Context<impl LogStore>) -> bool {
+    pub fn withholds_history(&self, cx: &Context) -> bool {
         self.history_check.isolates(self.is_in_charge_alone(cx), cx)
     }
 
@@ -255,7 +251,7 @@ impl Voting {
         self.obstacle.as_ref()
     }
 
-    fn update_obstacle(&mut self, cx: &mut Context<impl LogStore>, fencing: &Fencing) {
+    fn update_obstacle(&mut self, cx: &mut Context, fencing: &Fencing) {
         let is_lasting = cx.now.moment.since(self.blocked_since) >= REPORT_AFTER;
         let reason = self.wait().map(|it| it.reason);
         let peers = match (&self.waiting, reason) {
@@ -288,7 +284,7 @@ impl Voting {
 }
 
 /// Proposes that an absent node is unclean, unless the log says so. Returns the incarnation that needs fencing.
-fn propose_loss(node: NodeId, cx: &mut Context<impl LogStore>) -> Option<Incarnation> {
+fn propose_loss(node: NodeId, cx: &mut Context) -> Option<Incarnation> {
     let mut members = cx.state.view.members.clone();
     if let Some(incarnation) = members.remove(&node) {
         cx.propose(Entry::View(cx.state.view.next(members, &Default::default())));

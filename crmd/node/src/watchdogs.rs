@@ -5,7 +5,6 @@ mod expiry;
 use std::time::Duration;
 
 use rota_ids::{Moment, Text};
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::proposals::ProposalPurpose;
@@ -50,12 +49,7 @@ impl Watchdog {
     }
 
     /// Whether the watchdog should have reset this host by now.
-    pub fn is_overdue(
-        &self,
-        now: Moment,
-        cx: &Context<impl LogStore>,
-        execution: &Execution,
-    ) -> bool {
+    pub fn is_overdue(&self, now: Moment, cx: &Context, execution: &Execution) -> bool {
         logged_watchdog(cx).is_some_and(|armed| {
             now.since(self.fed_at)
                 > Duration::from_secs(armed.timeout_s.into()) + WATCHDOG_RESET_GRACE
@@ -65,7 +59,7 @@ impl Watchdog {
 
     /// Whether starts must wait for a watchdog lease. They must if the watchdog was fed without a lease, or if peers
     /// rely on it and an earlier incarnation may have disarmed it.
-    pub fn waits_for_lease(&self, cx: &Context<impl LogStore>) -> bool {
+    pub fn waits_for_lease(&self, cx: &Context) -> bool {
         self.is_fed_without_lease
             || logged_watchdog(cx).is_some() && self.device_timeout_s().is_none()
     }
@@ -83,11 +77,7 @@ impl Watchdog {
     }
 
     /// Records the result of feeding the watchdog device.
-    pub fn device_replied(
-        &mut self,
-        result: Result<ArmedDevice, Text>,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn device_replied(&mut self, result: Result<ArmedDevice, Text>, cx: &mut Context) {
         self.device_state = Some(result);
         cx.retries.make_due(Retry::FeedWatchdog);
     }
@@ -95,7 +85,7 @@ impl Watchdog {
     pub fn set_fencing_timeout(
         &mut self,
         timeout: Option<Duration>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         shutdown: &Shutdown,
     ) {
         self.fencing_timeout = timeout;
@@ -105,7 +95,7 @@ impl Watchdog {
     /// Disarms a watchdog that is not needed. Otherwise returns the lease to request from the leader.
     pub fn renew(
         &mut self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         execution: &Execution,
         shutdown: &Shutdown,
     ) -> Option<Lease> {
@@ -118,12 +108,7 @@ impl Watchdog {
     }
 
     /// Feeds the watchdog under a lease, by which the leader confirms that this node was still a member after it asked.
-    pub fn accept_lease(
-        &mut self,
-        lease: Lease,
-        cx: &mut Context<impl LogStore>,
-        shutdown: &Shutdown,
-    ) {
+    pub fn accept_lease(&mut self, lease: Lease, cx: &mut Context, shutdown: &Shutdown) {
         // During a log replay, the watchdog's recorded state is not known yet.
         if lease.boot != cx.config.life.boot || !cx.is_member() || shutdown.is_done() {
             return;
@@ -147,7 +132,7 @@ impl Watchdog {
     pub fn disarm_for_exit(
         &mut self,
         is_alone: bool,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         execution: &Execution,
         shutdown: &Shutdown,
     ) -> bool {
@@ -180,7 +165,7 @@ impl Watchdog {
     }
 
     /// The timeout in seconds to arm the watchdog with, or `None` if it should not be armed.
-    fn wanted_timeout_s(&self, cx: &Context<impl LogStore>, shutdown: &Shutdown) -> Option<u32> {
+    fn wanted_timeout_s(&self, cx: &Context, shutdown: &Shutdown) -> Option<u32> {
         let timeout = self.fencing_timeout?;
         let is_useful = !shutdown.is_departing()
             && cx.state.supports_watchdogs(cx.replica.members().voters.len())
@@ -192,20 +177,20 @@ impl Watchdog {
     }
 
     /// Whether no node relies, or has relied, on this node's watchdog.
-    fn is_unneeded(&self, cx: &Context<impl LogStore>) -> bool {
+    fn is_unneeded(&self, cx: &Context) -> bool {
         logged_watchdog(cx).is_none()
             && (self.fed_timeout_s.is_none()
                 || !cx.proposals.has_pending(ProposalPurpose::Watchdog) && !cx.is_fenced())
     }
 
-    fn feed(&mut self, timeout_s: u32, until: Moment, cx: &mut Context<impl LogStore>) {
+    fn feed(&mut self, timeout_s: u32, until: Moment, cx: &mut Context) {
         debug_assert!(cx.now.moment <= until, "the lease has expired");
         (self.fed_timeout_s, self.fed_at) = (Some(timeout_s), cx.now.moment);
         cx.outputs.push(Output::FeedWatchdog { timeout_s, until });
     }
 
     /// Feeds the watchdog without a lease if nothing runs here. Otherwise a switch restart would reset all hosts.
-    fn feed_if_node_is_empty(&mut self, cx: &mut Context<impl LogStore>, execution: &Execution) {
+    fn feed_if_node_is_empty(&mut self, cx: &mut Context, execution: &Execution) {
         let logged = logged_watchdog(cx);
         let Some(timeout_s) = self.fed_timeout_s.or(logged.map(|it| it.timeout_s)) else { return };
         // The device's timeout may be shorter than requested, and reported late or to another incarnation.
@@ -226,7 +211,7 @@ impl Watchdog {
 
     /// Proposes the watchdog's state if the log differs. An incarnation that has not opened the device proposes
     /// nothing, because it could not disarm it.
-    fn propose_state(&self, cx: &mut Context<impl LogStore>, shutdown: &Shutdown) {
+    fn propose_state(&self, cx: &mut Context, shutdown: &Shutdown) {
         let (node, boot) = (cx.config.me, cx.config.life.boot);
         let Some(device) = &self.device_state else { return };
         let (report, driver) = match (self.wanted_timeout_s(cx, shutdown), device) {
@@ -260,29 +245,29 @@ impl Watchdog {
         }
     }
 
-    fn disarm(&mut self, cx: &mut Context<impl LogStore>) {
+    fn disarm(&mut self, cx: &mut Context) {
         (self.device_state, self.is_fed_without_lease) = (None, false);
         cx.outputs.extend(self.fed_timeout_s.take().map(|_| Output::StopWatchdog));
     }
 }
 
 /// Whether `no-quorum-policy` calls for the reset of a node without quorum, even if it runs nothing.
-fn fences_itself(cx: &Context<impl LogStore>) -> bool {
+fn fences_itself(cx: &Context) -> bool {
     watchdog::resets_without_quorum(&cx.state.cib, cx.now.wall, &cx.zone)
 }
 
 /// This boot's watchdog, if the log records it as armed.
-fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<ArmedWatchdogRecord> {
+fn logged_watchdog(cx: &Context) -> Option<ArmedWatchdogRecord> {
     cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.life.boot)
 }
 
 /// Whether quorum remains after all pending shutdowns. If not, watchdogs are disarmed while that can be committed.
-fn quorum_survives_shutdowns(cx: &Context<impl LogStore>) -> bool {
+fn quorum_survives_shutdowns(cx: &Context) -> bool {
     cx.keep_quorum(|node| cx.is_staying_member(node))
 }
 
 /// Whether no resource can be running on this node.
-fn is_node_empty(cx: &Context<impl LogStore>, execution: &Execution) -> bool {
+fn is_node_empty(cx: &Context, execution: &Execution) -> bool {
     !execution.may_run_a_service()
         && !execution.needs_reprobe()
         && (cx.state.is_witness(cx.config.me)

@@ -14,7 +14,7 @@ pub fn incarnation(boot: u64) -> Incarnation {
 
 /// A cluster of one, which leads.
 pub struct SingleNodeCluster {
-    pub node: Node<MemStore>,
+    pub node: Node,
     pub now_ms: u64,
 }
 
@@ -32,7 +32,7 @@ impl SingleNodeCluster {
         .encode()
         .expect("a state has bytes");
         let config = rota_replica::Config::new(NodeId(1));
-        let store = MemStore::new(StoreId(1));
+        let store: Box<dyn rota_replica::LogStore> = Box::new(MemStore::new(StoreId(1)));
         let replica = Replica::bootstrap(config, store, state).expect("an empty store");
         let config = Config {
             me: NodeId(1),

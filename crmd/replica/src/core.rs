@@ -39,7 +39,9 @@ mod timing;
 mod voters;
 
 /// One replica of the Raft log. The crate documentation describes how to drive it.
-pub struct Replica<S: LogStore> {
+///
+/// The engine uses the default store, so that it needs no type parameter and is compiled only once.
+pub struct Replica<S: LogStore = Box<dyn LogStore>> {
     config: Config,
     me: u64,
     store_id: StoreId,

@@ -124,6 +124,64 @@ pub trait LogStore {
     }
 }
 
+impl LogStore for Box<dyn LogStore> {
+    fn id(&self) -> StoreId {
+        (**self).id()
+    }
+
+    fn renumber(&mut self, id: StoreId) -> Result<(), StoreError> {
+        (**self).renumber(id)
+    }
+
+    fn hard_state(&self) -> HardState {
+        (**self).hard_state()
+    }
+
+    fn snapshot_meta(&self) -> SnapshotMeta {
+        (**self).snapshot_meta()
+    }
+
+    fn snapshot(&self) -> Result<Snapshot, StoreError> {
+        (**self).snapshot()
+    }
+
+    fn bounds(&self) -> Bounds {
+        (**self).bounds()
+    }
+
+    fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Result<Vec<Entry>, StoreError> {
+        (**self).entries(low, high, bytes_max)
+    }
+
+    fn term(&self, index: u64) -> Result<u64, StoreError> {
+        (**self).term(index)
+    }
+
+    fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError> {
+        (**self).append(entries, hard)
+    }
+
+    fn install(&mut self, snapshot: &Snapshot, hard: HardState) -> Result<(), StoreError> {
+        (**self).install(snapshot, hard)
+    }
+
+    fn compact(&mut self, snapshot: &Snapshot, first: u64) -> Result<(), StoreError> {
+        (**self).compact(snapshot, first)
+    }
+
+    fn sync(&mut self) -> Result<(), StoreError> {
+        (**self).sync()
+    }
+
+    fn begin_sync(&mut self) -> Result<(), StoreError> {
+        (**self).begin_sync()
+    }
+
+    fn sync_progress(&self) -> SyncProgress {
+        (**self).sync_progress()
+    }
+}
+
 /// Counts a store's background syncs, which complete in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SyncProgress {

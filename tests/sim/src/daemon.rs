@@ -122,7 +122,7 @@ impl World {
         &mut self,
         host_index: usize,
         incarnation: Incarnation,
-    ) -> Result<Replica<crate::disk::SimDisk>, rota_replica::Error> {
+    ) -> Result<Replica, rota_replica::Error> {
         let mut config = rota_replica::Config::new(self.hosts[host_index].id);
         if let Some(short) = self.setup.short_logs {
             (config.compact_entries, config.keep_entries) = short;
@@ -134,14 +134,14 @@ impl World {
         }
         let disk = &mut self.hosts[host_index].disk;
         if host_index != 0 || disk.founded || log.bounds().last != 0 {
-            return Replica::open(config, log);
+            return Replica::open(config, Box::new(log));
         }
         disk.founded = true;
         let member = self.member(host_index);
         let (at, level) = (clock::wall_clock(self.now, 0), self.lowest_feature_level());
         let state = ClusterState::bootstrap("sim".into(), member, incarnation, at, level);
         let bytes = state.encode().unwrap_or_default();
-        Replica::bootstrap(config, log, bytes)
+        Replica::bootstrap(config, Box::new(log), bytes)
     }
 
     /// Delivers the results that an earlier daemon left. Running agents deliver theirs later.

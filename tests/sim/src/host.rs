@@ -102,7 +102,7 @@ pub struct Daemon {
     /// Its incarnation.
     pub life: Incarnation,
     /// The node.
-    pub node: Node<SimDisk>,
+    pub node: Node,
     /// Its heartbeats.
     pub membership: Membership,
     /// Rounds of the main loop.

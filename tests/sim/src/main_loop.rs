@@ -4,7 +4,6 @@ use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
 use rota_node::{Input, Node, Now, Output, SchedulerJob, SchedulerResult};
 
 use crate::clock::{MS, SECOND, Time};
-use crate::disk::SimDisk;
 use crate::injected_bugs::InjectedBug;
 use crate::world::{SimEvent, World};
 
@@ -19,9 +18,7 @@ struct SimDriver<'w> {
 }
 
 impl Driver for SimDriver<'_> {
-    type Store = SimDisk;
-
-    fn node(&mut self) -> Option<&mut Node<SimDisk>> {
+    fn node(&mut self) -> Option<&mut Node> {
         let daemon = self.world.hosts[self.host_index].daemon.as_mut()?;
         (daemon.serial == self.daemon_serial).then_some(&mut daemon.node)
     }

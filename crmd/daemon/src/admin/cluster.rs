@@ -12,7 +12,6 @@ use rota_node::level::LATEST;
 use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
 use rota_node::status_snapshot::StatusSnapshot;
 use rota_protocol::timers::Timers;
-use rota_store::BackgroundLog;
 use rota_wire::admin::{AgreedReply, NodeLevel};
 use tonic::Status;
 
@@ -57,10 +56,7 @@ pub async fn resolve_link_change(
 }
 
 /// The current settings. `local_lost_after` is from this node's `rotad.toml`.
-pub fn cluster_settings_reply(
-    node: &Node<BackgroundLog>,
-    local_lost_after: Option<Duration>,
-) -> AgreedReply {
+pub fn cluster_settings_reply(node: &Node, local_lost_after: Option<Duration>) -> AgreedReply {
     let (state, snapshot) = (node.state(), StatusSnapshot::capture(node));
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let nodes = state.roster.values().map(|entry| {
@@ -149,7 +145,7 @@ pub async fn await_remote_enrollment(inputs: &InputSender, name: String) -> Resu
 }
 
 /// The addresses for a join token, this node's first.
-pub fn join_addresses(node: &Node<BackgroundLog>, me: NodeId) -> Vec<SocketAddr> {
+pub fn join_addresses(node: &Node, me: NodeId) -> Vec<SocketAddr> {
     let mut members: Vec<_> = node.state().roster.values().collect();
     members.sort_by_key(|member| member.id != me);
     let links = members.into_iter().flat_map(|member| &member.links);

@@ -8,7 +8,6 @@ use rota_node::planner::{may_change_parameters, required_validations};
 use rota_node::{ClientReply, Node, Submission};
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_store::BackgroundLog;
 use rota_wire::admin::ChangeReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
@@ -131,7 +130,7 @@ async fn await_commit_timeout(inputs: &InputSender, wait: CommitWait) -> (Durati
 }
 
 /// Whether this node is one of two voters, and regains quorum once its peer is fenced.
-fn awaits_fencing(node: &Node<BackgroundLog>) -> bool {
+fn awaits_fencing(node: &Node) -> bool {
     !node.is_quorate()
         && node.members().voters.len() == 2
         && (node.serves_without_peer() || !node.pending_actions().fencing.is_empty())

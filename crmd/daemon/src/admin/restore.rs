@@ -86,7 +86,7 @@ impl Storage for RestoreService {
 
 impl RestoreService {
     async fn await_voters(&self) {
-        let is_complete = |node: &rota_node::Node<_>| {
+        let is_complete = |node: &rota_node::Node| {
             let wanted = rota_status::votes::odd_voter_count(node.state().roster.len());
             node.is_quorate() && node.members().voters.len() >= wanted
         };

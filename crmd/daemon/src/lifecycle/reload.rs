@@ -14,7 +14,6 @@ use rota_monitoring::LogObserver;
 use rota_node::{ClientRequest, Input, Node};
 use rota_replica::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
-use rota_store::BackgroundLog;
 use tokio::sync::RwLockWriteGuard;
 use tokio::time::{sleep, timeout};
 
@@ -124,7 +123,7 @@ pub async fn save_state(
         return Ok(());
     };
     inputs.send(LoopInput::Node(Input::TakeSnapshot));
-    let is_pending = move |node: &Node<BackgroundLog>| {
+    let is_pending = move |node: &Node| {
         !node.is_diverged()
             && !node.is_importing()
             && node.replica().store().snapshot_meta().index < applied

@@ -15,7 +15,7 @@ use rota_node::level::{FLOOR, LATEST};
 use rota_node::{Config, Input, Node};
 use rota_replica::Replica;
 use rota_settings::{ConfigDir, Settings, permissions};
-use rota_store::{BackgroundLog, OpenOutcome};
+use rota_store::OpenOutcome;
 
 use crate::effects::EffectDispatcher;
 use crate::event_loop::EventLoop;
@@ -245,9 +245,9 @@ fn build_node(
     directory: &ConfigDir,
     settings: &Settings,
     incarnation: Incarnation,
-    replica: Replica<BackgroundLog>,
+    replica: Replica,
     known_versions: KnownVersions,
-) -> Result<Node<BackgroundLog>> {
+) -> Result<Node> {
     let config = Config {
         me: settings.node_id,
         name: NodeName::from(settings.node.as_str()),

@@ -8,7 +8,6 @@ use rota_node::Node;
 use rota_node::disk::LostLog;
 use rota_node::keys::RotationStep;
 use rota_replica::{LogIndex, Position};
-use rota_store::BackgroundLog;
 
 use crate::file_queue::FileQueue;
 use crate::storage::saved_configs::SavedConfigurations;
@@ -53,13 +52,13 @@ impl ConfigSaver {
     }
 
     /// If the node has no Raft log, returns a report of that with its newest saved configuration.
-    pub fn lost_log_report(&self, node: &Node<BackgroundLog>) -> Option<LostLog> {
+    pub fn lost_log_report(&self, node: &Node) -> Option<LostLog> {
         (node.replica().last_index().0 == 0)
             .then(|| LostLog::new(self.node.clone(), self.copies.cached_newest()))
     }
 
     /// Saves the configuration if that is due.
-    pub fn save_if_due(&mut self, node: &Node<BackgroundLog>) {
+    pub fn save_if_due(&mut self, node: &Node) {
         self.has_caught_up = self.has_caught_up || node.is_quorate();
         let (now, age) = (Instant::now(), self.started_at.elapsed());
         match self.pending_result.as_ref().map(Receiver::try_recv) {
@@ -79,7 +78,7 @@ impl ConfigSaver {
     }
 
     /// Saves the configuration now.
-    pub fn save_now(&mut self, node: &Node<BackgroundLog>) {
+    pub fn save_now(&mut self, node: &Node) {
         if !self.has_caught_up || node.is_diverged() {
             return;
         }
@@ -98,7 +97,7 @@ impl ConfigSaver {
     }
 }
 
-fn config_version(node: &Node<BackgroundLog>) -> ConfigVersion {
+fn config_version(node: &Node) -> ConfigVersion {
     let (version, keys) = (node.state().cib.header.version, &node.state().keys);
     (version.admin_epoch, version.epoch, keys.as_ref().map(|keys| (keys.number, keys.step)))
 }

@@ -10,7 +10,7 @@ use rota_node::entry::Member;
 use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_replica::Error::{Diverged, Inconsistent};
-use rota_replica::{Replica, StoreId};
+use rota_replica::{LogStore, Replica, StoreId};
 use rota_settings::{ConfigDir, Settings};
 use rota_store::{BackgroundLog, LoadedLog, OpenOutcome};
 
@@ -56,7 +56,7 @@ pub fn open_replica(
     incarnation: Incarnation,
     opened: OpenOutcome<LoadedLog>,
     start: impl FnOnce(LoadedLog) -> Result<BackgroundLog>,
-) -> Result<Replica<BackgroundLog>> {
+) -> Result<Replica> {
     let config = rota_replica::Config::new(settings.node_id);
     // Keep the marker outside the state directory, so that losing that cannot bootstrap a second cluster.
     let marker = directory.path().join("log-began");
@@ -76,8 +76,8 @@ pub fn open_replica(
             settings.state_dir.display()
         );
     }
-    let store = start(opened.into_store())?;
-    let is_empty = rota_replica::LogStore::bounds(&store).last == 0;
+    let store: Box<dyn LogStore> = Box::new(start(opened.into_store())?);
+    let is_empty = store.bounds().last == 0;
     let replica = if settings.founder && !had_a_log && is_empty {
         Replica::bootstrap(config, store, initial_state(settings, incarnation)?)?
     } else {

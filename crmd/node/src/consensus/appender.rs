@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rota_cib::change::diff;
 use rota_ids::Term;
-use rota_replica::{LogIndex, LogStore, Position, Replica};
+use rota_replica::{LogIndex, Position, Replica};
 
 use crate::protocol::entry::{ConfigOutcome, Entry, Proposal};
 use crate::protocol::level::RELEASE_0_5;
@@ -35,11 +35,11 @@ impl Appender {
 
     /// Returns the entry's position, or `None` if the proposal must be resent. `state` must include every entry that
     /// the replica has delivered.
-    pub fn append<S: LogStore>(
+    pub fn append(
         &mut self,
         mut proposal: Proposal,
         state: &ClusterState,
-        replica: &mut Replica<S>,
+        replica: &mut Replica,
     ) -> Option<Position> {
         let needs_outcome = proposal.entry.may_change_configuration();
         if needs_outcome && self.is_diverged && state.reached >= RELEASE_0_5 {
@@ -63,7 +63,7 @@ impl Appender {
 }
 
 impl Projection {
-    fn new(state: &ClusterState, replica: &Replica<impl LogStore>) -> Option<Self> {
+    fn new(state: &ClusterState, replica: &Replica) -> Option<Self> {
         let mut state = state.clone();
         for data in replica.unapplied_data()? {
             state.apply(&Proposal::decode(&data).ok()?);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{Incarnation, Moment, NodeId, Text};
-use rota_replica::{LogStore, Replica};
+use rota_replica::Replica;
 use rota_transition::ActionId;
 
 use crate::consensus::appender::Appender;
@@ -235,10 +235,10 @@ impl Proposals {
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
     /// appended to the local log.
 
-    pub(crate) fn send<S: LogStore>(
+    pub(crate) fn send(
         &mut self,
         now: Now,
-        replica: &mut Replica<S>,
+        replica: &mut Replica,
         (validation, appender): (&mut ValidationQueue, &mut Appender),
         state: &ClusterState,
         outputs: &mut Vec<Output>,

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use rota_cib::{Cib, change};
 use rota_ids::{WallTime, strip_instance_suffix};
-use rota_replica::{LogIndex, LogStore, Replica};
+use rota_replica::{LogIndex, Replica};
 
 use super::appender::Appender;
 use crate::protocol::entry::Proposal;
@@ -61,11 +61,11 @@ impl ValidationQueue {
     }
 
     /// Validates a proposal and appends it, or its rejection, to the Raft log. Returns whether the append succeeded.
-    pub fn append<S: LogStore>(
+    pub fn append(
         &mut self,
         mut proposal: Proposal,
         state: &ClusterState,
-        replica: &mut Replica<S>,
+        replica: &mut Replica,
         appender: &mut Appender,
     ) -> bool {
         if let Entry::Change(change) = &proposal.entry

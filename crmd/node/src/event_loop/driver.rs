@@ -1,18 +1,13 @@
 //! One iteration of the event loop.
 
-use rota_replica::LogStore;
-
 use super::BATCH_MAX;
 use crate::event::{Input, Now, Output};
 use crate::node::{Error, Node};
 
 /// What a node runs on: sockets, processes and a clock, real or simulated.
 pub trait Driver {
-    /// The store of the Raft log.
-    type Store: LogStore;
-
     /// The node; none once its daemon has exited, which any output may cause.
-    fn node(&mut self) -> Option<&mut Node<Self::Store>>;
+    fn node(&mut self) -> Option<&mut Node>;
 
     /// The time.
     fn now(&self) -> Now;

@@ -5,7 +5,6 @@ use rota_executor::action_request::{
     ActionRequest, ActionRequestId, FencingToken, RequestedAction,
 };
 use rota_ids::NodeId;
-use rota_replica::LogStore;
 
 use super::Execution;
 use crate::context::Context;
@@ -21,7 +20,7 @@ impl Execution {
         &mut self,
         from: NodeId,
         request: &ActionRequest,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) -> bool {
         let newest = self.newest_token();
         // A node that is no member gets the requests for its earlier incarnation.
@@ -56,17 +55,12 @@ impl Execution {
     }
 
     /// Raises the fencing token when this incarnation joins, because older requests were meant for an earlier one.
-    pub fn joined(&mut self, cx: &Context<impl LogStore>) {
+    pub fn joined(&mut self, cx: &Context) {
         self.raise_token(cx.lowest_token());
     }
 
     /// Reports the in-flight actions to a new DC, which repeats its query until it is answered.
-    pub fn answer_sync(
-        &mut self,
-        dc: NodeId,
-        token: FencingToken,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn answer_sync(&mut self, dc: NodeId, token: FencingToken, cx: &mut Context) {
         if !self.needs_reprobe() {
             self.raise_token(token);
             cx.send(dc, Message::Synced { term: token.term, in_flight: self.open_requests() });
@@ -77,7 +71,7 @@ impl Execution {
     /// would not learn of them otherwise. Returns the report unless another node leads.
     pub fn report_unrequested_actions(
         &self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) -> Option<controller::Input<'static>> {
         self.open_requests().iter().find(|request| request.id.is_local())?;
         let (from, term, in_flight) =

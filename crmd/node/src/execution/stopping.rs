@@ -8,7 +8,6 @@ use rota_cib::zone::Zone;
 use rota_executor::PersistentState;
 use rota_ids::{Text, WallTime};
 use rota_instance::{Role, RoleSet};
-use rota_replica::LogStore;
 use rota_transition::Graph;
 
 use crate::cib;
@@ -18,11 +17,7 @@ use crate::table::Key;
 
 /// The transition that `no-quorum-policy` calls for, with every instance on this node in its
 /// highest possible role. A node that is `leaving` or fenced stops everything.
-pub(super) fn plan_without_quorum(
-    memory: &PersistentState,
-    leaving: bool,
-    cx: &Context<impl LogStore>,
-) -> Graph {
+pub(super) fn plan_without_quorum(memory: &PersistentState, leaving: bool, cx: &Context) -> Graph {
     let mut cib = worst_case_cib(memory, cx);
     if leaving || cx.is_fenced() {
         cib::reset_no_quorum_policy(&mut cib);
@@ -36,7 +31,7 @@ pub(super) fn plan_without_quorum(
 pub(super) fn plan_ticket_loss(
     memory: &PersistentState,
     tickets: &BTreeSet<Text>,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
 ) -> Graph {
     let mut cib = worst_case_cib(memory, cx);
     cib::revoke_tickets(&mut cib, tickets);
@@ -46,7 +41,7 @@ pub(super) fn plan_ticket_loss(
 }
 
 /// The CIB without quorum, and with every instance on this node in its highest possible role.
-fn worst_case_cib(memory: &PersistentState, cx: &Context<impl LogStore>) -> Cib {
+fn worst_case_cib(memory: &PersistentState, cx: &Context) -> Cib {
     let state = &cx.state;
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);

@@ -3,13 +3,12 @@
 use rota_fencing::Phase;
 use rota_fencing::gate::{Candidate, Gate};
 use rota_ids::NodeName;
-use rota_replica::LogStore;
 
 use super::jobs::{JobContext, Jobs};
 use super::manual::ManualQueue;
 
 /// The controller's gate, plus the members that still have to be powered on by another member.
-pub(super) fn gate(jobs: &Jobs, dc: &JobContext<'_, impl LogStore>) -> Gate {
+pub(super) fn gate(jobs: &Jobs, dc: &JobContext<'_>) -> Gate {
     let state = &dc.cx.state;
     let mut gate = dc.controller.fencing_gate(state);
     for job in jobs.fencer().jobs() {
@@ -20,18 +19,14 @@ pub(super) fn gate(jobs: &Jobs, dc: &JobContext<'_, impl LogStore>) -> Gate {
     gate
 }
 
-pub(super) fn candidate(target: &NodeName, dc: &JobContext<'_, impl LogStore>) -> Candidate {
+pub(super) fn candidate(target: &NodeName, dc: &JobContext<'_>) -> Candidate {
     let is_online = dc.cx.state.is_online_target(target);
     let costs_quorum = is_online && !dc.controller.keeps_quorum_without(target, &dc.cx.state);
     Candidate::new(target.clone(), is_online, costs_quorum)
 }
 
 /// Retries the failed jobs that are due and that the gate admits, the longest overdue first.
-pub(super) fn retry_failed(
-    jobs: &mut Jobs,
-    manual: &ManualQueue,
-    dc: &mut JobContext<'_, impl LogStore>,
-) {
+pub(super) fn retry_failed(jobs: &mut Jobs, manual: &ManualQueue, dc: &mut JobContext<'_>) {
     let failed = jobs.fencer().jobs().filter_map(|job| match job.phase {
         Phase::Exhausted { retry_at, .. } => Some((retry_at, job.target.clone())),
         _ => None,

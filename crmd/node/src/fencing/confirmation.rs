@@ -2,7 +2,6 @@
 
 use rota_fencing::{Proof, Verdict};
 use rota_ids::{NodeName, Text};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::remote::Remotes;
@@ -12,7 +11,7 @@ use crate::request_error::RequestError;
 pub(super) fn verdict(
     target: &NodeName,
     administrator: Text,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
     remotes: &Remotes,
 ) -> Result<Verdict, RequestError> {
     let (state, target) = (&cx.state, target.clone());

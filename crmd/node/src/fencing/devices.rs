@@ -7,7 +7,7 @@ use rota_executor::action_request::FencingToken;
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{Action, AttemptId, Device, DeviceId, DeviceProof, FenceGoal, Reply};
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
-use rota_replica::{LogIndex, LogStore};
+use rota_replica::LogIndex;
 
 use super::configured;
 use super::device_requests::{LocalDeviceRuns, OutgoingRequests};
@@ -43,7 +43,7 @@ pub(super) struct DeviceRunner {
 }
 
 /// The fence devices of the current configuration.
-pub(super) fn configured_devices(cx: &Context<impl LogStore>) -> Vec<Device> {
+pub(super) fn configured_devices(cx: &Context) -> Vec<Device> {
     configured::devices(&cx.state, cx.now.wall, &cx.zone)
 }
 
@@ -52,7 +52,7 @@ fn is_power_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bo
     !configured::topology(state).is_sole_device(target, &DeviceId(device.clone()))
 }
 
-pub(super) fn is_sending_heartbeats(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+pub(super) fn is_sending_heartbeats(node: NodeId, cx: &Context) -> bool {
     cx.peers.is_reachable(node) && cx.peers.suspicion_of(node).is_none()
 }
 
@@ -75,7 +75,7 @@ impl DeviceRunner {
         run: rota_fencing::Effect,
         token: FencingToken,
         is_reboot: bool,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         let rota_fencing::Effect::Run { attempt, executor, device, action, target, plug, timeout } =
             run
@@ -109,7 +109,7 @@ impl DeviceRunner {
         attempt: AttemptId,
         device: Device,
         (target, plug): (NodeName, Text),
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         self.readings.query_began(attempt, target.clone(), device.id.clone(), cx.now.moment);
         let (executor, action, timeout, device) =
@@ -119,12 +119,7 @@ impl DeviceRunner {
         self.run_effect(run, cx.lowest_token(), false, cx);
     }
 
-    pub fn run_on(
-        &mut self,
-        executor: NodeId,
-        request: Box<FenceDeviceRequest>,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn run_on(&mut self, executor: NodeId, request: Box<FenceDeviceRequest>, cx: &mut Context) {
         match executor == cx.config.me {
             true => self.run_here(executor, request, cx),
             false => cx.outputs.push(self.requests_to_peers.send(cx.now, executor, request)),
@@ -135,7 +130,7 @@ impl DeviceRunner {
         &mut self,
         requester: NodeId,
         mut request: Box<FenceDeviceRequest>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         // Drop the power-on if the target must stay off; the leader may not have applied that request yet.
         request.then_on &=
@@ -153,12 +148,7 @@ impl DeviceRunner {
         self.local_runs.start(requester, request, &mut cx.outputs);
     }
 
-    pub fn cancel(
-        &mut self,
-        executor: NodeId,
-        attempt: AttemptId,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn cancel(&mut self, executor: NodeId, attempt: AttemptId, cx: &mut Context) {
         self.readings.query_cancelled(attempt);
         if executor != cx.config.me {
             self.requests_to_peers.remove(attempt);
@@ -171,12 +161,7 @@ impl DeviceRunner {
 
     /// Handles a local fence device's reply, forwarding it to a requesting peer. Returns whether this node was the
     /// requester.
-    pub fn run_ended(
-        &mut self,
-        attempt: AttemptId,
-        reply: &Reply,
-        cx: &mut Context<impl LogStore>,
-    ) -> bool {
+    pub fn run_ended(&mut self, attempt: AttemptId, reply: &Reply, cx: &mut Context) -> bool {
         let now = cx.now.moment;
         if self.power_ons.record_reply(attempt, reply, now) {
             return false;
@@ -211,7 +196,7 @@ impl DeviceRunner {
     }
 
     /// Records how long a power-off took to silence its target. The device's reply may come much later, or be cancelled.
-    pub fn time_power_offs(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn time_power_offs(&mut self, cx: &mut Context) {
         let now = cx.now.moment;
         self.timed_power_offs.retain(|node, (began, deadline)| {
             let is_silent = !is_sending_heartbeats(*node, cx);
@@ -223,7 +208,7 @@ impl DeviceRunner {
     }
 
     /// The recent power-offs for manual requests, if they cannot be committed.
-    pub fn uncommitted_power_offs(&mut self, cx: &Context<impl LogStore>) -> Vec<PowerOff> {
+    pub fn uncommitted_power_offs(&mut self, cx: &Context) -> Vec<PowerOff> {
         let validity = POWER_OFF_VALIDITY + cx.timers().detection();
         self.power_offs.retain(|(at, _)| cx.now.moment.since(*at) < validity);
         let recent = self.power_offs.iter().map(|(_, it)| it);
@@ -249,7 +234,7 @@ impl DeviceRunner {
         self.requests_to_peers = OutgoingRequests::default();
     }
 
-    pub fn resend_requests(&mut self, token: FencingToken, cx: &mut Context<impl LogStore>) {
+    pub fn resend_requests(&mut self, token: FencingToken, cx: &mut Context) {
         self.requests_to_peers.resend_overdue(cx.now, token, &mut cx.outputs);
     }
 
@@ -265,7 +250,7 @@ impl DeviceRunner {
     }
 
     /// Updates pending power-ons after a snapshot restore, which may include requests to keep a host off.
-    pub fn snapshot_restored(&mut self, index: LogIndex, cx: &Context<impl LogStore>) {
+    pub fn snapshot_restored(&mut self, index: LogIndex, cx: &Context) {
         self.log_applied(index, cx.now);
         let requested = cx.state.fence_requests().filter(|(_, it)| it.wish == FenceGoal::Off);
         let held = cx.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
@@ -283,7 +268,7 @@ impl DeviceRunner {
 
     /// Updates pending power-ons to the current device configuration, or drops them. An old address may belong to
     /// another host, and an old password causes a lockout.
-    pub fn update_power_ons(&mut self, cx: &Context<impl LogStore>) {
+    pub fn update_power_ons(&mut self, cx: &Context) {
         if self.power_ons.is_empty() {
             return;
         }
@@ -302,11 +287,7 @@ impl DeviceRunner {
     }
 
     /// Starts the pending power-ons that are due and that no DC will request.
-    pub fn start_local_power_ons(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) {
+    pub fn start_local_power_ons(&mut self, cx: &mut Context, health: &ReplicaHealth) {
         self.log_applied(cx.replica.applied_index(), cx.now);
         let (state, runs) = (&cx.state, &self.local_runs);
         let target_state =
@@ -335,7 +316,7 @@ impl DeviceRunner {
         self.power_ons.is_due(target, was_done, now.moment)
     }
 
-    pub fn delays_shutdown(&mut self, cx: &mut Context<impl LogStore>) -> bool {
+    pub fn delays_shutdown(&mut self, cx: &mut Context) -> bool {
         let has_successor = cx.others_keep_quorum();
         let is_reachable = |target: &NodeName| is_up(target, &cx.state, &cx.peers);
         let is_inherited =
@@ -350,7 +331,7 @@ impl DeviceRunner {
         awaited.is_some()
     }
 
-    pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&SavedPowerOns, bool) {
+    pub fn power_ons_to_save(&mut self, cx: &Context) -> (&SavedPowerOns, bool) {
         let has_changed = self.power_ons.update_saved_state(
             self.local_runs.running_power_offs(),
             cx.replica.applied_index(),

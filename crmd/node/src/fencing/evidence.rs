@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use rota_fencing::{AttemptId, Device, Reply};
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_replica::LogStore;
 
 use super::devices::DeviceRunner;
 use super::power_status::{PowerStatus, Replies, combine_replies, pause_after};
@@ -48,7 +47,7 @@ struct Query {
 }
 
 impl PowerEvidence {
-    pub fn new(cx: &Context<impl LogStore>) -> Self {
+    pub fn new(cx: &Context) -> Self {
         Self {
             queries: BTreeMap::new(),
             paused_until: BTreeMap::new(),
@@ -66,7 +65,7 @@ impl PowerEvidence {
     pub fn query_suspects(
         &mut self,
         suspects: &BTreeSet<NodeId>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         runner: &mut DeviceRunner,
         two_node: &TwoNode,
     ) {
@@ -110,12 +109,7 @@ impl PowerEvidence {
     }
 
     /// Records a fence device's reply, if it belongs to a running query.
-    pub fn device_replied(
-        &mut self,
-        attempt: AttemptId,
-        reply: &Reply,
-        cx: &Context<impl LogStore>,
-    ) {
+    pub fn device_replied(&mut self, attempt: AttemptId, reply: &Reply, cx: &Context) {
         let Some((&node, query)) =
             self.queries.iter_mut().find(|(_, it)| it.replies.contains_key(&attempt))
         else {
@@ -151,7 +145,7 @@ impl PowerEvidence {
         &mut self,
         node: NodeId,
         mut query: Query,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         runner: &mut DeviceRunner,
     ) {
         let is_first = !self.rechecks.contains_key(&node);
@@ -181,11 +175,7 @@ fn switches_power_of(device: &Device, target: &NodeName) -> bool {
 }
 
 /// The devices to ask about a suspect; none if no reply could count.
-fn power_devices(
-    target: &NodeName,
-    two_node: &TwoNode,
-    cx: &Context<impl LogStore>,
-) -> Vec<Device> {
+fn power_devices(target: &NodeName, two_node: &TwoNode, cx: &Context) -> Vec<Device> {
     let mut devices = two_node.trusted_devices(target, cx);
     devices.retain(|it| switches_power_of(it, target));
     let is_useful = devices.iter().any(|it| is_off_credible(it, target, cx))

@@ -10,7 +10,6 @@ use rota_fencing::{
     Proof, RandomFraction, Request, RequestDelay, Verdict,
 };
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
-use rota_replica::LogStore;
 use rota_transition::FenceAction;
 
 use super::devices::{DeviceRunner, configured_devices};
@@ -29,8 +28,8 @@ use crate::remote::Remotes;
 use crate::retries::Retry;
 
 /// The components that the DC's fencing jobs use.
-pub(super) struct JobContext<'a, S: LogStore> {
-    pub cx: &'a mut Context<S>,
+pub(super) struct JobContext<'a> {
+    pub cx: &'a mut Context,
     pub devices: &'a mut DeviceRunner,
     pub two_node: &'a mut TwoNode,
     pub controller: &'a mut Controller,
@@ -70,14 +69,14 @@ impl Jobs {
         self.is_outdated = true;
     }
 
-    pub fn step(&mut self, event: Event, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn step(&mut self, event: Event, dc: &mut JobContext<'_>) {
         let mut effects = Vec::new();
         self.fencer.step(dc.cx.now.moment, event, &mut effects);
         effects.into_iter().for_each(|effect| self.execute(effect, dc));
     }
 
     /// Starts the next round of a failed job, which the gate has admitted.
-    pub fn retry(&mut self, target: &NodeName, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn retry(&mut self, target: &NodeName, dc: &mut JobContext<'_>) {
         let mut effects = Vec::new();
         dc.controller.fencing_admitted(target);
         if self.cause(target) == Some(&FenceCause::NodeLost)
@@ -109,7 +108,7 @@ impl Jobs {
     }
 
     /// Loads what earlier DCs recorded: hosts that are to stay off, and devices that control the wrong host.
-    pub fn load_committed_state(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn load_committed_state(&mut self, dc: &mut JobContext<'_>) {
         let held = dc.cx.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
         for target in held.map(|(target, _)| target.clone()).collect::<Vec<_>>() {
             self.step(Event::LeftOff { target }, dc);
@@ -124,7 +123,7 @@ impl Jobs {
         target: NodeName,
         action: FenceAction,
         delay_s: u32,
-        dc: &mut JobContext<'_, impl LogStore>,
+        dc: &mut JobContext<'_>,
     ) {
         let cause = dc.controller.fencing_cause(&target, &dc.cx.state);
         let request = Request {
@@ -139,12 +138,7 @@ impl Jobs {
         self.start(request, cause, dc);
     }
 
-    pub fn start(
-        &mut self,
-        request: Request,
-        cause: FenceCause,
-        dc: &mut JobContext<'_, impl LogStore>,
-    ) {
+    pub fn start(&mut self, request: Request, cause: FenceCause, dc: &mut JobContext<'_>) {
         if request.wish.needs_off() {
             // A target that has rebooted needs no fencing.
             if let Some(seen) = later_boot(&request, dc.cx) {
@@ -173,7 +167,7 @@ impl Jobs {
     }
 
     /// Starts the power-ons that the log records as pending.
-    pub fn start_logged_power_ons(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn start_logged_power_ons(&mut self, dc: &mut JobContext<'_>) {
         let now = dc.cx.now;
         // Repeat only a recent power-on: later, the host may be off for maintenance.
         let is_recent = |at: WallTime| {
@@ -206,11 +200,7 @@ impl Jobs {
 
     /// Cancels fencing that is no longer scheduled, so that a node that has returned is not fenced. Manual
     /// requests remain.
-    pub fn cancel_unscheduled(
-        &mut self,
-        scheduled: &BTreeSet<NodeName>,
-        dc: &mut JobContext<'_, impl LogStore>,
-    ) {
+    pub fn cancel_unscheduled(&mut self, scheduled: &BTreeSet<NodeName>, dc: &mut JobContext<'_>) {
         let state = &dc.cx.state;
         let obsolete = self.fencer.jobs().map(|job| job.target.clone()).filter(|target| {
             !scheduled.contains(target)
@@ -221,7 +211,7 @@ impl Jobs {
     }
 
     /// Cancels the fencing of a node, unless it is already being powered on again.
-    pub fn cancel(&mut self, target: &NodeName, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn cancel(&mut self, target: &NodeName, dc: &mut JobContext<'_>) {
         if self.is_powering_off(target) {
             self.step(Event::Withdrawn { target: target.clone() }, dc);
         }
@@ -231,12 +221,7 @@ impl Jobs {
         self.fencer.jobs().any(|job| job.target == target && job.phase != Phase::TurningOn)
     }
 
-    pub fn fencing_committed(
-        &mut self,
-        target: &NodeName,
-        proof: Proof,
-        dc: &mut JobContext<'_, impl LogStore>,
-    ) {
+    pub fn fencing_committed(&mut self, target: &NodeName, proof: Proof, dc: &mut JobContext<'_>) {
         if matches!(proof, Proof::Watchdog { .. }) {
             self.step(Event::Waited { target: target.clone(), proof }, dc);
         }
@@ -246,14 +231,14 @@ impl Jobs {
         }
     }
 
-    pub fn refresh_if_outdated(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn refresh_if_outdated(&mut self, dc: &mut JobContext<'_>) {
         if self.is_outdated && self.fencer.jobs().next().is_some() {
             self.refresh(dc);
         }
     }
 
     /// Passes the time to the fencer and, if it is busy, the reachable nodes.
-    pub fn wake(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn wake(&mut self, dc: &mut JobContext<'_>) {
         if self.fencer.jobs().next().is_none() && !self.fencer.has_pending_checks() {
             self.step(Event::Woken, dc);
         } else {
@@ -263,7 +248,7 @@ impl Jobs {
 
     /// Releases the deferred power-offs that may be sent now. They need quorum: a DC that resumes after a stall could otherwise fence a
     /// host that another DC has long since recovered.
-    pub fn release_deferred(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn release_deferred(&mut self, dc: &mut JobContext<'_>) {
         if dc.cx.replica.is_quorate() {
             for power_off in std::mem::take(&mut self.deferred_power_offs) {
                 self.execute(power_off, dc);
@@ -272,7 +257,7 @@ impl Jobs {
     }
 
     /// Updates the log's record of devices that control the wrong host to match the fencer's.
-    pub fn record_wrong_targets(&self, cx: &mut Context<impl LogStore>) {
+    pub fn record_wrong_targets(&self, cx: &mut Context) {
         if !cx.retries.is_due(Retry::RecordWrongTargets, cx.now.moment) {
             return;
         }
@@ -298,7 +283,7 @@ impl Jobs {
     }
 
     /// Passes the current devices and executors to the fencer, which may unblock failed jobs.
-    fn refresh(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    fn refresh(&mut self, dc: &mut JobContext<'_>) {
         self.is_outdated = false;
         let cx = &*dc.cx;
         let events = [
@@ -312,7 +297,7 @@ impl Jobs {
         events.into_iter().for_each(|event| self.step(event, dc));
     }
 
-    fn update_alive_nodes(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    fn update_alive_nodes(&mut self, dc: &mut JobContext<'_>) {
         self.end_jobs_of_rebooted_nodes(dc);
         let (state, mut nodes) = (&dc.cx.state, alive_in_logged_boot(dc.cx));
         let targets =
@@ -328,7 +313,7 @@ impl Jobs {
     }
 
     /// Ends the jobs whose targets have rebooted, without waiting for them to rejoin.
-    fn end_jobs_of_rebooted_nodes(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+    fn end_jobs_of_rebooted_nodes(&mut self, dc: &mut JobContext<'_>) {
         let cx = &*dc.cx;
         let rebooted = self.fencer.jobs().filter_map(|job| {
             let logged = logged_incarnation(job.target, &cx.state)?;
@@ -345,7 +330,7 @@ impl Jobs {
         rebooted.collect::<Vec<_>>().into_iter().for_each(|event| self.step(event, dc));
     }
 
-    fn execute(&mut self, effect: Effect, dc: &mut JobContext<'_, impl LogStore>) {
+    fn execute(&mut self, effect: Effect, dc: &mut JobContext<'_>) {
         let cx = &mut *dc.cx;
         match effect {
             Effect::Run { action: Action::Off, ref target, .. }
@@ -398,14 +383,14 @@ impl Jobs {
 }
 
 /// Whether a lost node is reachable again and may yet rejoin, or has rejoined and the next transition will cancel its fencing.
-fn is_rejoining(target: &NodeName, cx: &Context<impl LogStore>, controller: &Controller) -> bool {
+fn is_rejoining(target: &NodeName, cx: &Context, controller: &Controller) -> bool {
     cx.state.node_named(target).is_some_and(|node| match cx.state.is_online(node.id) {
         true => !controller.is_transition_current(),
         false => cx.peers.is_returning(node.id, cx.now.moment),
     })
 }
 
-fn has_only_watchdog(target: &NodeName, cx: &Context<impl LogStore>) -> bool {
+fn has_only_watchdog(target: &NodeName, cx: &Context) -> bool {
     cx.state.watchdog_of(target).is_some()
         && !configured_devices(cx).iter().any(|it| it.can_fence(target))
 }

@@ -7,7 +7,6 @@ use rota_fencing::gate::{Denial, Precedence};
 use rota_fencing::lifecycle::NodeState;
 use rota_fencing::{Device, FenceCause, FenceGoal, Outcome, Request, RequestDelay, Targets};
 use rota_ids::{NodeName, Text};
-use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
 use super::admission;
@@ -25,7 +24,7 @@ pub(crate) fn request_entry(
     target: NodeName,
     goal: FenceGoal,
     requester: Text,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
 ) -> Result<Entry, RequestError> {
     let state = &cx.state;
     if let Some(parent) = state.remote_named(&target).and_then(|remote| remote.kind.parent()) {
@@ -48,7 +47,7 @@ pub(crate) fn request_entry(
 }
 
 /// Cancels the request of a local command that has failed, timed out or was killed.
-pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context<impl LogStore>) {
+pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context) {
     let is_request = |entry: &Entry| matches!(entry, Entry::FenceAsked { target: it, by, wish, .. } if it == target && by == user && wish.needs_off());
     // The leader may have received a request that is withdrawn here, so the cancellation follows it in any case.
     let uncommitted = cx.proposals.withdraw(|proposal, _| is_request(&proposal.entry));
@@ -167,7 +166,7 @@ impl ManualQueue {
     }
 
     /// Starts the requests that the gate admits.
-    pub fn advance(&mut self, jobs: &mut Jobs, dc: &mut JobContext<'_, impl LogStore>) {
+    pub fn advance(&mut self, jobs: &mut Jobs, dc: &mut JobContext<'_>) {
         self.cancel_failed(jobs, dc.cx);
         self.report_targets(dc);
         for at in 0..self.0.len() {
@@ -190,7 +189,7 @@ impl ManualQueue {
     }
 
     /// Cancels the requests whose command has failed, so that a repaired device fences no node by surprise.
-    fn cancel_failed(&mut self, jobs: &Jobs, cx: &mut Context<impl LogStore>) {
+    fn cancel_failed(&mut self, jobs: &Jobs, cx: &mut Context) {
         let is_failed = |it: &&QueuedRequest| {
             it.request.wish.needs_off()
                 && it.has_failed(jobs, cx)
@@ -221,12 +220,7 @@ impl ManualQueue {
     }
 
     /// Whether the gate admits a request. Proposes its cancellation if the gate demands that.
-    fn pass_gate(
-        &mut self,
-        at: usize,
-        jobs: &Jobs,
-        dc: &mut JobContext<'_, impl LogStore>,
-    ) -> bool {
+    fn pass_gate(&mut self, at: usize, jobs: &Jobs, dc: &mut JobContext<'_>) -> bool {
         let (queued, state) = (&self.0[at], &dc.cx.state);
         let joins_job = jobs.is_powering_off(&queued.target) && !jobs.is_exhausted(&queued.target);
         if joins_job || !queued.request.wish.needs_off() {
@@ -264,7 +258,7 @@ impl ManualQueue {
         })
     }
 
-    fn report_targets(&self, dc: &mut JobContext<'_, impl LogStore>) {
+    fn report_targets(&self, dc: &mut JobContext<'_>) {
         let started = self.0.iter().filter(|it| it.stage == Stage::Started);
         let targets = started.filter(|it| it.request.wish.needs_off()).map(|it| it.target.clone());
         let (cx, requests) = (&mut *dc.cx, &mut Vec::new());
@@ -302,7 +296,7 @@ impl QueuedRequest {
     }
 
     /// Whether all devices have failed and no watchdog is left, or the command ended before the fencing began.
-    fn has_failed(&self, jobs: &Jobs, cx: &Context<impl LogStore>) -> bool {
+    fn has_failed(&self, jobs: &Jobs, cx: &Context) -> bool {
         let state = &cx.state;
         let is_exhausted = match self.stage {
             Stage::New | Stage::Cancelled => false,
@@ -316,7 +310,7 @@ impl QueuedRequest {
     }
 
     /// Whether the daemon through which the request was made has left the membership, and is silent.
-    fn is_orphaned(&self, cx: &Context<impl LogStore>) -> bool {
+    fn is_orphaned(&self, cx: &Context) -> bool {
         let Some(ProposalId { node, life, .. }) = self.origin else { return false };
         if cx.peers.heartbeat_incarnation(node) == Some(life) {
             return false;

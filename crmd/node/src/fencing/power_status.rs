@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rota_fencing::{AttemptId, DeviceId, Reply};
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_replica::LogStore;
 
 use super::configured;
 use super::devices::{DeviceRunner, configured_devices};
@@ -45,7 +44,7 @@ struct NodeQuery {
 }
 
 impl PowerQueries {
-    pub fn new(cx: &Context<impl LogStore>) -> Self {
+    pub fn new(cx: &Context) -> Self {
         Self {
             nodes: BTreeMap::new(),
             next_attempt: (1 << 60) | (u64::from(cx.config.life.start.0) << 32),
@@ -60,7 +59,7 @@ impl PowerQueries {
     pub fn advance(
         &mut self,
         nodes: &BTreeSet<NodeId>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         devices: &mut DeviceRunner,
         two_node: &TwoNode,
     ) {
@@ -101,7 +100,7 @@ impl PowerQueries {
 }
 
 impl NodeQuery {
-    fn conclude(&mut self, name: &NodeName, cx: &Context<impl LogStore>) {
+    fn conclude(&mut self, name: &NodeName, cx: &Context) {
         if let Some(status) = combine_replies(name, &self.replies, cx) {
             self.status = Some(status);
             self.replies.clear();
@@ -120,11 +119,7 @@ pub(super) const fn pause_after(reply: &Reply) -> Duration {
 }
 
 /// A node's power status, once a whole level reports it as off or all devices have replied.
-pub(super) fn combine_replies(
-    name: &NodeName,
-    all: &Replies,
-    cx: &Context<impl LogStore>,
-) -> Option<PowerStatus> {
+pub(super) fn combine_replies(name: &NodeName, all: &Replies, cx: &Context) -> Option<PowerStatus> {
     let replies = || all.values().filter_map(|(_, reply)| reply.as_ref());
     let configured = configured_devices(cx);
     let switches_power =

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use rota_fencing::{AttemptId, Device, DeviceId, Reply};
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_replica::LogStore;
 
 use super::devices::{configured_devices, is_sending_heartbeats};
 use super::wrong_target::device_fingerprint;
@@ -61,7 +60,7 @@ impl Readings {
     }
 
     /// Withdraws the "on" of the devices whose reply is overdue, and records the contradicted ones.
-    pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn advance(&mut self, cx: &mut Context) {
         let now = cx.now.moment;
         for (target, device, overdue_at) in self.queries.values_mut() {
             if overdue_at.take_if(|at| *at <= now).is_some() {
@@ -84,7 +83,7 @@ impl Readings {
         &mut self,
         attempt: AttemptId,
         reply: &Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         remotes: &Remotes,
     ) {
         self.advance(cx);
@@ -97,7 +96,7 @@ impl Readings {
     pub fn device_monitored(
         &mut self,
         monitored: &MonitoredPower,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         remotes: &Remotes,
     ) {
         let MonitoredPower { device, target, reply, is_start } = monitored;
@@ -115,7 +114,7 @@ impl Readings {
         target: &NodeName,
         id: &DeviceId,
         reply: &Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         remotes: &Remotes,
     ) {
         let Some(node) = cx.state.node_named(target).map(|it| it.id) else { return };
@@ -140,25 +139,17 @@ impl Readings {
 }
 
 /// Whether an "off" from this device, as it is configured now, shows that the silent node has lost power.
-pub(super) fn is_off_credible(
-    device: &Device,
-    target: &NodeName,
-    cx: &Context<impl LogStore>,
-) -> bool {
+pub(super) fn is_off_credible(device: &Device, target: &NodeName, cx: &Context) -> bool {
     reported_on_with(target, &device.id, cx) == Some(device_fingerprint(target, device))
 }
 
 /// Whether the device has reported the running member as off, and not as on since.
-pub(super) fn is_contradicted(
-    device: &DeviceId,
-    target: &NodeName,
-    cx: &Context<impl LogStore>,
-) -> bool {
+pub(super) fn is_contradicted(device: &DeviceId, target: &NodeName, cx: &Context) -> bool {
     reported_on_with(target, device, cx) == Some(CONTRADICTED)
 }
 
 /// Proposes the results of the periodic device checks that differ from the log's record.
-pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context<impl LogStore>) {
+pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context) {
     if checks.is_empty() {
         return;
     }
@@ -170,13 +161,13 @@ pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context<imp
     propose_changes(readings.collect(), cx);
 }
 
-fn withdraw(mut targets: Vec<NodeName>, device: &DeviceId, cx: &mut Context<impl LogStore>) {
+fn withdraw(mut targets: Vec<NodeName>, device: &DeviceId, cx: &mut Context) {
     targets.retain(|target| has_reported_on(target, device, cx));
     let withdrawal = |target| PowerReading { target, device: device.clone(), on_with: None };
     propose_changes(targets.into_iter().map(withdrawal).collect(), cx);
 }
 
-fn propose_changes(mut readings: Vec<PowerReading>, cx: &mut Context<impl LogStore>) {
+fn propose_changes(mut readings: Vec<PowerReading>, cx: &mut Context) {
     readings.retain(|it| reported_on_with(&it.target, &it.device, cx) != it.on_with);
     if !readings.is_empty() {
         cx.propose(Entry::PowerReadings(readings));
@@ -189,11 +180,7 @@ fn reading(device: &Device, target: &NodeName, is_on: bool) -> PowerReading {
 }
 
 /// The log's record, or this node's later reading. One of two nodes commits nothing while its peer is silent.
-fn reported_on_with(
-    target: &NodeName,
-    device: &DeviceId,
-    cx: &Context<impl LogStore>,
-) -> Option<u64> {
+fn reported_on_with(target: &NodeName, device: &DeviceId, cx: &Context) -> Option<u64> {
     let proposed = cx.proposals.iter().flat_map(|proposal| match &proposal.entry {
         Entry::PowerReadings(readings) => readings.as_slice(),
         _ => &[],
@@ -202,10 +189,10 @@ fn reported_on_with(
     latest.map_or_else(|| cx.state.reported_on_with(target, device), |it| it.on_with)
 }
 
-fn has_reported_on(target: &NodeName, device: &DeviceId, cx: &Context<impl LogStore>) -> bool {
+fn has_reported_on(target: &NodeName, device: &DeviceId, cx: &Context) -> bool {
     reported_on_with(target, device, cx).is_some_and(|it| it != CONTRADICTED)
 }
 
-fn is_member_running(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+fn is_member_running(node: NodeId, cx: &Context) -> bool {
     node == cx.config.me || is_sending_heartbeats(node, cx)
 }

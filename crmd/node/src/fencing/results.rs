@@ -2,7 +2,6 @@
 
 use rota_fencing::{DeviceId, DeviceProof, FenceCause, HistoryEntry, Proof};
 use rota_ids::NodeName;
-use rota_replica::LogStore;
 
 use super::configured;
 use super::devices::configured_devices;
@@ -11,11 +10,7 @@ use crate::protocol::entry::Entry;
 use crate::replica_health::ReplicaHealth;
 
 /// Proposes an entry for the fencing history, with its cause if that is known.
-pub(super) fn propose_result(
-    result: HistoryEntry,
-    cause: Option<FenceCause>,
-    cx: &mut Context<impl LogStore>,
-) {
+pub(super) fn propose_result(result: HistoryEntry, cause: Option<FenceCause>, cx: &mut Context) {
     match cause {
         Some(cause) => cx.propose(Entry::FencingResult(Box::new(result), cause)),
         None => cx.propose(Entry::FencingNote(result)),
@@ -23,7 +18,7 @@ pub(super) fn propose_result(
 }
 
 /// Whether nothing can be committed until a node returns. One of two voters continues alone instead.
-pub(super) fn lacks_majority(cx: &Context<impl LogStore>) -> bool {
+pub(super) fn lacks_majority(cx: &Context) -> bool {
     let members = cx.replica.members();
     members.voters.len() > 2
         && !members.is_quorum(|node| node == cx.config.me || cx.peers.sends_heartbeats(node))
@@ -32,7 +27,7 @@ pub(super) fn lacks_majority(cx: &Context<impl LogStore>) -> bool {
 /// The proof that a pending manual request has powered off its target, if no majority is left to commit that.
 pub(crate) fn uncommitted_proof(
     target: &NodeName,
-    cx: &Context<impl LogStore>,
+    cx: &Context,
     health: &ReplicaHealth,
 ) -> Option<Proof> {
     let boot = cx.state.fence_request(target).filter(|it| it.wish.needs_off())?.life?.boot;

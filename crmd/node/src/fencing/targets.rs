@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use rota_fencing::Request;
 use rota_ids::{Incarnation, NodeName};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::peers::Peers;
@@ -18,7 +17,7 @@ pub(super) fn logged_incarnation(target: &NodeName, state: &ClusterState) -> Opt
 }
 
 /// The nodes, including this one, that send heartbeats from the boot that fencing would target.
-pub(super) fn alive_in_logged_boot(cx: &Context<impl LogStore>) -> BTreeSet<NodeName> {
+pub(super) fn alive_in_logged_boot(cx: &Context) -> BTreeSet<NodeName> {
     let alive = cx.peers.heartbeat_senders().chain([(cx.config.me, cx.config.life)]);
     alive
         .filter_map(|(id, incarnation)| Some((cx.state.name_of(id)?, incarnation.boot)))
@@ -41,7 +40,7 @@ pub(super) fn is_up(target: &NodeName, state: &ClusterState, peers: &Peers) -> b
 ///
 /// Boot IDs have no order, and this node's last heartbeat from the target may be older than the request. A heartbeat
 /// therefore proves a reboot only relative to the latest boot in the Raft log.
-pub(super) fn later_boot(request: &Request, cx: &Context<impl LogStore>) -> Option<Incarnation> {
+pub(super) fn later_boot(request: &Request, cx: &Context) -> Option<Incarnation> {
     let state = &cx.state;
     let node = state.node_named(&request.target)?.id;
     let is_own = node == cx.config.me;

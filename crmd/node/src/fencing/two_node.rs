@@ -16,7 +16,6 @@ use rota_fencing::{
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_membership::survival::{Means, PowerStep};
-use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
 use super::devices::{DeviceRunner, configured_devices};
@@ -104,7 +103,7 @@ impl TwoNode {
         self.last_fenced == Some((peer, incarnation))
     }
 
-    pub fn means_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Means {
+    pub fn means_against(&self, peer: NodeId, cx: &Context) -> Means {
         let can_fence = |it: &Device| cx.state.name_of(peer).is_some_and(|name| it.can_fence(name));
         let name = cx.state.name_of(peer);
         if !cx.is_fencing_enabled() {
@@ -120,7 +119,7 @@ impl TwoNode {
         }
     }
 
-    pub fn turns_against(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Turns {
+    pub fn turns_against(&self, peer: NodeId, cx: &Context) -> Turns {
         Turns::against(peer, |it| self.trusted_devices(it, cx), cx)
     }
 
@@ -130,7 +129,7 @@ impl TwoNode {
     }
 
     /// The devices that control the wrong host, according to the log or to this node.
-    pub fn untrusted_devices(&self, cx: &Context<impl LogStore>) -> Vec<WrongTargetDevice> {
+    pub fn untrusted_devices(&self, cx: &Context) -> Vec<WrongTargetDevice> {
         [
             wrong_target::recorded_devices(&cx.state, cx.now.wall, &cx.zone),
             self.miswired_devices.clone(),
@@ -139,7 +138,7 @@ impl TwoNode {
     }
 
     /// The devices that can decide a race. Storage and network fencing cannot: they leave the peer running.
-    pub fn trusted_devices(&self, target: &NodeName, cx: &Context<impl LogStore>) -> Vec<Device> {
+    pub fn trusted_devices(&self, target: &NodeName, cx: &Context) -> Vec<Device> {
         let (untrusted, mut devices) = (self.untrusted_devices(cx), configured_devices(cx));
         devices.retain(|device| {
             !device.unfences
@@ -157,7 +156,7 @@ impl TwoNode {
     pub fn record_power_status(
         &mut self,
         reports: Vec<ObservedPowerStatus>,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
     ) -> Vec<Event> {
         let (devices, topology) = (configured_devices(cx), configured::topology(&cx.state));
         let alive = cx.peers.heartbeat_senders().map(|(id, _)| id).chain([cx.config.me]);
@@ -193,7 +192,7 @@ impl TwoNode {
     pub fn advance(
         &mut self,
         target: Option<RaceTarget>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         devices: &mut DeviceRunner,
         health: &ReplicaHealth,
     ) {
@@ -241,7 +240,7 @@ impl TwoNode {
         &mut self,
         attempt: AttemptId,
         reply: &Reply,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         devices: &mut DeviceRunner,
     ) {
         let Some((race, lost)) = self.race.as_mut().zip(self.lost_peer.as_mut()) else { return };
@@ -262,7 +261,7 @@ impl TwoNode {
 
     /// Records that this node, as the DC, has fenced its peer. The fencing result cannot be committed without the
     /// peer's vote, and a fence race would power the peer off again while it boots.
-    pub fn adopt_verdict(&mut self, verdict: &Verdict, cx: &Context<impl LogStore>) {
+    pub fn adopt_verdict(&mut self, verdict: &Verdict, cx: &Context) {
         let Proof::PoweredOff { devices } = &verdict.proof else { return };
         let peer = cx.state.node_named(&verdict.target).map(|member| member.id);
         let Some(peer) = peer.filter(|peer| cx.replica.may_become_sole_voter(*peer)) else {
@@ -277,7 +276,7 @@ impl TwoNode {
     fn begin_race(
         &mut self,
         (peer, name, incarnation): (NodeId, &NodeName, Incarnation),
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) -> FenceRace {
         let (state, now, me) = (&cx.state, cx.now, cx.config.me);
         self.race_count += 1;
@@ -305,7 +304,7 @@ impl TwoNode {
         peer: &NodeName,
         split: SplitTimes,
         step: PowerStep,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
     ) -> Vec<Effect> {
         let (devices, mut effects) = (self.trusted_devices(peer, cx), Vec::new());
         let Some(race) = &mut self.race else { return effects };
@@ -335,7 +334,7 @@ impl TwoNode {
         effects
     }
 
-    fn cancel_race(&mut self, cx: &mut Context<impl LogStore>, devices: &mut DeviceRunner) {
+    fn cancel_race(&mut self, cx: &mut Context, devices: &mut DeviceRunner) {
         if let Some(mut race) = self.race.take() {
             let mut effects = Vec::new();
             race.cancel(cx.now.moment, &mut effects);
@@ -343,12 +342,7 @@ impl TwoNode {
         }
     }
 
-    fn execute(
-        &mut self,
-        effects: Vec<Effect>,
-        cx: &mut Context<impl LogStore>,
-        devices: &mut DeviceRunner,
-    ) {
+    fn execute(&mut self, effects: Vec<Effect>, cx: &mut Context, devices: &mut DeviceRunner) {
         let (is_reboot, mut failure) = (self.race.as_ref().is_some_and(FenceRace::reboots), None);
         for effect in effects {
             match effect {

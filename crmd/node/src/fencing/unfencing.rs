@@ -11,7 +11,6 @@ use rota_fencing::{
     Action, AttemptId, Device, DeviceId, FenceGoal, HistoryEntry, Outcome, Reply, Topology,
 };
 use rota_ids::{Moment, NodeName};
-use rota_replica::LogStore;
 
 use super::configured;
 use super::devices::{DeviceRunner, configured_devices};
@@ -45,7 +44,7 @@ impl Unfencing {
     pub fn advance(
         &mut self,
         controller: Option<&Controller>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         runner: &mut DeviceRunner,
     ) {
         let Some(controller) = controller else { return self.jobs.clear() };
@@ -56,12 +55,7 @@ impl Unfencing {
         }
     }
 
-    pub fn device_replied(
-        &mut self,
-        attempt: AttemptId,
-        reply: &Reply,
-        cx: &mut Context<impl LogStore>,
-    ) {
+    pub fn device_replied(&mut self, attempt: AttemptId, reply: &Reply, cx: &mut Context) {
         for (target, job) in &mut self.jobs {
             if let Some(error) = job.record_reply(attempt, reply, cx.now.moment) {
                 record_outcome(target, error, cx);
@@ -73,7 +67,7 @@ impl Unfencing {
         &mut self,
         target: NodeName,
         (purpose, token): (ProposalPurpose, FencingToken),
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         runner: &mut DeviceRunner,
     ) {
         let (job, now) = (self.jobs.entry(target.clone()).or_default(), cx.now.moment);
@@ -163,7 +157,7 @@ impl UnfenceJob {
     }
 }
 
-fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context<impl LogStore>) {
+fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context) {
     cx.propose(Entry::FencingNote(HistoryEntry {
         target: target.clone(),
         incarnation: logged_incarnation(target, &cx.state),

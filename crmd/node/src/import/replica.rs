@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use rota_fencing::two_node::LogState;
 use rota_ids::{Moment, NodeId, NodeName};
-use rota_replica::{LogIndex, LogStore, Role};
+use rota_replica::{LogIndex, Role};
 
 use super::fold::Fold;
 use crate::context::Context;
@@ -128,7 +128,7 @@ impl Import {
     }
 
     /// Folds a committed entry.
-    pub fn apply(&mut self, index: LogIndex, proposal: &Proposal, cx: &mut Context<impl LogStore>) {
+    pub fn apply(&mut self, index: LogIndex, proposal: &Proposal, cx: &mut Context) {
         let Some(store) = &mut self.old_store else { return };
         store.fold.apply(proposal);
         if self.known_versions.get(&index.0).is_some_and(|it| !store.fold.has_version(*it)) {
@@ -146,7 +146,7 @@ impl Import {
     }
 
     /// Takes a peer's answer to a sole voter's query.
-    pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context<impl LogStore>) {
+    pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context) {
         let last = cx.replica.last_position();
         let own =
             LogState { last: (last.term, last.index.0), is_sole_voter: true, is_in_charge: false };
@@ -156,7 +156,7 @@ impl Import {
     }
 
     /// Why this replica has no usable state yet, if it has none.
-    pub fn wait(&self, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> Option<ImportWait> {
+    pub fn wait(&self, cx: &Context, health: &ReplicaHealth) -> Option<ImportWait> {
         let store = self.old_store.as_ref()?;
         let names = |nodes: Vec<NodeId>| {
             Vec::from_iter(nodes.iter().filter_map(|it| cx.state.name_of(*it).cloned()))
@@ -179,7 +179,7 @@ impl Import {
     /// If the daemon must restart without its store, or must not run in this cluster.
     pub fn advance(
         &mut self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &mut ReplicaHealth,
     ) -> Result<(), ImportExit> {
         let Some(store) = &mut self.old_store else { return Ok(()) };
@@ -227,7 +227,7 @@ impl Import {
     }
 
     /// On a leader with a current state: logs it if a follower with an old store cannot resynchronize.
-    pub fn assist_followers(&mut self, cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
+    pub fn assist_followers(&mut self, cx: &mut Context, health: &ReplicaHealth) {
         if cx.replica.role() == Role::Leader && health.has_importing_peer() {
             let statuses = health.statuses(cx);
             if statuses
@@ -239,12 +239,7 @@ impl Import {
         }
     }
 
-    fn log_state(
-        &mut self,
-        statuses: &Statuses,
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) {
+    fn log_state(&mut self, statuses: &Statuses, cx: &mut Context, health: &ReplicaHealth) {
         // The entry must directly follow the last one that the state includes.
         if cx.replica.applied_index() < cx.replica.last_index()
             || health.is_diverged()
@@ -273,7 +268,7 @@ impl Import {
 
 impl OldStore {
     /// A sole voter may have booted from an old disk image, so it leads only if no other node has a newer log.
-    fn permit_self_election(&self, cx: &mut Context<impl LogStore>) {
+    fn permit_self_election(&self, cx: &mut Context) {
         let open = Vec::from_iter(peers(cx).filter(|it| self.supersedes.get(it) != Some(&true)));
         let is_sole_voter = cx.replica.is_sole_voter();
         cx.replica.allow_self_election(is_sole_voter && open.is_empty());
@@ -283,12 +278,12 @@ impl OldStore {
     }
 }
 
-fn peers<S: LogStore>(cx: &Context<S>) -> impl Iterator<Item = NodeId> {
+fn peers(cx: &Context) -> impl Iterator<Item = NodeId> {
     cx.state.roster.keys().copied().filter(|it| *it != cx.config.me)
 }
 
 /// The reachable peers that are not known to run this release.
-fn outdated_peers(statuses: &Statuses, cx: &Context<impl LogStore>) -> Vec<NodeId> {
+fn outdated_peers(statuses: &Statuses, cx: &Context) -> Vec<NodeId> {
     cx.peers
         .reachable_peers()
         .filter(|it| statuses.get(it).is_none_or(|it| it.level < LATEST))
@@ -296,7 +291,7 @@ fn outdated_peers(statuses: &Statuses, cx: &Context<impl LogStore>) -> Vec<NodeI
 }
 
 /// Whether this replica may discard its store now. Replicas do so one at a time.
-fn may_resynchronize(leader: NodeId, statuses: &Statuses, cx: &Context<impl LogStore>) -> bool {
+fn may_resynchronize(leader: NodeId, statuses: &Statuses, cx: &Context) -> bool {
     let is_current = |it: &&ReplicaStatus| it.digest.is_some() && !it.is_importing && !it.diverged;
     let Some(leader) = statuses.get(&leader).filter(is_current) else { return false };
     // Of a pair, a leader of the previous release continues alone, because it cannot log its state.
@@ -307,7 +302,7 @@ fn may_resynchronize(leader: NodeId, statuses: &Statuses, cx: &Context<impl LogS
 }
 
 /// Whether the other reachable nodes are a majority. One without a digest may have just discarded its own store.
-fn is_dispensable(node: NodeId, statuses: &Statuses, cx: &Context<impl LogStore>) -> bool {
+fn is_dispensable(node: NodeId, statuses: &Statuses, cx: &Context) -> bool {
     let has_log = |it: &ReplicaStatus| (it.is_importing || it.digest.is_some()) && !it.disk_stalled;
     cx.replica.members().is_quorum(|it| it != node && statuses.get(&it).is_some_and(has_log))
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rota_ids::{Moment, NodeId};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::protocol::entry::Entry;
@@ -22,7 +21,7 @@ const SETTLE_TIME: Duration = Duration::from_millis(300);
 pub(super) struct Interruptions(BTreeMap<NodeId, (Interruption, Moment)>);
 
 impl Interruptions {
-    pub fn record(&mut self, node: NodeId, silence: Duration, cx: &Context<impl LogStore>) {
+    pub fn record(&mut self, node: NodeId, silence: Duration, cx: &Context) {
         let is_member =
             cx.peers.incarnation_of(node).is_some_and(|it| cx.state.is_member(node, it));
         if is_member {
@@ -34,7 +33,7 @@ impl Interruptions {
     }
 
     /// Only the DC reports what every node has seen. In a pair both nodes do, because a silent DC is not replaced.
-    pub fn propose(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn propose(&mut self, cx: &mut Context) {
         self.0.retain(|_, (_, at)| cx.now.moment.since(*at) < ELECTION_TIMEOUT);
         // A deposed DC has seen all its peers fall silent, and needs a moment to learn of its successor.
         let is_settled = self.0.values().any(|(_, at)| cx.now.moment.since(*at) >= SETTLE_TIME);

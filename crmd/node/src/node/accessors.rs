@@ -7,7 +7,7 @@ use rota_cib::zone::Zone;
 use rota_executor::action_request::FencingToken;
 use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
 use rota_membership::Reachability;
-use rota_replica::{LogStore, Members, Position, Replica};
+use rota_replica::{Members, Position, Replica};
 
 use super::Node;
 use crate::activity::Sources;
@@ -26,14 +26,14 @@ use crate::state::ClusterState;
 use crate::voting::{Obstacle, is_hold_pending};
 use crate::{request_checks, upgrade};
 
-impl<S: LogStore> Node<S> {
+impl Node {
     /// The state after all applied entries.
     pub fn state(&self) -> &ClusterState {
         &self.cx.state
     }
 
     /// The replicated log.
-    pub fn replica(&self) -> &Replica<S> {
+    pub fn replica(&self) -> &Replica {
         &self.cx.replica
     }
 

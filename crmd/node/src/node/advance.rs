@@ -1,7 +1,7 @@
 //! The order in which the components advance after each batch of events.
 
 use rota_executor::action_request::FencingToken;
-use rota_replica::{LogStore, Role};
+use rota_replica::Role;
 
 use super::Node;
 use crate::activity::Sources;
@@ -16,7 +16,7 @@ use crate::retries::Retry;
 use crate::voting::Voting;
 use crate::{controller, controller_inputs, fencing, membership, quorum_loss, remote, voting};
 
-impl<S: LogStore> Node<S> {
+impl Node {
     pub(super) fn advance(&mut self) {
         self.detect_loop_stall();
         let quorate = self.is_quorate();
@@ -112,7 +112,7 @@ impl<S: LogStore> Node<S> {
 
     pub(super) fn with_voting<T>(
         &mut self,
-        call: impl FnOnce(&mut Voting, &mut Context<S>, voting::Dependencies<'_>) -> T,
+        call: impl FnOnce(&mut Voting, &mut Context, voting::Dependencies<'_>) -> T,
     ) -> T {
         let deps = voting::Dependencies {
             fencing: &self.fencing,

@@ -2,7 +2,7 @@
 
 use rota_executor::action_request::ActionRequest;
 use rota_ids::{NodeId, Term};
-use rota_replica::{LogIndex, LogStore, StoreId};
+use rota_replica::{LogIndex, StoreId};
 
 use super::Node;
 use crate::context::Context;
@@ -15,7 +15,7 @@ use crate::protocol::message::Message;
 use crate::remote::Input as ToRemotes;
 use crate::voting::Input as ToVoting;
 
-impl<S: LogStore> Node<S> {
+impl Node {
     pub(super) fn route_message(&mut self, from: NodeId, message: Message) {
         if let Message::ReplicaStatus { status, .. } = &message
             && let Some(member) = &status.introduction
@@ -119,7 +119,7 @@ impl<S: LogStore> Node<S> {
 
 /// Rejects messages from nodes outside the roster, and tokens from a later term than the local Raft term. Accepting
 /// such a token would make this node refuse all further requests; a real leader resends.
-fn is_acceptable(from: NodeId, message: &Message, cx: &Context<impl LogStore>) -> bool {
+fn is_acceptable(from: NodeId, message: &Message, cx: &Context) -> bool {
     let token = match message {
         Message::Order(request) => Some(request.token),
         Message::Sync { token } => Some(*token),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rota_ids::{NodeId, NodeName, Term};
 use rota_membership::ViewChange;
-use rota_replica::{self as replica, LogIndex, LogStore, Role};
+use rota_replica::{self as replica, LogIndex, Role};
 use rota_transition::AbortReason;
 
 use super::{Error, Node};
@@ -25,7 +25,7 @@ use crate::state::{
 };
 use crate::voting::Input as ToVoting;
 
-impl<S: LogStore> Node<S> {
+impl Node {
     pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
         match event {
             replica::Effect::Send { .. } if self.voting.withholds_history(&self.cx) => {}

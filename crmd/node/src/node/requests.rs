@@ -1,7 +1,6 @@
 //! Routes the requests of local clients.
 
 use rota_ids::{NodeName, Text};
-use rota_replica::LogStore;
 
 use super::Node;
 use crate::event::{ClientRequest, Output, RequestId, Submission};
@@ -18,7 +17,7 @@ use crate::request_error::RequestError;
 use crate::voting::is_hold_pending;
 use crate::{fencing, tickets, upgrade};
 
-impl<S: LogStore> Node<S> {
+impl Node {
     /// Handles a local client's request. A later output has the reply.
     pub(super) fn route_client_request(&mut self, id: RequestId, mut submission: Submission) {
         if let Some(wait) = self.import.wait(&self.cx, &self.health) {

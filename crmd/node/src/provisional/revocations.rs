@@ -4,7 +4,6 @@
 //! therefore saves it, so that it outlasts the daemon and the host that accepted it.
 
 use rota_ids::Text;
-use rota_replica::LogStore;
 
 use super::ProvisionalWrites;
 use crate::cib;
@@ -19,7 +18,7 @@ impl ProvisionalWrites {
         &mut self,
         tickets: impl Iterator<Item = &'t Text>,
         requests: Vec<RequestId>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
     ) {
         if cx.state.reached < RELEASE_0_5 {
             return requests.into_iter().for_each(|request| cx.reply_done(request));
@@ -39,7 +38,7 @@ impl ProvisionalWrites {
     }
 
     /// Proposes the saved revocations, and forgets those whose grant has ended.
-    pub(super) fn advance_revocations(&mut self, cx: &mut Context<impl LogStore>) {
+    pub(super) fn advance_revocations(&mut self, cx: &mut Context) {
         let count = self.saved.revocations.len();
         self.saved.revocations.retain(|id, last_granted| {
             let ticket = cib::ticket(&cx.state.cib, id);

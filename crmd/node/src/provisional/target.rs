@@ -3,7 +3,6 @@
 use rota_cib::change::{Change, Edit, Item, Lifetime, NewValue};
 use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
 use rota_ids::Text;
-use rota_replica::LogStore;
 
 use super::properties::is_agents_property;
 use crate::cib;
@@ -27,7 +26,7 @@ pub(super) enum Target<'a> {
 }
 
 /// Whether a write changes something that outlasts this node's boot.
-pub(super) fn may_outdate_replica(write: &Entry, cx: &Context<impl LogStore>) -> bool {
+pub(super) fn may_outdate_replica(write: &Entry, cx: &Context) -> bool {
     let is_own = |node: &Text| *node == cx.config.name.0 || *node == cib::node_uuid(cx.config.me);
     let ends_with_boot = write.writes_transient_attribute()
         && matches!(

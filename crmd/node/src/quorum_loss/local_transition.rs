@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{Moment, OpKind, Text};
-use rota_replica::LogStore;
 use rota_transition::executor::{Effect as Step, Input as StepInput, Limits};
 use rota_transition::{ActionId, Executor, Graph, ResourceOp, Task};
 
@@ -44,11 +43,11 @@ fn config_epochs(state: &ClusterState) -> (u64, u64) {
 }
 
 impl LocalTransition {
-    pub fn new(is_shutdown: bool, cx: &Context<impl LogStore>, execution: &mut Execution) -> Self {
+    pub fn new(is_shutdown: bool, cx: &Context, execution: &mut Execution) -> Self {
         Self::from_graph(execution.plan_without_quorum(is_shutdown, cx), is_shutdown, cx)
     }
 
-    pub fn from_graph(graph: Graph, is_shutdown: bool, cx: &Context<impl LogStore>) -> Self {
+    pub fn from_graph(graph: Graph, is_shutdown: bool, cx: &Context) -> Self {
         let mut executor = Executor::new(graph, Limits::DEFAULT);
         let mut due_steps = Vec::new();
         executor.step(StepInput::Begin, &mut due_steps);
@@ -69,12 +68,7 @@ impl LocalTransition {
         }
     }
 
-    pub fn advance(
-        &mut self,
-        is_shutdown: bool,
-        cx: &mut Context<impl LogStore>,
-        execution: &mut Execution,
-    ) {
+    pub fn advance(&mut self, is_shutdown: bool, cx: &mut Context, execution: &mut Execution) {
         // The configuration can change (ending maintenance, say) during a contact too short to count as quorum.
         let is_outdated =
             is_shutdown && !self.is_shutdown || self.config_epochs != config_epochs(&cx.state);
@@ -86,7 +80,7 @@ impl LocalTransition {
         self.run_due_actions(cx, execution);
     }
 
-    pub fn run_due_actions(&mut self, cx: &mut Context<impl LogStore>, execution: &mut Execution) {
+    pub fn run_due_actions(&mut self, cx: &mut Context, execution: &mut Execution) {
         while let Some(step) = self.due_steps.pop() {
             if let Step::Perform(id) = step
                 && self.begin_action(id, cx, execution).is_none()
@@ -143,7 +137,7 @@ impl LocalTransition {
     fn begin_action(
         &mut self,
         id: ActionId,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         execution: &mut Execution,
     ) -> Option<RunId> {
         let action = self.executor.graph().action(id)?;

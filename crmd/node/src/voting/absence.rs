@@ -5,7 +5,6 @@ use std::time::Duration;
 use rota_fencing::two_node::GRACE;
 use rota_ids::{Moment, NodeId};
 use rota_membership::survival::{Facts, Logged, Means, Peer, Waited};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::execution::SavedTakeover;
@@ -68,7 +67,7 @@ impl Absence {
 
     /// Both nodes count their turns from the end of the cluster's detection time, even if evidence or its host's own
     /// detection time has made one of them notice the split sooner.
-    pub fn track_contact(&mut self, peer: Option<NodeId>, cx: &Context<impl LogStore>) {
+    pub fn track_contact(&mut self, peer: Option<NodeId>, cx: &Context) {
         let (common, now) = (Timers::configured(cx.state.lost_after), cx.now.moment);
         let suspicion = peer.and_then(|it| cx.peers.suspicion_of(it));
         self.expected_split = suspicion.map(|(since, _)| since + common.grace());
@@ -92,7 +91,7 @@ impl Absence {
         &mut self,
         peer: NodeId,
         facts: &Facts,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         fencing: &Fencing,
     ) -> Waited {
         let (now, turns) = (cx.now.moment, fencing.turns_against(peer, cx));

@@ -10,7 +10,6 @@ use rota_cib::options::DC_DEADTIME;
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, Moment, NodeId};
 use rota_membership::{Report, Timing};
-use rota_replica::LogStore;
 
 use super::Dependencies;
 use crate::cib;
@@ -60,11 +59,7 @@ impl ColdStart {
     }
 
     /// Returns the nodes whose power status matters.
-    pub fn advance(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        deps: &Dependencies<'_>,
-    ) -> BTreeSet<NodeId> {
+    pub fn advance(&mut self, cx: &mut Context, deps: &Dependencies<'_>) -> BTreeSet<NodeId> {
         self.track_majority(cx);
         self.await_joining_peer(cx);
         self.awaited.clear();
@@ -110,7 +105,7 @@ impl ColdStart {
         if deps.is_dc_idle.is_some() { departed } else { BTreeSet::new() }
     }
 
-    fn await_joining_peer(&mut self, cx: &Context<impl LogStore>) {
+    fn await_joining_peer(&mut self, cx: &Context) {
         if self.first_actions == FirstActions::Released || !cx.is_quorate() {
             return;
         }
@@ -131,7 +126,7 @@ impl ColdStart {
     }
 
     /// When a partition heals, the last peer's heartbeat may be a moment behind those that restore the majority.
-    fn track_majority(&mut self, cx: &Context<impl LogStore>) {
+    fn track_majority(&mut self, cx: &Context) {
         let (rows, now) = (&cx.peers.reachability().rows, cx.now.moment);
         let has_majority = cx.replica.members().is_quorum(|node| rows.contains_key(&node));
         if has_majority && self.minority_size.is_some_and(|size| size < rows.len()) {
@@ -151,10 +146,7 @@ impl ColdStart {
 }
 
 /// The entry that makes those of `nodes` unclean whose graceful shutdown proves nothing, and their new incarnation.
-pub(super) fn expire_departures(
-    nodes: &[NodeId],
-    cx: &Context<impl LogStore>,
-) -> Option<(Entry, Incarnation)> {
+pub(super) fn expire_departures(nodes: &[NodeId], cx: &Context) -> Option<(Entry, Incarnation)> {
     let nodes: Vec<NodeId> =
         nodes.iter().copied().filter(|it| is_cold(cx) && is_departure_doubtful(*it, cx)).collect();
     let incarnation = unseen_incarnation(cx.now.wall);
@@ -162,7 +154,7 @@ pub(super) fn expire_departures(
 }
 
 /// Whether the whole cluster has stopped, or no member of the last membership is known to be in the same boot.
-fn is_cold(cx: &Context<impl LogStore>) -> bool {
+fn is_cold(cx: &Context) -> bool {
     !cx.state.view.members.iter().any(|(node, logged)| {
         let alive = if *node == cx.config.me {
             Some(cx.config.life)
@@ -174,7 +166,7 @@ fn is_cold(cx: &Context<impl LogStore>) -> bool {
 }
 
 /// Whether only its graceful shutdown says that a node runs nothing. Without fencing, every absent node is assumed to.
-fn is_departure_doubtful(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+fn is_departure_doubtful(node: NodeId, cx: &Context) -> bool {
     matches!(cx.state.node_state(node), NodeState::Left(_))
         && !cx.state.is_witness(node)
         && cx.state.departed_with_resources(node).is_none()

@@ -2,7 +2,6 @@
 
 use rota_ids::NodeId;
 use rota_membership::survival::{History, Merge};
-use rota_replica::LogStore;
 
 use super::old_image::HistoryCheck;
 use crate::context::Context;
@@ -10,7 +9,7 @@ use crate::event::Output;
 use crate::replica_health::ReplicaHealth;
 
 /// Begins a recovery generation after this one. The two nodes use alternate numbers.
-pub(super) fn begin_generation(peer: NodeId, after: u64, cx: &mut Context<impl LogStore>) {
+pub(super) fn begin_generation(peer: NodeId, after: u64, cx: &mut Context) {
     let is_odd = cx.config.me < peer;
     cx.replica.enter_generation(after + 1 + u64::from((after % 2 == 1) == is_odd));
 }
@@ -21,7 +20,7 @@ pub(super) fn begin_generation(peer: NodeId, after: u64, cx: &mut Context<impl L
 pub(super) fn advance(
     is_in_charge: bool,
     check: &mut HistoryCheck,
-    cx: &mut Context<impl LogStore>,
+    cx: &mut Context,
     health: &mut ReplicaHealth,
 ) {
     let (is_sole_voter, version) = (cx.replica.is_sole_voter(), cx.state.cib.header.version);

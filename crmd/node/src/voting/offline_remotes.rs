@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use rota_cib::options::DC_DEADTIME;
 use rota_ids::{Moment, NodeId};
-use rota_replica::LogStore;
 
 use super::Dependencies;
 use crate::cib;
@@ -29,11 +28,7 @@ impl OfflineRemotes {
     }
 
     /// Returns the hosts whose power status matters.
-    pub fn advance(
-        &mut self,
-        cx: &mut Context<impl LogStore>,
-        deps: &Dependencies<'_>,
-    ) -> BTreeSet<NodeId> {
+    pub fn advance(&mut self, cx: &mut Context, deps: &Dependencies<'_>) -> BTreeSet<NodeId> {
         // The membership that admits this daemon makes the checks due.
         if self.is_done || !cx.is_member() {
             return BTreeSet::new();

@@ -6,7 +6,6 @@
 
 use rota_ids::NodeId;
 use rota_membership::survival::History;
-use rota_replica::LogStore;
 
 use super::forks;
 use crate::context::Context;
@@ -28,17 +27,12 @@ pub(super) enum HistoryCheck {
 
 impl HistoryCheck {
     /// Whether Raft messages to and from the peer are dropped.
-    pub fn isolates(self, is_in_charge: bool, cx: &Context<impl LogStore>) -> bool {
+    pub fn isolates(self, is_in_charge: bool, cx: &Context) -> bool {
         self != Self::Done && is_in_charge && only_peer(cx).is_some()
     }
 
     /// Asks the peer, answers it, and records both in `own`, which the caller publishes.
-    pub fn advance(
-        &mut self,
-        own: &mut History,
-        cx: &mut Context<impl LogStore>,
-        health: &ReplicaHealth,
-    ) {
+    pub fn advance(&mut self, own: &mut History, cx: &mut Context, health: &ReplicaHealth) {
         let peer = only_peer(cx);
         let theirs = peer.and_then(|it| health.peer_status(it, cx)).map(|it| it.history);
         let is_answered = theirs.is_some_and(|it| {
@@ -72,7 +66,7 @@ impl HistoryCheck {
 }
 
 /// Makes this node's history supersede the peer's, if it is newer and this node has a vote in it.
-fn prevail(peer: NodeId, theirs: History, cx: &mut Context<impl LogStore>) -> bool {
+fn prevail(peer: NodeId, theirs: History, cx: &mut Context) -> bool {
     let (generation, version) = (cx.replica.generation(), cx.state.cib.header.version);
     if !theirs.is_older_than(generation, (version.admin_epoch, version.epoch))
         || !(cx.replica.is_sole_voter() || cx.replica.become_sole_voter(peer))
@@ -89,7 +83,7 @@ fn prevail(peer: NodeId, theirs: History, cx: &mut Context<impl LogStore>) -> bo
 }
 
 /// The other node of a pair. A tie-breaker knows which log is outdated, and needs no such check.
-fn only_peer(cx: &Context<impl LogStore>) -> Option<NodeId> {
+fn only_peer(cx: &Context) -> Option<NodeId> {
     let state = &cx.state;
     let applies =
         state.roster.len() == 2 && state.reached >= RELEASE_0_5 && state.quorum_device().is_none();

@@ -9,7 +9,7 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use rota_membership::survival::{
     Condition, Decision, Facts, Finding, Logged, Means, Peer, Standing, Wait, Waited,
 };
-use rota_replica::{LogStore, StoreId};
+use rota_replica::StoreId;
 
 use super::absence::Absence;
 use super::peer_window::PeerWindow;
@@ -53,7 +53,7 @@ pub(super) struct Pair {
 }
 
 impl Pair {
-    pub fn new(saved: Option<SavedTakeover>, cx: &mut Context<impl LogStore>) -> Self {
+    pub fn new(saved: Option<SavedTakeover>, cx: &mut Context) -> Self {
         cx.replica.allow_self_election(false);
         let standing =
             |it: SavedTakeover| if it.is_alone { Standing::Alone } else { Standing::Member };
@@ -86,7 +86,7 @@ impl Pair {
     }
 
     /// Whether this node is the only voter, and may elect itself.
-    pub fn is_in_charge_alone(&self, cx: &Context<impl LogStore>) -> bool {
+    pub fn is_in_charge_alone(&self, cx: &Context) -> bool {
         cx.replica.is_sole_voter() && self.may_elect_itself
     }
 
@@ -103,7 +103,7 @@ impl Pair {
         self.confirmed.insert(peer);
     }
 
-    pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context<impl LogStore>) {
+    pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context) {
         if cx.replica.is_sole_voter() && !self.may_elect_itself {
             let is_older = self.log_state(cx).supersedes(theirs, cx.config.me < peer);
             self.peer_logs
@@ -111,7 +111,7 @@ impl Pair {
         }
     }
 
-    pub fn log_state(&self, cx: &Context<impl LogStore>) -> LogState {
+    pub fn log_state(&self, cx: &Context) -> LogState {
         let (last, is_sole_voter) = (cx.replica.last_position(), cx.replica.is_sole_voter());
         let is_in_charge = cx.is_elected() || self.is_in_charge_alone(cx);
         LogState { last: (last.term, last.index.0), is_sole_voter, is_in_charge }
@@ -120,7 +120,7 @@ impl Pair {
     /// Decides about each peer that could have continued without this node, and continues if none prevents it.
     pub fn advance(
         &mut self,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         deps: &Dependencies<'_>,
         tie_breaker: &TieBreaker,
     ) -> Option<Waiting> {
@@ -180,7 +180,7 @@ impl Pair {
     fn facts(
         &mut self,
         peer: NodeId,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         deps: &Dependencies<'_>,
         tie_breaker: &TieBreaker,
     ) -> (Facts, Option<Incarnation>) {
@@ -232,7 +232,7 @@ impl Pair {
     fn peer_state(
         &self,
         peer: NodeId,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         deps: &Dependencies<'_>,
     ) -> (Peer, Option<Incarnation>) {
         if self.wiped_store(cx.now.moment).is_some() {
@@ -264,12 +264,7 @@ impl Pair {
         (state, running)
     }
 
-    fn become_sole_voter(
-        &mut self,
-        peer: NodeId,
-        may_fork: bool,
-        cx: &mut Context<impl LogStore>,
-    ) -> bool {
+    fn become_sole_voter(&mut self, peer: NodeId, may_fork: bool, cx: &mut Context) -> bool {
         let has_continued = match self.wiped_store(cx.now.moment) {
             Some(store) => cx.replica.remove_wiped_peer(peer, store) == Ok(true),
             None => cx.replica.become_sole_voter(peer),
@@ -284,7 +279,7 @@ impl Pair {
     }
 }
 
-fn logged(cx: &Context<impl LogStore>) -> Logged {
+fn logged(cx: &Context) -> Logged {
     match cx.state.node_state(cx.config.me) {
         NodeState::Member(it) if it == cx.config.life => Logged::Member,
         own if !is_own_latest_log(own, cx.config.life) => Logged::Earlier,
@@ -294,7 +289,7 @@ fn logged(cx: &Context<impl LogStore>) -> Logged {
 }
 
 /// The peer's latest incarnation as a member. The peer may have committed memberships that this node has not applied.
-fn latest_incarnation(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Incarnation> {
+fn latest_incarnation(peer: NodeId, cx: &Context) -> Option<Incarnation> {
     let unapplied = cx.replica.unapplied_data().unwrap_or_default();
     let admitted =
         unapplied.iter().rev().find_map(|data| match Proposal::decode(data).ok()?.entry {
@@ -305,7 +300,7 @@ fn latest_incarnation(peer: NodeId, cx: &Context<impl LogStore>) -> Option<Incar
 }
 
 /// If this node is the only voter: the peers that may have been the DC since its Raft log was written.
-fn former_voters(cx: &Context<impl LogStore>) -> Vec<NodeId> {
+fn former_voters(cx: &Context) -> Vec<NodeId> {
     let state = &cx.state;
 
     if !cx.replica.is_sole_voter() {
@@ -320,7 +315,7 @@ fn former_voters(cx: &Context<impl LogStore>) -> Vec<NodeId> {
 }
 
 /// The other voter, if there are exactly two.
-pub(super) fn other_voter(cx: &Context<impl LogStore>) -> Option<NodeId> {
+pub(super) fn other_voter(cx: &Context) -> Option<NodeId> {
     let (me, members) = (cx.config.me, cx.replica.members());
     let is_pair = members.voters.len() == 2 && !members.is_joint() && members.voters.contains(&me);
     members.voters.iter().copied().find(|node| *node != me).filter(|_| is_pair)

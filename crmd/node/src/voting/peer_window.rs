@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use rota_ids::{Moment, NodeId};
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::fencing::Fencing;
@@ -45,12 +44,7 @@ impl PeerWindow {
     }
 
     /// Call it in each round. `split` is when this node's own detection time has ended.
-    pub fn track_contact(
-        &mut self,
-        peer: Option<NodeId>,
-        split: Option<Moment>,
-        cx: &Context<impl LogStore>,
-    ) {
+    pub fn track_contact(&mut self, peer: Option<NodeId>, split: Option<Moment>, cx: &Context) {
         let now = cx.now.moment;
         // A peer also waits for a node whose disk is stalled.
         let is_in_contact = peer.is_some_and(|peer| {
@@ -77,7 +71,7 @@ impl PeerWindow {
     /// Proposes the hold if the window may have opened. That precedes the result of any later fencing in the log.
     ///
     /// The turns begin after a short grace, which is left out here to cover the difference between the nodes' timers.
-    pub fn hold_if_open(&self, peer: NodeId, fencing: &Fencing, cx: &mut Context<impl LogStore>) {
+    pub fn hold_if_open(&self, peer: NodeId, fencing: &Fencing, cx: &mut Context) {
         let may_be_running = cx.state.is_online(peer) || cx.state.is_lost(peer);
         // A committed hold is not enough: the peer may have ended it during a short contact.
         if is_hold_pending(peer, cx) || !may_be_running || cx.state.reached < RELEASE_0_5 {
@@ -93,7 +87,7 @@ impl PeerWindow {
 }
 
 /// Whether this node has proposed a hold on a peer's resources that is not committed yet.
-pub(crate) fn is_hold_pending(peer: NodeId, cx: &Context<impl LogStore>) -> bool {
+pub(crate) fn is_hold_pending(peer: NodeId, cx: &Context) -> bool {
     cx.proposals.iter().any(
         |it| matches!(it.entry, Entry::PromotionHold(node, HoldUpdate::Begin(_)) if node == peer),
     )

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use rota_ids::NodeId;
-use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::event::Output;
@@ -21,14 +20,14 @@ pub(super) struct Introductions(BTreeMap<NodeId, Member>);
 
 impl Introductions {
     /// Takes the addresses of an authenticated peer.
-    pub fn receive(&mut self, member: Member, cx: &mut Context<impl LogStore>) {
+    pub fn receive(&mut self, member: Member, cx: &mut Context) {
         let is_unknown = !cx.state.roster.is_empty() && member.id.0 > cx.state.highest_id;
         if is_unknown && self.0.insert(member.id, member.clone()) != Some(member) {
             self.publish_roster(cx);
         }
     }
 
-    pub fn publish_roster(&mut self, cx: &mut Context<impl LogStore>) {
+    pub fn publish_roster(&mut self, cx: &mut Context) {
         self.0.retain(|node, _| node.0 > cx.state.highest_id);
         // Publish only the latest roster: an old one from a log replay would disconnect newer nodes.
         cx.outputs.retain(|output| !matches!(output, Output::Roster(_)));
@@ -39,7 +38,7 @@ impl Introductions {
 }
 
 /// Sends this node's addresses to the absent nodes that joined before it.
-pub(super) fn introduce_self(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
+pub(super) fn introduce_self(cx: &mut Context, health: &ReplicaHealth) {
     if !cx.claim_retry(Retry::Introduce) {
         return;
     }

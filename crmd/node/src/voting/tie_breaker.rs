@@ -5,7 +5,7 @@ use std::time::Duration;
 use rota_ids::{Moment, Text};
 use rota_membership::survival::{Claim as ClaimState, ClaimStep};
 use rota_membership::tie_breaker::{Claim, ClaimOutcome, Claimant, Demand, LogPosition};
-use rota_replica::{LogStore, Position};
+use rota_replica::Position;
 
 use crate::context::Context;
 use crate::event::Output;
@@ -46,7 +46,7 @@ struct Session {
 
 impl TieBreaker {
     /// Starts over if the configured tie-breaker has changed.
-    pub fn follow_configuration(&mut self, cx: &Context<impl LogStore>) {
+    pub fn follow_configuration(&mut self, cx: &Context) {
         let device = cx.state.quorum_device();
         if device == self.session.as_ref().map(|it| &it.device) {
             return;
@@ -67,7 +67,7 @@ impl TieBreaker {
     }
 
     /// The state of this node's claim, if the pair has a tie-breaker or may be getting one.
-    pub fn claim(&self, cx: &Context<impl LogStore>) -> Option<ClaimState> {
+    pub fn claim(&self, cx: &Context) -> Option<ClaimState> {
         if !cx.replica.is_sole_voter() && may_be_changing(cx) {
             return Some(ClaimState::Changing);
         }
@@ -92,7 +92,7 @@ impl TieBreaker {
         &mut self,
         is_in_charge: bool,
         step: Option<ClaimStep>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         health: &mut ReplicaHealth,
     ) {
         let now = cx.now.moment;
@@ -173,7 +173,7 @@ impl Session {
 }
 
 /// The end of this node's Raft log.
-fn last_position(cx: &Context<impl LogStore>) -> LogPosition {
+fn last_position(cx: &Context) -> LogPosition {
     to_log_position(cx.replica.last_position())
 }
 
@@ -183,7 +183,7 @@ const fn to_log_position(position: Position) -> LogPosition {
 
 /// Whether the peer may have applied an entry that adds or removes the tie-breaker, and this node has not. The two
 /// would then follow different rules, and could both continue.
-fn may_be_changing(cx: &Context<impl LogStore>) -> bool {
+fn may_be_changing(cx: &Context) -> bool {
     let is_change = |data: &Vec<u8>| {
         Proposal::decode(data).is_ok_and(|it| matches!(it.entry, Entry::QuorumDevice(..)))
     };

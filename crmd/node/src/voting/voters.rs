@@ -6,7 +6,7 @@ use rota_cib::options::{
 use rota_ids::{Moment, NodeId, NodeName, ViewId};
 use rota_membership::voters::{MAJORITY_VOTERS_MIN, VoteCandidate, VotePolicy, choose_voters};
 use rota_replica::limits::VOTERS_MAX;
-use rota_replica::{ConfChangeError, LogStore, MemberRole, Members, StoreId};
+use rota_replica::{ConfChangeError, MemberRole, Members, StoreId};
 
 use super::Dependencies;
 use crate::cib;
@@ -27,7 +27,7 @@ pub(super) struct VoterChanges {
 
 impl VoterChanges {
     /// Requests the next change. Raft may refuse or drop it, so it is derived again periodically.
-    pub fn advance(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
+    pub fn advance(&mut self, cx: &mut Context, deps: &Dependencies<'_>) {
         if self.membership.0 != cx.state.view.id {
             self.membership = (cx.state.view.id, cx.now.moment);
         }
@@ -66,7 +66,7 @@ impl VoterChanges {
         }
     }
 
-    fn policy(&self, cx: &Context<impl LogStore>) -> VotePolicy {
+    fn policy(&self, cx: &Context) -> VotePolicy {
         let (cib, wall, zone) = (&cx.state.cib, cx.now.wall, &cx.zone);
         let mut policy = VotePolicy::new(VOTERS_MAX);
         policy.is_odd = cib::typed_property(cib, &AUTO_TIE_BREAKER, wall, zone);
@@ -78,11 +78,7 @@ impl VoterChanges {
 }
 
 /// The voters that stay in the cluster, and the learners that could vote at once.
-fn candidates(
-    members: &Members,
-    cx: &Context<impl LogStore>,
-    deps: &Dependencies<'_>,
-) -> Vec<VoteCandidate> {
+fn candidates(members: &Members, cx: &Context, deps: &Dependencies<'_>) -> Vec<VoteCandidate> {
     let state = &cx.state;
     let preferred = cib::typed_property(&state.cib, &AUTO_TIE_BREAKER_NODES, cx.now.wall, &cx.zone);
     let names = || state.roster.values().map(|it| it.name.as_str());
@@ -113,8 +109,8 @@ fn candidates(
 
 /// Takes the vote of a node that is to be removed, and fills vacancies. The rules for two voters allow only changes of
 /// a single node.
-fn change_one_by_one(members: &Members, removal: Option<NodeId>, cx: &mut Context<impl LogStore>) {
-    let request = |node: NodeId, role, cx: &mut Context<_>| {
+fn change_one_by_one(members: &Members, removal: Option<NodeId>, cx: &mut Context) {
+    let request = |node: NodeId, role, cx: &mut Context| {
         if let Some(store) = members.stores.get(&node) {
             let _ = cx.replica.add_member(node, *store, role);
         }
@@ -139,7 +135,7 @@ fn change_one_by_one(members: &Members, removal: Option<NodeId>, cx: &mut Contex
 
 /// Whether the leader must delay a node's removal until the membership has dropped the node and Raft has taken its
 /// vote. Otherwise the cluster would depend on the vote of a node whose messages it ignores.
-pub(crate) fn removal_must_wait(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+pub(crate) fn removal_must_wait(node: NodeId, cx: &Context) -> bool {
     let (state, members) = (&cx.state, cx.replica.members());
     match state.view.members.get(&node) {
         Some(it) => cx.peers.has_left(node, *it) || cib::has_shutdown_request(&state.cib, node),
@@ -151,7 +147,7 @@ pub(crate) fn removal_must_wait(node: NodeId, cx: &Context<impl LogStore>) -> bo
 }
 
 /// While the store is empty, asks all peers to have this node added to Raft.
-pub(super) fn request_raft_membership(cx: &mut Context<impl LogStore>) {
+pub(super) fn request_raft_membership(cx: &mut Context) {
     if cx.replica.members().voters.is_empty() && cx.claim_retry(Retry::JoinRaft) {
         let store = cx.replica.store_id().0;
         cx.outputs.extend(
@@ -163,12 +159,7 @@ pub(super) fn request_raft_membership(cx: &mut Context<impl LogStore>) {
 }
 
 /// Adds a node with an empty store to Raft, as a voter if there are too few.
-pub(super) fn add_empty_store(
-    node: NodeId,
-    store: StoreId,
-    is_dc: bool,
-    cx: &mut Context<impl LogStore>,
-) {
+pub(super) fn add_empty_store(node: NodeId, store: StoreId, is_dc: bool, cx: &mut Context) {
     if !is_dc || !cx.state.roster.contains_key(&node) {
         return;
     }
@@ -188,13 +179,13 @@ pub(super) fn add_empty_store(
     }
 }
 
-pub(super) fn reject_stale_store(node: NodeId, cx: &mut Context<impl LogStore>) {
+pub(super) fn reject_stale_store(node: NodeId, cx: &mut Context) {
     cx.send(node, Message::StoreIsStale { least: cx.replica.min_store_id(node).0 });
 }
 
 /// Raises the ID of this node's empty log store to `minimum`. Store IDs derive from the clock, so a new ID is too low
 /// if the clock is behind or was once ahead.
-pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context<impl LogStore>) {
+pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context) {
     if !cx.peers.is_reachable(from) {
         return;
     }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rota_fencing::{JobView, Phase, Proof, Verdict};
 use rota_ids::{Moment, NodeId, NodeName, ViewId};
-use rota_replica::LogStore;
 use rota_status::PendingFencing;
 
 use crate::consensus::proposals::ProposalPurpose;
@@ -29,7 +28,7 @@ impl WatchdogExpiry {
     pub fn advance(
         &mut self,
         fencing_timeout: Option<Duration>,
-        cx: &mut Context<impl LogStore>,
+        cx: &mut Context,
         controller: Option<&Controller>,
         fencing: &Fencing,
     ) {
@@ -53,11 +52,7 @@ impl WatchdogExpiry {
     }
 
     /// The progress of a fencing job that waits for its target's watchdog.
-    pub fn progress(
-        &self,
-        job: &JobView<'_>,
-        cx: &Context<impl LogStore>,
-    ) -> Option<PendingFencing> {
+    pub fn progress(&self, job: &JobView<'_>, cx: &Context) -> Option<PendingFencing> {
         let armed = cx
             .state
             .watchdog_of(job.target)
@@ -78,7 +73,7 @@ impl WatchdogExpiry {
     fn next_entry(
         &self,
         job: &JobView<'_>,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
         controller: &Controller,
     ) -> Option<Entry> {
         let node = cx.state.node_named(job.target)?.id;
@@ -107,7 +102,7 @@ impl WatchdogExpiry {
         name: &NodeName,
         node: NodeId,
         armed: ArmedWatchdogRecord,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
     ) -> Option<Verdict> {
         let incarnation = cx.state.node_state(node).lost()?;
         let (since, applied_at) = *self.leases_ended.get(&node)?;
@@ -128,6 +123,6 @@ impl WatchdogExpiry {
 }
 
 /// Whether a node sends heartbeats although its event loop is stalled.
-fn is_hanging(node: NodeId, cx: &Context<impl LogStore>) -> bool {
+fn is_hanging(node: NodeId, cx: &Context) -> bool {
     cx.peers.heartbeat_incarnation(node).is_some() && !cx.peers.is_reachable(node)
 }

@@ -2,7 +2,6 @@
 
 use rota_node::disk::{DiskReport, LostLog, SavedConfiguration};
 use rota_node::{Node, Now, RestoreError};
-use rota_sim::disk::SimDisk;
 use rota_sim::world::World;
 
 use super::*;
@@ -26,7 +25,7 @@ impl Scenario {
         (0..self.hosts.len()).for_each(|host| self.repair_disk(host));
     }
 
-    fn node(&mut self, host: usize) -> &mut Node<SimDisk> {
+    fn node(&mut self, host: usize) -> &mut Node {
         &mut self.hosts[host].daemon.as_mut().unwrap().node
     }
 

@@ -8,7 +8,6 @@ use rota_node::{ClientRequest, Node, Submission};
 use rota_protocol::quorum_device::{
     DeviceHealth, DeviceKey, DeviceStore, NewDeviceStore, QuorumDevice,
 };
-use rota_store::BackgroundLog;
 use tonic::Status;
 
 use super::AdminService;
@@ -113,7 +112,7 @@ async fn remove_unless_usable(
 }
 
 /// The first node that has not used the tie-breaker successfully, and its error if it has tried.
-fn first_problem(node: &Node<BackgroundLog>, nodes: [NodeId; 2]) -> Option<(Text, Option<Text>)> {
+fn first_problem(node: &Node, nodes: [NodeId; 2]) -> Option<(Text, Option<Text>)> {
     let statuses = node.replica_statuses();
     nodes.iter().find_map(|id| {
         let name = node.state().name_of(*id)?.0.clone();

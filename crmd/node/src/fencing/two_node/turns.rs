@@ -7,7 +7,6 @@ use rota_cib::zone::Zone;
 use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
 use rota_fencing::{AttemptId, Device, RandomFraction, arp_check};
 use rota_ids::{NodeId, NodeName, WallTime};
-use rota_replica::LogStore;
 
 use crate::cib;
 use crate::context::Context;
@@ -33,7 +32,7 @@ impl Turns {
         peer: NodeId,
 
         trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
-        cx: &Context<impl LogStore>,
+        cx: &Context,
     ) -> Self {
         let own = &cx.config.name;
         let other = cx.state.name_of(peer).unwrap_or(own);
@@ -75,7 +74,7 @@ pub(crate) fn turn_length(state: &ClusterState, now: WallTime, zone: &Zone) -> D
 }
 
 /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.
-pub(super) fn start_arp_check(race: AttemptId, peer: NodeId, cx: &mut Context<impl LogStore>) {
+pub(super) fn start_arp_check(race: AttemptId, peer: NodeId, cx: &mut Context) {
     if !configured::uses_arp_check(&cx.state.cib, cx.now.wall, &cx.zone) {
         return;
     }
