@@ -47,7 +47,7 @@ declare -A filters=(
 # The suite 'model': a package, and a part of its tests' names.
 declare -A models=(
     [rota-instance]=::a_
-    [rota-node]=remote_model::
+    [rota-engine]=remote_model::
     [rota-membership]=_model::
     [rota-sim]=voting_model::
 )

@@ -407,7 +407,7 @@ suite_policy_fuzz() {
 suite_libfuzzer() {
     require_packages build-essential:c++
     has_version cargo-fuzz 0.13.1 || compile_cargo_tool cargo-fuzz 0.13.1
-    cd crmd/policy || exit
+    cd crmd/scheduler || exit
     mkdir -p fuzz/corpus/plan
     # Sanitizers need a nightly compiler, and the planner has no unsafe code.
     cargo-fuzz run --sanitizer none plan fuzz/corpus/plan ../../tests/corpus/policy -- -dict=fuzz/cib.dict \

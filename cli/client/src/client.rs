@@ -26,12 +26,12 @@ use rota_cib::Version;
 use rota_edit::error::Error;
 use rota_fencing::coverage::CoverageReport;
 use rota_protocol::refusal::{Refusal, RefusalKind};
-use rota_settings::reload::Guard;
-use rota_status::Status;
-use rota_wire::admin::admin_client::AdminClient;
-use rota_wire::admin::{
+use rota_rpc::admin::admin_client::AdminClient;
+use rota_rpc::admin::{
     ChangeReply, PrivateReply, PrivateRequest, StatusReply, StatusRequest, TryDevicesRequest,
 };
+use rota_settings::reload::Guard;
+use rota_status::Status;
 pub use tokens::DEFAULT_TOKEN_LIFETIME;
 use tokio::runtime::LocalRuntime;
 use tonic::Response;

@@ -3,11 +3,11 @@
 use std::ffi::CString;
 
 use nix::unistd::{Group, User, getgrouplist};
-use rota_access::Rights;
+use rota_cib::access::Rights;
+use rota_cib::dom::Element;
 use rota_cib::xml;
 use rota_edit::document::patchset::{self, VersionInfo};
 use rota_edit::error::Error;
-use rota_xml::Element;
 
 use crate::host;
 

@@ -77,7 +77,7 @@ impl Report {
     /// Collects this host's files. An unresponsive daemon is not an error, since that is when reports are needed.
     pub fn collect(config_dir: &ConfigDir, period: Period) -> Result<Self, Error> {
         let mut report = Self::default();
-        report.add("version.txt", rota_version::current());
+        report.add("version.txt", rota_system::version::current());
         if let Err(error) = report.add_cluster_state(period) {
             report.add("no-daemon.txt", error.to_string());
         }
@@ -279,7 +279,7 @@ fn write_settings(folder: &Path, config_dir: &ConfigDir) -> std::io::Result<()> 
         let given = settings
             .agent_env
             .iter_mut()
-            .filter(|(name, value)| rota_access::display::is_sensitive(name, value));
+            .filter(|(name, value)| rota_cib::access::display::is_sensitive(name, value));
         given.for_each(|(_, value)| REDACTED.clone_into(value));
         ConfigDir::new(folder).write_settings(&settings)
     });

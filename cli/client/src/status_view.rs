@@ -7,11 +7,11 @@ use rota_cib::index::Index;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
-use rota_ids::{WallTime, strip_instance_suffix};
-use rota_policy::Options;
-use rota_policy::status_tree::{self, NodeKind, StatusTree};
-pub use rota_policy::status_tree::{Instance, Node, ResourceStatus};
+use rota_scheduler::Options;
+use rota_scheduler::status_tree::{self, NodeKind, StatusTree};
+pub use rota_scheduler::status_tree::{Instance, Node, ResourceStatus};
 use rota_status::{NodeCondition, Status};
+use rota_types::{WallTime, strip_instance_suffix};
 
 use crate::emulated_versions::{FEATURE_SET, PACEMAKER_BUILD, PACEMAKER_VERSION};
 use crate::host::clock::now;
@@ -185,5 +185,5 @@ pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
 pub fn canonical_node_name(cib: &Cib, name: &str) -> Text {
     let configured = cib.config.nodes.iter().map(|node| &node.uname);
     let names = configured.chain(cib.status.nodes.iter().map(|state| &state.uname));
-    rota_ids::NodeName::canonical(name, names.map(Text::as_str)).0
+    rota_types::NodeName::canonical(name, names.map(Text::as_str)).0
 }

@@ -10,7 +10,7 @@ use rota_cib::{Cib, Text};
 use rota_client::client::Client;
 use rota_client::out;
 use rota_client::status_view::{canonical_node_name, node_id};
-use rota_wire::admin::PrivateReply;
+use rota_rpc::admin::PrivateReply;
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::attribute::{
@@ -235,7 +235,7 @@ fn query(
     known.extend(private.map(|private| (private.node.as_str(), private.value.as_str())));
     known.retain(|host, _| node.is_none_or(|node| node.as_str() == *host));
     for (host, value) in &known {
-        super::xml_output::push_element(rota_xml::element(
+        super::xml_output::push_element(rota_cib::dom::element(
             "attribute",
             &[("name", name), ("value", value), ("host", host)],
         ));

@@ -14,12 +14,12 @@ use super::failure::{
     EXIT_BAD_CONFIG, EXIT_BAD_DATA, EXIT_ERROR, EXIT_EXISTS, EXIT_NOT_FOUND, EXIT_UNSAFE,
     EXIT_USAGE, Failure, ToolResult,
 };
+use rota_cib::dom::{Element, element};
+use rota_cib::dom::{XPath, XPathError};
 use rota_client::host;
 use rota_client::out;
 use rota_edit::document::patchset;
 use rota_edit::document::schema;
-use rota_xml::{Element, element};
-use rota_xml::{XPath, XPathError};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

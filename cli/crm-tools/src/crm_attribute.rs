@@ -16,7 +16,7 @@ use super::attribute::{
 use super::cib_source::CibSource;
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::{list_options, xml_output};
-use rota_xml::element;
+use rota_cib::dom::element;
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

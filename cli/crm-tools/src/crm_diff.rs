@@ -2,9 +2,9 @@
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::failure::{EXIT_BAD_DATA, EXIT_ERROR, Failure, ToolResult};
+use rota_cib::dom::Element;
 use rota_client::out;
 use rota_edit::document::patchset::{PatchError, VersionInfo, apply, create_patch};
-use rota_xml::Element;
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rota_cib::dom::element;
 use rota_client::out;
-use rota_xml::element;
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::failure::{EXIT_CODES, EXIT_USAGE, Failure, ToolResult, exit_code_text};

@@ -5,7 +5,7 @@ use rota_cib::failures::{fail_count_name, parse_name};
 use rota_cib::value::{parse_duration, parse_score};
 use rota_cib::{Cib, Score, Text};
 use rota_client::out;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::attribute::require_node_id;

@@ -1,9 +1,9 @@
 //! `crm_node`: membership queries.
 
+use rota_cib::dom::{Element, element};
 use rota_client::out;
 use rota_protocol::request::ClientRequest;
 use rota_status::{NodeCondition, NodeReport, Status};
-use rota_xml::{Element, element};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::CibSource;

@@ -21,7 +21,7 @@ use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::{Cib, Text};
 use rota_client::status_view::canonical_node_name;
 use rota_client::status_view::{StatusView, matching_instances};
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::OptionalValue, OptionValue::Value,

@@ -6,12 +6,12 @@ use rota_cib::index::Index;
 use rota_cib::rule::{Condition, Rule};
 use rota_client::host::clock::now;
 use rota_client::out;
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::cib_source::{CibSource, parse_cib};
 use super::failure::{EXIT_BAD_DATA, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
-use rota_xml::element;
+use rota_cib::dom::element;
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

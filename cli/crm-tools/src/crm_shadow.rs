@@ -11,10 +11,10 @@ use super::cib_source::{CibSource, active_shadow_name, shadow_file};
 use super::cibadmin::{commit, empty_cib, load_document};
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::xml_output::{push_element, text_element};
+use rota_cib::dom::{Element, element};
 use rota_client::host::files::write_private;
 use rota_client::out;
 use rota_edit::document::patchset::{VersionInfo, apply, create_patch};
-use rota_xml::{Element, element};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

@@ -10,8 +10,8 @@ use rota_client::host::clock::now as clock;
 use rota_client::host::files::write_private;
 use rota_client::{out, out_part};
 use rota_edit::error::Error;
-use rota_ids::WallTime;
-use rota_policy::{Options, Plan, simulate};
+use rota_scheduler::{Options, Plan, simulate};
+use rota_types::WallTime;
 
 use super::cib_source::{CibSource, parse_cluster_cib};
 use super::failure::{EXIT_USAGE, Failure, ToolResult};
@@ -104,10 +104,10 @@ fn run_simulation(request: &SimulationRequest) -> Result<String, Failure> {
     if !request.runs_scheduler() {
         return save_output(&cib, args).map(|()| out);
     }
-    let plan = plan.unwrap_or_else(|| rota_policy::plan(&cib, now, &options));
+    let plan = plan.unwrap_or_else(|| rota_scheduler::plan(&cib, now, &options));
     write_transition_report(request, &cib, &plan, &mut out);
     if let Some(path) = args.value("dot") {
-        write_file(path, rota_transition::dot::render(&plan.graph))?;
+        write_file(path, rota_execution::transition::dot::render(&plan.graph))?;
     }
     if let Some(path) = args.value("graph") {
         write_file(path, graph::render_graph_xml(&cib, &plan.graph))?;
@@ -248,7 +248,7 @@ fn profile_scheduler(directory: &str, repeat: u32) {
         let started = std::time::Instant::now();
         let mut actions = 0;
         for _ in 0..repeat {
-            actions = rota_policy::plan(&cib, now, &Options::default()).graph.actions.len();
+            actions = rota_scheduler::plan(&cib, now, &Options::default()).graph.actions.len();
         }
         out!(
             "  * {} read {:.4} s, planned in {:.4} s, {actions} actions",

@@ -19,7 +19,7 @@ use super::cibadmin::load_document;
 use super::crm_mon::text;
 use super::failure::{EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::xml_output;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[

@@ -65,7 +65,7 @@ pub fn run(argv: &[String]) -> ToolResult {
         write_private(path, text.as_bytes())
             .map_err(|error| Failure::new(73, format!("crm_verify: {path}: {error}")))?;
     }
-    let root = rota_xml::Element::from_xml(&text).unwrap_or_default();
+    let root = rota_cib::dom::Element::from_xml(&text).unwrap_or_default();
     let cib = parse_cib(&text).map_err(|failure| {
         Failure::new(
             if root.name == "cib" { EXIT_BAD_CONFIG } else { EXIT_NOT_A_CIB },

@@ -1,7 +1,7 @@
 //! `crmadmin`: the DC, the node list and controller status.
 
+use rota_cib::dom::element;
 use rota_client::out;
-use rota_xml::element;
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::OptionalValue, OptionValue::Value,
@@ -53,7 +53,7 @@ pub fn run(argv: &[String]) -> ToolResult {
 fn print_controller_status(node: &str, quiet: bool) -> ToolResult {
     let Some(report) = CibSource::connect()?.status_report()? else { return Ok(()) };
     let names = report.nodes.iter().map(|one| one.name.as_str());
-    let node = rota_ids::NodeName::resolve(node, names).unwrap_or(node);
+    let node = rota_types::NodeName::resolve(node, names).unwrap_or(node);
     let found = report.nodes.iter().find(|one| one.name.as_str() == node);
     let found = found
         .ok_or_else(|| Failure::new(EXIT_NOT_FOUND, format!("error: there is no node '{node}'")))?;

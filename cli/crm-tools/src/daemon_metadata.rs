@@ -6,7 +6,7 @@ use rota_client::out;
 use super::args::FlagSpec;
 use super::failure::{EXIT_USAGE, Failure, ToolResult};
 use super::{PACEMAKER_BUILD, PACEMAKER_VERSION};
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// An empty option list: the emulated Pacemaker daemons accept only commands.
 pub const OPTION_SPECS: &[FlagSpec] = &[];

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use rota_cib::change::NewValue;
 use rota_client::client::Client;
 use rota_client::out;
-use rota_wire::admin::agent_nodes_reply::Activity;
+use rota_rpc::admin::agent_nodes_reply::Activity;
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_TIMEOUT, EXIT_USAGE, Failure, ToolResult};

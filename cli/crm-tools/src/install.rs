@@ -31,7 +31,7 @@ pub fn create_symlinks(
     directory: &Path,
     extra_name: Option<&'static str>,
 ) -> Result<usize, Failure> {
-    let program = rota_version::program_path().map_err(|error| {
+    let program = rota_system::version::program_path().map_err(|error| {
         Failure::new(EXIT_ERROR, format!("could not find the path of this program: {error}"))
     })?;
     std::fs::create_dir_all(directory)

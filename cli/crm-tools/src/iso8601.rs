@@ -1,9 +1,9 @@
 //! `iso8601`: parses and formats dates, durations and periods.
 
 use rota_cib::date;
+use rota_cib::dom::{Element, element};
 use rota_client::host::clock::now;
 use rota_client::out;
-use rota_xml::{Element, element};
 
 use super::args::{Args, FlagSpec, OptionValue::Flag, OptionValue::Value};
 use super::failure::{EXIT_ERROR, Failure, ToolResult};

@@ -1,9 +1,9 @@
 //! `--list-options` of `crm_attribute` and `crm_resource`: the option tables as agent metadata.
 
+use rota_cib::dom::Element;
 use rota_cib::options::{CLUSTER, FENCE_DEVICE, META, OptionSpec, OptionType};
 use rota_client::out;
 use rota_edit::ignored_options::IGNORED_OPTIONS;
-use rota_xml::Element;
 
 use super::args::Args;
 use super::daemon_metadata::{metadata_element, parameter_element};

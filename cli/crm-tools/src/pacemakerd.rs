@@ -1,7 +1,7 @@
 //! `pacemakerd`: the emulated Pacemaker version and the daemon's status.
 
+use rota_cib::dom::{Element, element};
 use rota_client::out;
-use rota_xml::{Element, element};
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use rota_client::host::clock::now;
 use rota_client::out;
-use rota_ids::WallTime;
 use rota_status::{FencingReport, Status};
+use rota_types::WallTime;
 
 use super::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,
@@ -16,7 +16,7 @@ use super::cib_source::CibSource;
 use super::crm_mon::{format_iso8601, history::fence_action_noun, xml::fence_event_element};
 use super::failure::{EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::xml_output;
-use rota_xml::element;
+use rota_cib::dom::element;
 
 /// The tool's options.
 pub const OPTION_SPECS: &[FlagSpec] = &[
@@ -144,7 +144,7 @@ fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Du
 fn resolve_node(node: &str, report: &Status, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
         let names = report.all_nodes().map(|known| known.name.as_str());
-        return Ok(rota_ids::NodeName::resolve(node, names).unwrap_or(node).to_owned());
+        return Ok(rota_types::NodeName::resolve(node, names).unwrap_or(node).to_owned());
     }
     let known = report.all_nodes().find(|known| known.id.to_string() == node);
     let missing =

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 
 use super::args::Args;
 use super::failure::{EXIT_ERROR, EXIT_UNWRITABLE, Failure, ToolResult, exit_code_text};
+use rota_cib::dom::{Element, element};
 use rota_client::out;
 use rota_client::output;
-use rota_xml::{Element, element};
 
 /// The version of Pacemaker's API schema that the XML output follows.
 pub const API_VERSION: &str = "2.25";

@@ -1,8 +1,8 @@
 //! `rota acl …`: access control lists.
 
 use rota_cib::acl::{AclRole, AclSubject, are_enforced};
+use rota_cib::dom::XPath;
 use rota_cib::{Config, Text};
-use rota_xml::XPath;
 
 use super::command::{CibCommand, CibScope};
 use super::property;

@@ -6,7 +6,7 @@ use rota_cib::status::NodeState;
 use rota_cib::value::parse_bool;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
-use rota_ids::{WallTime, strip_instance_suffix};
+use rota_types::{WallTime, strip_instance_suffix};
 
 /// The nodes that have left the membership and are not fenced yet.
 pub struct UnfencedNodes<'c> {
@@ -22,7 +22,7 @@ impl<'c> UnfencedNodes<'c> {
             |node: &&NodeState| node.in_ccm.as_deref().and_then(parse_bool) == Some(false);
         let mut nodes: Vec<_> = cib.status.nodes.iter().filter(has_left).collect();
         if !nodes.is_empty() {
-            let unclean = rota_policy::unclean_nodes(cib, now, zone);
+            let unclean = rota_scheduler::unclean_nodes(cib, now, zone);
             nodes.retain(|node| unclean.iter().any(|name| name.0 == node.uname));
         }
         Self { cib, nodes }

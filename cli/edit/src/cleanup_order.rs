@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
-use rota_ids::{WallTime, strip_instance_suffix};
+use rota_types::{WallTime, strip_instance_suffix};
 
 /// Moves the stopped and failed resources to the end, with later group members before earlier ones. Otherwise a resource
 /// could start while the failures of its group still exclude the best node, and move a moment later.
@@ -13,7 +13,7 @@ pub fn sort_for_cleanup(resources: &mut [Text], cib: &Cib, now: WallTime, zone: 
     if resources.len() < 2 {
         return;
     }
-    let instances = rota_policy::instance_statuses(cib, now, zone);
+    let instances = rota_scheduler::instance_statuses(cib, now, zone);
     let stopped: BTreeMap<&str, Reverse<usize>> = instances
         .iter()
         .enumerate()

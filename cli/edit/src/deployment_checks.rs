@@ -9,7 +9,7 @@ use rota_cib::zone::Zone;
 use rota_cib::{Config, Score, Text, remote, zone};
 use rota_fencing::agents::{is_evacuation_agent, is_heuristic};
 use rota_fencing::shared_outlets;
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 /// The settings that cannot work. Adding or importing one needs `--force`.
 pub fn unusable_settings(config: &Config, now: WallTime, zone: &Zone) -> Vec<String> {

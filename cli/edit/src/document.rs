@@ -6,8 +6,8 @@ pub mod patchset;
 pub mod schema;
 
 use patchset::VersionInfo;
+use rota_cib::dom::Element;
 use rota_cib::{Cib, xml};
-use rota_xml::Element;
 
 /// Serializes `cib` while preserving the layout of `original`. `before` is Rota's serialization of the old CIB; only
 /// the differences between `before` and `cib` are applied to `original`.

@@ -12,7 +12,7 @@ pub(super) use cluster_config::{
 };
 pub(super) use statements::{Statement, statements};
 
-use rota_access::display::is_sensitive;
+use rota_cib::access::display::is_sensitive;
 use rota_cib::constraint::{Colocation, Constraint, Location, Order, ResourceSet, Role, Ticket};
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::NvSet;
@@ -22,7 +22,7 @@ use rota_cib::resource::{
 use rota_cib::rule::Rule;
 use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Text};
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 use super::rule::{AllowedConditions, parse};
 

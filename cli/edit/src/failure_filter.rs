@@ -6,7 +6,7 @@ use rota_cib::change::OperationFilter;
 use rota_cib::status::OperationRecord;
 use rota_cib::value::parse_duration;
 use rota_cib::{Cib, Text};
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::name_value;
 use crate::error::UserError;

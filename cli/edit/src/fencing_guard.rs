@@ -4,8 +4,8 @@
 use rota_cib::value::parse_bool;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
-use rota_ids::WallTime;
-use rota_policy::{Options, status_tree};
+use rota_scheduler::{Options, status_tree};
+use rota_types::WallTime;
 
 use super::nvsets::first_value;
 

@@ -185,10 +185,10 @@ fn verify_config(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserEr
 /// A warning if there are resources but no means of fencing. Pacemaker treats that as an error and starts nothing.
 pub fn no_fencing_warning(
     cib: &rota_cib::Cib,
-    now: rota_ids::WallTime,
+    now: rota_types::WallTime,
     zone: &Zone,
 ) -> Option<&'static str> {
     let has_services = !cib.config.resources.is_empty();
-    (has_services && rota_policy::lacks_fencer(cib, now, zone))
+    (has_services && rota_scheduler::lacks_fencer(cib, now, zone))
         .then_some(rota_status::NO_FENCE_DEVICE_WARNING)
 }

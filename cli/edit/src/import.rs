@@ -8,7 +8,7 @@ use rota_cib::validate::unsupported::{is_remote, unsupported_features};
 use rota_cib::validate::{Problem, Severity, validate};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Text, remote, zone};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::agents::{AgentMetadata, agent_spec};
 use super::{deployment_checks, ignored_options, references};

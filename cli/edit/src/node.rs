@@ -153,7 +153,7 @@ fn standby(session: &mut EditSession<'_>, nodes: &[&str]) -> Result<(), UserErro
 fn unstandby(session: &mut EditSession<'_>, nodes: &[&str]) -> Result<(), UserError> {
     set_node_flag(session, nodes, "standby", None)?;
     let (cib, zone) = (session.context.cib, session.context.zone);
-    let failed = rota_policy::in_standby_by_failure(cib, session.context.now, zone);
+    let failed = rota_scheduler::in_standby_by_failure(cib, session.context.now, zone);
     for node in selected_nodes(session, nodes, "standby")? {
         if failed.iter().any(|failed| failed.as_str() == node) {
             session.add_message(format!(

@@ -1,6 +1,6 @@
 //! Node names on the command line match without regard to case.
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::find;
 use super::node::node_names;

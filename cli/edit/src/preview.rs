@@ -7,11 +7,11 @@ use rota_cib::constraint::Role;
 use rota_cib::secret::REDACTED;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Text};
-use rota_health::{Evaluator, Forecast, UnavailableService};
-use rota_ids::{NodeName, WallTime};
-use rota_policy::Plan;
-use rota_policy::explain::{ActionExplanation, Reason};
+use rota_scheduler::Plan;
+use rota_scheduler::explain::{ActionExplanation, Reason};
 use rota_status::SchedulerContext;
+use rota_status::evaluation::{Evaluator, Forecast, UnavailableService};
+use rota_types::{NodeName, WallTime};
 
 use super::command::CibCommand;
 use super::find;
@@ -227,7 +227,7 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
     if lines.is_empty() {
         return "No resource would start, stop or move.\n".to_owned();
     }
-    format!("What would change:\n{}", rota_access::display::redact_message(&lines))
+    format!("What would change:\n{}", rota_cib::access::display::redact_message(&lines))
 }
 
 /// Why a resource stops. The temporary ban of a restart would only confuse.
@@ -265,7 +265,7 @@ pub(super) fn running_nodes_in(
     role: Role,
 ) -> Vec<String> {
     let members = find::primitive_ids(&cib.config, resource);
-    let running = rota_policy::instance_statuses(cib, now, zone);
+    let running = rota_scheduler::instance_statuses(cib, now, zone);
     let targets = running.iter().filter(|one| {
         let id = one.id.split(':').next().unwrap_or_default();
         members.iter().any(|member| member == id)
@@ -308,7 +308,7 @@ pub(super) fn predict_move(
         let members = find::primitive_ids(config, id);
         let reason = plan.stuck.iter().find(|stuck| members.contains(&stuck.resource));
         return MovePrediction::DoesNotMove(
-            reason.map(rota_policy::explain::StuckResource::to_line),
+            reason.map(rota_scheduler::explain::StuckResource::to_line),
         );
     }
     if role == Role::Promoted {
@@ -338,7 +338,7 @@ pub(super) fn exclusion_reason(
     node: &str,
 ) -> Option<String> {
     let cib = Cib { config: config.clone(), ..context.cib.clone() };
-    let reason = rota_policy::explain::explain_placement(
+    let reason = rota_scheduler::explain::explain_placement(
         &cib,
         scheduling_time(context),
         context.scheduler_options(),

@@ -12,7 +12,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::value::lenient_score;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Score, Text, failures};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::{find, preview};
 

@@ -11,8 +11,8 @@ use rota_cib::options::{
 };
 use rota_cib::value::parse_bool;
 use rota_fencing::two_node::SLOT;
-use rota_ids::Text;
 use rota_protocol::watchdog;
+use rota_types::Text;
 
 use super::command::{CibCommand, CibScope};
 use super::fencing_guard::{disable_fencing_refusal, disables_fencing};

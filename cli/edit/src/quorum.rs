@@ -3,8 +3,8 @@
 use rota_cib::node::NodeKind;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::value::parse_bool;
-use rota_ids::NodeName;
 use rota_status::votes;
+use rota_types::NodeName;
 
 use super::command::CibCommand;
 use super::nvsets::first_value;

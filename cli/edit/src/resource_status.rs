@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Config, Text};
-use rota_ids::{NodeName, WallTime};
-use rota_policy::InstanceStatus;
+use rota_scheduler::InstanceStatus;
+use rota_types::{NodeName, WallTime};
 
 use super::node::check_node;
 use super::session::EditSession;
@@ -68,7 +68,7 @@ fn show_status(
             && node.is_none_or(|node| instance.nodes.iter().any(|on| on.as_str() == node))
             && !(hide_inactive && instance.nodes.is_empty())
     };
-    let mut instances = rota_policy::instance_statuses(cib, now, zone);
+    let mut instances = rota_scheduler::instance_statuses(cib, now, zone);
     instances.retain(is_selected);
     if instances.is_empty() {
         session.write_line(match kind {
@@ -78,18 +78,18 @@ fn show_status(
         });
         return Ok(());
     }
-    let unclean = rota_policy::unclean_nodes(cib, now, zone);
-    let options = rota_policy::Options {
+    let unclean = rota_scheduler::unclean_nodes(cib, now, zone);
+    let options = rota_scheduler::Options {
         explain: true,
         zone: zone.clone(),
-        ..rota_policy::Options::default()
+        ..rota_scheduler::Options::default()
     };
     // Run the scheduler for stop reasons only if the CIB has a status and a resource is stopped or unmanaged.
     let all_running =
         instances.iter().all(|instance| instance.role != Role::Stopped && instance.managed);
     let stuck = match all_running || cib.status.nodes.is_empty() {
         true => Vec::new(),
-        false => rota_policy::plan(cib, now, &options).stuck,
+        false => rota_scheduler::plan(cib, now, &options).stuck,
     };
     let mut ancestors: &[Text] = &[];
     for instance in &instances {

@@ -402,7 +402,7 @@ fn build_condition(expr: RuleExpr, rule_id: &str, ids: &mut IdGenerator) -> Cond
 }
 
 /// Whether the rule can never hold again, because an end date has passed.
-pub(super) fn is_expired(rule: &Rule, now: rota_ids::WallTime, zone: &Zone) -> bool {
+pub(super) fn is_expired(rule: &Rule, now: rota_types::WallTime, zone: &Zone) -> bool {
     let one_is_enough = rule.boolean_op == Some(BooleanOp::Or) && rule.conditions.len() > 1;
     let mut ends = rule.conditions.iter().filter_map(|condition| match condition {
         // A `gt` date expression has no end date, so it never expires.

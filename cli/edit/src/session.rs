@@ -10,10 +10,10 @@ use rota_cib::validate::errors;
 use rota_cib::validate::ids::duplicates;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Text};
-use rota_health::Evaluator;
-use rota_ids::{WallTime, strip_instance_suffix};
-use rota_policy::Options;
+use rota_scheduler::Options;
 use rota_status::SchedulerContext;
+use rota_status::evaluation::Evaluator;
+use rota_types::{WallTime, strip_instance_suffix};
 
 use super::agents::AgentMetadata;
 use super::goal::Goal;

@@ -206,7 +206,11 @@ fn show_node_sets(
 
 /// A value for display. Passwords are redacted unless `show_secrets` is set.
 pub(super) fn display_value<'v>(name: &str, value: &'v str, show_secrets: bool) -> &'v str {
-    if rota_access::display::is_sensitive(name, value) && !show_secrets { REDACTED } else { value }
+    if rota_cib::access::display::is_sensitive(name, value) && !show_secrets {
+        REDACTED
+    } else {
+        value
+    }
 }
 
 /// Builds the indented text output of the `config` commands.

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use rota_cib::constraint::Role;
 use rota_cib::resource::Resource;
 use rota_cib::{Config, Text};
-use rota_ids::WallTime;
-use rota_policy::status_tree::{self, Instance};
+use rota_scheduler::status_tree::{self, Instance};
+use rota_types::WallTime;
 
 use super::command::{CibCommand, CibScope};
 use super::find;
@@ -157,9 +157,9 @@ fn run_getter(session: &mut EditSession<'_>, id: &str, getter: &str) -> Result<(
 fn resource_instances(session: &EditSession<'_>, id: &str) -> Vec<Instance> {
     let cib = session.context.cib;
     let now = cib.header.execution_date.map_or(session.context.now, WallTime);
-    let options = rota_policy::Options {
+    let options = rota_scheduler::Options {
         zone: session.context.zone.clone(),
-        ..rota_policy::Options::default()
+        ..rota_scheduler::Options::default()
     };
     let members = find::primitive_ids(&session.config, id);
     let shown = status_tree::from_cib(cib, now, &options).resources;

@@ -119,7 +119,7 @@ fn run() -> Result<ExitCode, Error> {
         Some("--version") if name == PCS_PROGRAM => {
             pcs_output::print_version(args.iter().any(|arg| arg == "--full"))
         }
-        Some("--version" | "-V") => out!("rota {}", rota_version::current()),
+        Some("--version" | "-V") => out!("rota {}", rota_system::version::current()),
         Some(word) if Tool::by_name(word).is_some() => {
             return Err(Error::Usage(format!("write: rota compat {}", args.join(" "))));
         }

@@ -5,7 +5,7 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    rota_version::init(rota_version::from_git!());
+    rota_system::version::init(rota_system::version::from_git!());
     // A core dump could contain the passwords of fence devices.
     rota_fencing_devices::disable_core_dumps();
     rota_cli::app::main()

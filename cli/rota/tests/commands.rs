@@ -45,7 +45,7 @@ fn affected_resources(args: &[String]) -> Option<Vec<String>> {
 
 /// The context of a command on a file, with the mock agents.
 pub fn file_context(cib: &rota_cib::Cib) -> Context<'_> {
-    let (agents, now) = (&agents::MockAgents, rota_ids::WallTime(0));
+    let (agents, now) = (&agents::MockAgents, rota_types::WallTime(0));
     Context {
         cib,
         agents,

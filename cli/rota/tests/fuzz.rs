@@ -1,9 +1,9 @@
 //! Seeded token fuzzing of the XPath, rule and corosync.conf parsers. `ROTA_FUZZ_CASES` sets the number of cases.
 
 use rota_cib::constraint::Constraint;
+use rota_cib::dom::{Element, XPath};
 use rota_cib::xml;
 use rota_test_programs::random::{Random, count_from_env};
-use rota_xml::{Element, XPath};
 
 use crate::commands::{file_context, run};
 

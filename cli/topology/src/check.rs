@@ -7,7 +7,7 @@ mod volumes;
 
 use std::net::IpAddr;
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use crate::error::SpecError;
 use crate::files::{self, GeneratedFile};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 /// A command for `rota`, without the program's name.
 #[derive(Clone, Debug, PartialEq, Eq)]

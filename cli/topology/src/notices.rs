@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use crate::files::{GeneratedFile, is_from_earlier_release};
 use crate::placement::{Placement, ServiceTier, role_name};

@@ -1,7 +1,7 @@
 //! Releases, tenant networks, compute hosts, volumes and the other services of a whole cloud.
 
-use rota_oslo_config::Config;
 use rota_topology::{DeploymentPlan, Migration, Topology, example, generate, migrations, warnings};
+use rota_types::oslo_config::Config;
 
 use crate::settings::{commands, file, plan};
 use crate::spec::haproxy_errors;

@@ -2,11 +2,11 @@
 
 use std::process::Command;
 
-use rota_oslo_config::Config;
 use rota_test_programs::skip;
 use rota_topology::{
     DeploymentPlan, GeneratedFile, Migration, Topology, example, generate, migrations, warnings,
 };
+use rota_types::oslo_config::Config;
 
 use crate::spec::haproxy_errors;
 

@@ -6,7 +6,7 @@ use rota_cib::change::{Change, Configure, RecordedOperation, apply, diff};
 use rota_cib::resource::{AgentClass, Operations, Primitive, Resource};
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::{Cib, xml};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 fn primitive(n: usize) -> Resource {
     Resource::from(Primitive {

@@ -11,7 +11,7 @@ mod record;
 mod rules;
 mod text_validation;
 
-use rota_ids::WallTime;
+use rota_types::WallTime;
 use serde::{Deserialize, Serialize};
 
 pub use attribute::{AttributeChange, AttributeKind, Lifetime, NewValue, xml_id};

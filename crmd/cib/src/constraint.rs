@@ -2,7 +2,7 @@
 
 pub(crate) mod old_role_names;
 
-use rota_ids::OpKind;
+use rota_types::OpKind;
 use serde::{Deserialize, Serialize};
 
 use crate::rule::{Comparison, Condition, Rule};

@@ -5,7 +5,7 @@
 use std::cmp::Ordering;
 use std::time::Duration;
 
-use rota_ids::WallTime;
+use rota_types::WallTime;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::date::{self, DateSpec};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use crate::Text;
 use crate::status::NodeState;

@@ -10,14 +10,16 @@
 //! - Helpers: `walk` visits resources and sets, `excerpt` extracts a few resources, and `suggest` suggests names.
 //!
 //! Terms and semantics are Pacemaker's ("Pacemaker Explained"). Strings are parsed into enums and numbers here.
-//! `rota-policy` decides how they affect placement.
+//! `rota-scheduler` decides how they affect placement.
 
+pub mod access;
 pub mod acl;
 pub mod change;
 mod clones;
 pub mod codec;
 pub mod constraint;
 pub mod date;
+pub mod dom;
 pub mod evaluate;
 mod excerpt;
 pub mod failures;
@@ -53,7 +55,7 @@ use serde::{Deserialize, Serialize};
 
 pub use excerpt::may_contain_references;
 pub use lost_links::{LOST_LINKS_ATTRIBUTE, LostLink};
-pub use rota_ids::Text;
+pub use rota_types::Text;
 pub use score::Score;
 pub use shared::Shared;
 

@@ -61,7 +61,7 @@ impl OptionType {
             Self::Integer => value.trim().parse::<i64>().is_ok(),
             Self::Score => parse_score(value).is_some(),
             // Some durations use -1 for "automatic" or "never".
-            Self::Duration => rota_ids::duration::parses_exactly(value) || value.trim() == "-1",
+            Self::Duration => rota_types::duration::parses_exactly(value) || value.trim() == "-1",
             Self::Percentage => {
                 value.trim().strip_suffix('%').unwrap_or(value).parse::<f64>().is_ok()
             }

@@ -1,6 +1,6 @@
 //! Looks up single cluster properties, node attributes and IDs.
 
-use rota_ids::{NodeId, NodeName, Text, WallTime};
+use rota_types::{NodeId, NodeName, Text, WallTime};
 
 use crate::Cib;
 use crate::evaluate::{ResolvedValues, RuleContext, resolve};

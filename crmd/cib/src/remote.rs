@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use rota_ids::{NodeName, OpKind, WallTime};
+use rota_types::{NodeName, OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluate::{ResolvedValues, RuleContext, resolve};

@@ -1,6 +1,6 @@
 //! Resources: primitives, groups, clones, bundles, and their operations.
 
-use rota_ids::OpKind;
+use rota_types::OpKind;
 use serde::{Deserialize, Serialize};
 
 use crate::Text;

@@ -5,7 +5,7 @@
 
 mod roles;
 
-use rota_ids::{OpKind, WallTime};
+use rota_types::{OpKind, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;

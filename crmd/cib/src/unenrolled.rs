@@ -26,7 +26,7 @@ pub fn remove_unenrolled_nodes(cib: &mut Cib) {
 
 /// Removes the remote and guest nodes that have no valid definition from an imported CIB.
 pub fn remove_invalid_remotes(cib: &mut Cib) {
-    let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &crate::zone::UTC);
+    let valid = remote::definitions(&cib.config, rota_types::WallTime(0), &crate::zone::UTC);
     retain_enrolled(cib, &valid.into_iter().map(|it| it.name.0).collect());
 }
 

@@ -1,6 +1,6 @@
 //! Parsers for booleans, scores and durations, shared by XML, the CLI and the scheduler.
 
-pub use rota_ids::duration::{
+pub use rota_types::duration::{
     parse as parse_duration, parse_timeout, parses_exactly as is_tidy_duration,
 };
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use rota_cib::evaluate::{AgentName, RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::{Cib, date, xml};
-use rota_ids::WallTime;
 use rota_test_programs::skip;
+use rota_types::WallTime;
 
 /// A document with one set of properties under a rule.
 fn cib_with_rule(rule_body: &str) -> String {

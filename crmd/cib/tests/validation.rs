@@ -216,7 +216,7 @@ fn unsupported_features_are_refused_when_new_and_reported_when_existing() {
         let configure = Configure { edits, force: true, ..Configure::default() };
         for change in [Change::ReplaceConfig(replace), Change::Configure(configure)] {
             let mut cib = Cib::default();
-            let refused = apply_live(&mut cib, &change, rota_ids::WallTime(0));
+            let refused = apply_live(&mut cib, &change, rota_types::WallTime(0));
             assert!(matches!(refused, Err(ChangeError::NotBuilt(_))), "{id}: {refused:?}");
             assert_eq!(cib, Cib::default());
         }
@@ -226,7 +226,7 @@ fn unsupported_features_are_refused_when_new_and_reported_when_existing() {
         other.tags.push(rota_cib::tag::Tag { id: "z".into(), references: Vec::new() });
         let config = Box::new(other.clone());
         let replace = ReplaceConfig { config, force: true, ..ReplaceConfig::default() };
-        apply_live(&mut cib, &Change::ReplaceConfig(replace), rota_ids::WallTime(0)).unwrap();
+        apply_live(&mut cib, &Change::ReplaceConfig(replace), rota_types::WallTime(0)).unwrap();
         assert_eq!(cib.config, other);
     }
 }

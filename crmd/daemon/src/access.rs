@@ -6,11 +6,13 @@ pub mod user;
 
 use std::sync::Arc;
 
-use rota_access::{Rights, keep_hidden_members, new_secret_reference, redact_element, redaction};
+use rota_cib::access::{
+    Rights, keep_hidden_members, new_secret_reference, redact_element, redaction,
+};
 use rota_cib::change::{Change, ChangeError, Lifetime, apply_live, new_duplicate_ids};
+use rota_cib::dom::Element;
 use rota_cib::{Cib, xml};
 use rota_protocol::request::{ClientRequest, Permission};
-use rota_xml::Element;
 use tonic::Status;
 
 use crate::access::user::User;

@@ -1,12 +1,12 @@
 //! Runs resource agents and fence device monitors for the node, and reports their results as events.
 
 use anyhow::Result;
+use rota_engine::{Input, RunId};
+use rota_execution::transition::ResourceOp;
 use rota_fencing_devices::Registry;
 use rota_host::agents::AgentOptions;
-use rota_ids::NodeName;
-use rota_node::{Input, RunId};
 use rota_settings::Settings;
-use rota_transition::ResourceOp;
+use rota_types::NodeName;
 
 use crate::fencing::monitor;
 use crate::inputs::{InputSender, LoopInput};
@@ -75,12 +75,12 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
     use std::sync::Arc;
 
+    use rota_engine::SchedulerJob;
+    use rota_engine::planner::SchedulerRunId;
+    use rota_execution::transition::Task;
     use rota_host::agents::runner_request;
-    use rota_ids::{NodeId, Term, Text, WallTime};
-    use rota_node::SchedulerJob;
-    use rota_node::planner::SchedulerRunId;
     use rota_runner::Config;
-    use rota_transition::Task;
+    use rota_types::{NodeId, Term, Text, WallTime};
 
     use super::*;
 

@@ -12,9 +12,9 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use rota_cib::secret::is_secret;
-use rota_ids::NodeName;
-use rota_node::entry::Member;
+use rota_engine::entry::Member;
 use rota_settings::{ConfigDir, Roster, Settings};
+use rota_types::NodeName;
 
 /// Loads the settings at startup. If they are invalid and resources may be running, uses the last valid ones.
 pub fn load_at_startup(directory: &ConfigDir) -> Result<Settings> {

@@ -8,11 +8,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use anyhow::Result;
-use rota_ids::Moment;
+use rota_engine::event_loop::{BATCH_MAX, Driver, run_iteration};
+use rota_engine::{HostAcknowledgement, Input, Node, Now, Output, RequestId};
 use rota_membership::Report;
-use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
-use rota_node::{HostAcknowledgement, Input, Node, Now, Output, RequestId};
-use rota_replica::limits::TICK_MS;
+use rota_raft::limits::TICK_MS;
+use rota_types::Moment;
 use tokio::sync::oneshot;
 
 use self::batch::Batch;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
-use rota_node::{ClientReply, Input, Node, Submission};
+use rota_engine::{ClientReply, Input, Node, Submission};
 use rota_protocol::refusal::Refusal;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 

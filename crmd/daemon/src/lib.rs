@@ -1,6 +1,6 @@
 //! `rotad`: the daemon that runs on every node of a Rota cluster.
 //!
-//! [`rota_node::Node`] makes all decisions. `event_loop` owns it, and passes its `effects` to
+//! [`rota_engine::Node`] makes all decisions. `event_loop` owns it, and passes its `effects` to
 //! the components that do I/O. Each component owns its state, and reaches the node only through
 //! `inputs`. `lifecycle` creates and connects them.
 
@@ -43,7 +43,7 @@ pub use rota_store::SparseAllocator;
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]
-#[command(name = "rotad", version = rota_version::current())]
+#[command(name = "rotad", version = rota_system::version::current())]
 struct Args {
     /// Directory of this host's files, written by 'rota cluster init' or 'rota cluster join'.
     #[arg(long, default_value = "/etc/rota", global = true)]

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use rota_cib::change::NewValue;
+use rota_engine::report::alert_attribute;
+use rota_engine::{ClientRequest, ObserverEvent};
 use rota_events::LocalNode;
-use rota_ids::{Incarnation, NodeName, Text};
 use rota_monitoring::alert_health::AlertHealth;
 use rota_monitoring::metrics::Counters;
 use rota_monitoring::{Config, LogObserver};
-use rota_node::report::alert_attribute;
-use rota_node::{ClientRequest, ObserverEvent};
 use rota_settings::Settings;
+use rota_types::{Incarnation, NodeName, Text};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 

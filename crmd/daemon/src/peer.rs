@@ -14,4 +14,4 @@ mod timeouts;
 mod tls_errors;
 
 /// The maximum size of a peer message, which must fit a Raft snapshot.
-const MESSAGE_MAX: usize = rota_replica::limits::MESSAGE_BYTES_MAX;
+const MESSAGE_MAX: usize = rota_raft::limits::MESSAGE_BYTES_MAX;

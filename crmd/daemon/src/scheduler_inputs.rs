@@ -9,10 +9,10 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::{fs, io, thread};
 
 use rota_cib::xml;
-use rota_node::SchedulerJob;
-use rota_node::report::SchedulerContext;
+use rota_engine::SchedulerJob;
+use rota_engine::report::SchedulerContext;
+use rota_rpc::admin::{PlanInputReply, PlanInputRequest};
 use rota_store::Key;
-use rota_wire::admin::{PlanInputReply, PlanInputRequest};
 use serde::{Deserialize, Serialize};
 use tonic::Status;
 

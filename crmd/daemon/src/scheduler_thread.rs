@@ -7,9 +7,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use rota_ids::Term;
-use rota_node::planner::Cancellation;
-use rota_node::{Input, SchedulerJob, TransitionSummary};
+use rota_engine::planner::Cancellation;
+use rota_engine::{Input, SchedulerJob, TransitionSummary};
+use rota_types::Term;
 
 use crate::inputs::{InputSender, LoopInput};
 use crate::scheduler_inputs::{SchedulerInput, SchedulerInputStore, TransitionId};
@@ -99,7 +99,7 @@ fn run_worker(
 }
 
 /// Runs a scheduler job, turning a panic or cancellation into a failed result. The node ignores cancelled runs.
-fn run_job(job: SchedulerJob, cancellation: Cancellation) -> rota_node::SchedulerResult {
+fn run_job(job: SchedulerJob, cancellation: Cancellation) -> rota_engine::SchedulerResult {
     let ticket = job.ticket;
     catch_unwind(AssertUnwindSafe(|| job.run_until(cancellation))).unwrap_or_else(|_| {
         SchedulerJob::failed_result(

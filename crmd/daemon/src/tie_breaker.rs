@@ -4,7 +4,7 @@ pub mod disk;
 
 use std::path::PathBuf;
 
-use rota_node::Input;
+use rota_engine::Input;
 use rota_protocol::quorum_device::{DeviceKey, DeviceStore, Exchange};
 use rota_tiebreaker::Connection;
 use tokio::sync::mpsc;

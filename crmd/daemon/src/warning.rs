@@ -4,9 +4,9 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use rota_access::redaction::ExposedSecret;
-use rota_ids::{NodeName, Text};
+use rota_cib::access::redaction::ExposedSecret;
 use rota_status::LinkReport;
+use rota_types::{NodeName, Text};
 
 /// A problem that is not in the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]

@@ -9,7 +9,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::value::{parse_bool, parse_duration};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
-use rota_ids::{Text, WallTime};
+use rota_types::{Text, WallTime};
 
 use crate::cluster_event::ClusterEvent;
 use crate::watcher::AttributeUpdate;

@@ -4,13 +4,13 @@
 //! one node reports an attribute change. Here that is the node that wrote it.
 
 use rota_cib::change::{Change, Lifetime, OperationFilter};
+use rota_engine::entry::Entry;
+use rota_engine::remotes::{LossResponse, RemoteEvent};
+use rota_engine::state::{ClusterState, RemoteChange, StateChange};
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof};
-use rota_ids::{NodeId, NodeName, Text};
 use rota_membership::ViewChange;
-use rota_node::entry::Entry;
-use rota_node::remotes::{LossResponse, RemoteEvent};
-use rota_node::state::{ClusterState, RemoteChange, StateChange};
 use rota_status::history::Operation;
+use rota_types::{NodeId, NodeName, Text};
 
 use crate::history::NodeChange;
 use crate::watcher::{AttributeUpdate, LocalNode};

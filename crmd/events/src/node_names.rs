@@ -1,7 +1,7 @@
 //! Names the nodes in the errors of fence devices, which the Raft log stores as text with node IDs.
 
-use rota_ids::Text;
-use rota_node::state::ClusterState;
+use rota_engine::state::ClusterState;
+use rota_types::Text;
 
 /// Replaces `by node ID:` with `by NAME:`. The fencer, which writes these texts, knows only IDs.
 pub fn with_node_names(text: &str, state: &ClusterState) -> Text {

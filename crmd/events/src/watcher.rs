@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::{Cib, Config};
-use rota_ids::{Incarnation, NodeId, NodeName, Text};
-use rota_node::entry::{Entry, Proposal};
-use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
-use rota_node::{ObserverEvent, TransitionSummary};
-use rota_replica::LogIndex;
+use rota_engine::entry::{Entry, Proposal};
+use rota_engine::state::{ClusterState, ProposalOutcome, StateChange};
+use rota_engine::{ObserverEvent, TransitionSummary};
+use rota_raft::LogIndex;
+use rota_types::{Incarnation, NodeId, NodeName, Text};
 
 use crate::cluster_event::{self, ClusterEvent};
 

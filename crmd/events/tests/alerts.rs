@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use rota_cib::zone::UTC;
+use rota_engine::entry::Entry;
 use rota_events::alert::{AlertTarget, AlertTargetCache, alert_variables};
 use rota_events::{AppliedEntry, ClusterEvent};
 use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof};
-use rota_ids::WallTime;
-use rota_node::entry::Entry;
+use rota_types::WallTime;
 
 use crate::test_cluster::TestCluster;
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use rota_cib::change::{Edit, Item};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::secret::REDACTED;
+use rota_engine::entry::Entry;
+use rota_engine::{ObserverEvent, TransitionSummary};
 use rota_events::history::{ConfigChange, HistoryEvent, HistoryRecorder, Record, RecordTimes};
 use rota_events::{AppliedEntry, LocalNode, LogUpdate};
-use rota_ids::{BootId, Incarnation, NodeId, StartId, Text};
-use rota_node::entry::Entry;
-use rota_node::{ObserverEvent, TransitionSummary};
 use rota_protocol::observations::Interruption;
+use rota_types::{BootId, Incarnation, NodeId, StartId, Text};
 
 use crate::test_cluster::{TestCluster, first_incarnation};
 
@@ -47,7 +47,7 @@ impl HistoryFixture {
     /// Reports a transition of term 1 that stops web on n2.
     fn record_transition(&mut self, number: u64, reason: &str) -> Vec<Record> {
         let plan = TransitionSummary {
-            term: rota_ids::Term(1),
+            term: rota_types::Term(1),
             number,
             why: "the configuration changed".into(),
             by_people: true,

@@ -5,6 +5,6 @@
 
 mod alerts;
 mod history;
-#[path = "../../node/tests/operations.rs"]
+#[path = "../../engine/tests/operations.rs"]
 mod operations;
 mod test_cluster;

@@ -7,16 +7,16 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, diff,
 };
 use rota_cib::{Cib, Config, xml};
+use rota_engine::ObserverEvent;
+use rota_engine::action_request::ActionRequestId;
+use rota_engine::entry::{Entry, Member, Proposal, ProposalId};
+use rota_engine::level::LATEST;
+use rota_engine::state::ClusterState;
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, LogUpdate, LogWatcher};
-use rota_executor::Report;
-use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Term, WallTime};
+use rota_execution::executor::Report;
 use rota_membership::View;
-use rota_node::ObserverEvent;
-use rota_node::action_request::ActionRequestId;
-use rota_node::entry::{Entry, Member, Proposal, ProposalId};
-use rota_node::level::LATEST;
-use rota_node::state::ClusterState;
-use rota_replica::LogIndex;
+use rota_raft::LogIndex;
+use rota_types::{BootId, Incarnation, NodeId, NodeName, StartId, Term, WallTime};
 
 /// A node's first incarnation.
 pub fn first_incarnation(node: u32) -> Incarnation {

@@ -10,16 +10,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use rota_executor::{AgentOutcome, ExecStatus, RunId};
-use rota_ids::{NodeName, OpKind, Text};
+use rota_execution::executor::{AgentOutcome, ExecStatus, RunId};
+use rota_execution::transition::ResourceOp;
+use rota_execution::transition::digest::AgentParams;
 use rota_instance::OcfCode;
 use rota_instance::management::UnitGuards;
 use rota_runner::{
     Agent, Config, GuardStore, InFlightOperation, Keeper, OpId, Outcome, RecoveredOperations,
     Request, Runner, Status,
 };
-use rota_transition::ResourceOp;
-use rota_transition::digest::AgentParams;
+use rota_types::{NodeName, OpKind, Text};
 
 use self::output::ExpectedResult;
 

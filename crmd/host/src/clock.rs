@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use nix::time::{ClockId, clock_gettime};
-use rota_executor::Now;
-use rota_ids::{Moment, WallTime};
+use rota_execution::executor::Now;
+use rota_types::{Moment, WallTime};
 
 /// The monotonic time and the wall-clock time.
 pub fn now() -> Now {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 /// Replaces a file atomically, with mode 0600.
 pub fn replace(path: &Path, content: &[u8]) -> Result<()> {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context, Result, bail};
-use rota_ids::{BootId, Incarnation, StartId};
+use rota_types::{BootId, Incarnation, StartId};
 // The boot id marker file has the same name in the run and state directories.
 use rota_settings::markers::{BOOT_MARKER as MARKER, HOST_BOOT_MARKER, KERNEL_BOOT_ID_PATH};
 

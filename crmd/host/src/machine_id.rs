@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::Path;
 
-use rota_ids::MachineDigest;
+use rota_types::MachineDigest;
 use sha2::{Digest, Sha256};
 
 /// The files under `/sys` that identify the hardware, in order of preference. Some are readable only by root.

@@ -3,7 +3,7 @@
 //! The datagrams are not authenticated: a forged reply can delay fencing, but never cause it. A reply has the same
 //! length as its request, and never triggers another reply.
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 
 /// The length of a network check request or reply, in bytes.
 pub const DATAGRAM_LEN: usize = 16;

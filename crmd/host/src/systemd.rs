@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_ids::Moment;
+use rota_types::Moment;
 use sd_notify::NotifyState;
 
 /// Whether standard output is the journal. `JOURNAL_STREAM` must match it, since a desktop session may also set it.

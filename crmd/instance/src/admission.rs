@@ -1,7 +1,7 @@
 //! The safety check that every operation request must pass when its Raft log entry is applied. It reads only the
 //! instance table and the limits, so a scheduler bug cannot activate too many instances.
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::instance::{Instance, Migration};

@@ -4,7 +4,7 @@
 //! cover. Identity is derived from the parameters' values, because many agents mark their unique parameters wrongly.
 //! Two resources that are both configured as they run never block each other.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 /// The agent and parameters that address a service.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! The state machine of one instance on one node.
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::operation::{Intent, IntentId, OcfCode, Op, Outcome};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeId, Text};
+use rota_types::{NodeId, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::instance::{Event, Instance, Migration, ProbeCause};

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// What administrators may change by hand, and which services of the hosts belong to the cluster.

@@ -1,6 +1,6 @@
 //! Resource operations, their intents (requests in the Raft log) and their results.
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::role::Role;

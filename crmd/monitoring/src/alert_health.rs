@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use rota_events::alert::AlertTarget;
-use rota_ids::Text;
+use rota_types::Text;
 
 /// Called when an alert's health changes, with the agent's path and error, or `None` if it works.
 pub type HealthCallback = Box<dyn Fn(&Text, Option<&str>) + Send + Sync>;

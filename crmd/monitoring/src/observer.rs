@@ -10,11 +10,11 @@ use std::{io, thread};
 
 use jiff::Zoned;
 use rota_cib::zone::Zone;
+use rota_engine::ObserverEvent;
 use rota_events::alert::AlertTargetCache;
 use rota_events::history::{HistoryRecorder, Record, RecordPosition, RecordTimes};
 use rota_events::{ClusterEvent, LocalNode, LogUpdate, LogWatcher};
-use rota_ids::WallTime;
-use rota_node::ObserverEvent;
+use rota_types::WallTime;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 

@@ -77,7 +77,7 @@ pub fn events_json(history: Option<&HistoryStore>) -> String {
     let found = history.and_then(|history| history.read(newest).ok()).unwrap_or_default();
     let records = found.iter().filter_map(|(position, bytes)| {
         let record = Record::decode(bytes).filter(|record| !is_routine(&record.what))?;
-        let text = rota_access::display::redact_message(&record.what.to_string());
+        let text = rota_cib::access::display::redact_message(&record.what.to_string());
         let number = position.to_string();
         let user = match &record.what {
             HistoryEvent::Configured(change) => Some(&change.by.user),

@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use rota_events::ClusterEvent;
 use rota_events::alert::AlertTarget;
-use rota_ids::NodeId;
 use rota_monitoring::alert_health::AlertHealth;
 use rota_monitoring::alerts::AlertDispatcher;
 use rota_monitoring::limits::{CONCURRENT_ALERTS_MAX, QUEUED_ALERTS_MAX};
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
+use rota_types::NodeId;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 

@@ -7,20 +7,20 @@ use std::time::{Duration, Instant};
 
 use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
+use rota_engine::entry::{Entry, Member, Proposal, ProposalId};
+use rota_engine::level::LATEST;
+use rota_engine::remotes::RemoteEvent;
+use rota_engine::state::{ClusterState, FIRST_REMOTE_ID};
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::{Node, Now, ObserverEvent};
 use rota_events::{AppliedEntry, ClusterEvent, LocalNode, Operation};
-use rota_executor::remote::Hello;
+use rota_execution::executor::remote::Hello;
 use rota_fencing::{Proof, Verdict};
-use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
 use rota_monitoring::metrics::{Counters, metrics_document};
 use rota_monitoring::{Config, LogObserver};
-use rota_node::entry::{Entry, Member, Proposal, ProposalId};
-use rota_node::level::LATEST;
-use rota_node::remotes::RemoteEvent;
-use rota_node::state::{ClusterState, FIRST_REMOTE_ID};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{Node, Now, ObserverEvent};
-use rota_replica::{LogIndex, MemStore, Replica, StoreId};
+use rota_raft::{LogIndex, MemStore, Replica, StoreId};
 use rota_status::Status;
+use rota_types::{BootId, Incarnation, NodeId, StartId, WallTime};
 use tokio::runtime::Runtime;
 
 /// One node, one service that has failed, one link.
@@ -85,11 +85,11 @@ fn metric_names(text: &str) -> BTreeSet<&str> {
 fn single_node_snapshot() -> StatusSnapshot {
     let (me, incarnation) = (NodeId(1), Incarnation { boot: BootId(1), start: StartId(1) });
     let replica = Replica::open(
-        rota_replica::Config::new(me),
-        Box::new(MemStore::new(StoreId(1))) as Box<dyn rota_replica::LogStore>,
+        rota_raft::Config::new(me),
+        Box::new(MemStore::new(StoreId(1))) as Box<dyn rota_raft::LogStore>,
     )
     .unwrap();
-    let config = rota_node::Config {
+    let config = rota_engine::Config {
         me,
         name: "n1".into(),
         life: incarnation,

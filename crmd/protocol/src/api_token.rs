@@ -1,6 +1,6 @@
 //! The tokens of the HTTP API. They are kept outside the CIB, so that no restore or undo revives a revoked one.
 
-use rota_ids::{Text, WallTime};
+use rota_types::{Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// What the cluster stores of a token.

@@ -1,6 +1,6 @@
 //! Cluster-wide daemon settings that take effect as soon as their log entry is applied, without being tested first.
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// A cluster-wide setting.

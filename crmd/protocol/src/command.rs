@@ -1,6 +1,6 @@
 //! The record of an administrator's command.
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// A command that changes the cluster. It is logged before its first change, and again with its result.

@@ -1,7 +1,7 @@
 //! What a node tells its peers about its disk. None of it is in the Raft log, because it is needed
 //! most when nothing can be committed.
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// The host's observations of the disk that holds the Raft log.

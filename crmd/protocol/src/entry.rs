@@ -12,10 +12,10 @@ use std::time::Duration;
 use rota_cib::change::{Change, Edit, Lifetime, NewValue};
 pub use rota_fencing::FenceCause;
 use rota_fencing::{HistoryEntry, Verdict};
-use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_instance::management::Management;
 use rota_membership::View;
-use rota_replica::limits::PROPOSAL_BYTES_MAX;
+use rota_raft::limits::PROPOSAL_BYTES_MAX;
+use rota_types::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 pub use super::intent::{DispatchRequest, ExecutorEvent};
@@ -32,8 +32,8 @@ use crate::quorum_device::QuorumDevice;
 use crate::remote::RemoteEvent;
 use crate::ticket::TicketUpdate;
 use crate::watchdog::{ArmedDevice, WatchdogReport};
-use rota_executor::action_request::ActionRequestId;
-pub use rota_executor::{OperationResult, Report};
+use rota_execution::executor::action_request::ActionRequestId;
+pub use rota_execution::executor::{OperationResult, Report};
 
 /// A proposal's unique ID, by which duplicates are recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -121,7 +121,7 @@ pub enum Entry {
         target: NodeName,
         /// The `migrate_from` operation, which has the resource's parameters.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        arrival: Option<Box<rota_transition::ResourceOp>>,
+        arrival: Option<Box<rota_execution::transition::ResourceOp>>,
     },
     /// A new membership.
     View(View),
@@ -362,7 +362,7 @@ impl Entry {
                 .iter()
                 .any(|it| matches!(it, RemoteEvent::Added(_) | RemoteEvent::Removed(_))),
             // A promotion deletes the permanent scores of offline nodes.
-            _ => self.result().is_some_and(|it| it.record.kind() == rota_ids::OpKind::Promote),
+            _ => self.result().is_some_and(|it| it.record.kind() == rota_types::OpKind::Promote),
         }
     }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rota_cib::options::FailurePolicy;
-use rota_executor::action_request::ActionRequest;
-use rota_executor::{Definition, Intent};
-use rota_ids::{Incarnation, NodeId, NodeName, OpKind, Text};
+use rota_execution::executor::action_request::ActionRequest;
+use rota_execution::executor::{Definition, Intent};
+use rota_execution::transition::ResourceOp;
 use rota_instance::{Key, Limits, OcfCode, Op, ProbeCause, Role};
-use rota_transition::ResourceOp;
+use rota_types::{Incarnation, NodeId, NodeName, OpKind, Text};
 use serde::{Deserialize, Serialize};
 
 /// The DC's request to run a resource operation, which is logged before the operation runs.
@@ -61,7 +61,7 @@ fn parse_op(call: &ResourceOp, resolve_node: impl Fn(&NodeName) -> Option<NodeId
         OpKind::Notify => Op::Notify,
         OpKind::MigrateTo => Op::MigrateTo(resolve_node(call.migrate_target.as_ref()?)?),
         OpKind::MigrateFrom => Op::MigrateFrom(resolve_node(call.migrate_source.as_ref()?)?),
-        _ if rota_executor::is_validation(call) => Op::Notify,
+        _ if rota_execution::executor::is_validation(call) => Op::Notify,
         _ => return None,
     })
 }

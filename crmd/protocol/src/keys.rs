@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{NodeId, Text};
+use rota_types::{NodeId, Text};
 use serde::{Deserialize, Serialize};
 
 /// The keys of a cluster.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use rota_ids::{NodeId, NodeName, Text};
+use rota_types::{NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// The placeholder address of a removed link, so that the other links keep their numbers.

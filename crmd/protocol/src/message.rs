@@ -2,7 +2,7 @@
 
 use rota_fencing::two_node::LogState;
 use rota_fencing::{Action, AttemptId, Reply};
-use rota_ids::{Incarnation, NodeName, Term, Text};
+use rota_types::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::disk::DiskReport;
@@ -10,7 +10,7 @@ use crate::entry::{CodecError, Member, ProposalId};
 use crate::pending_actions::PendingActions;
 use crate::quorum_device::DeviceHealth;
 use crate::watchdog::Lease;
-use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
+use rota_execution::executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
 
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -198,7 +198,7 @@ pub struct ReplicaStatus {
     /// The units on the sender's host that could start a second copy of what one of Rota's own agents runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unmasked_units: Vec<Text>,
-    /// See [`rota_replica::Replica::is_disk_stalled`].
+    /// See [`rota_raft::Replica::is_disk_stalled`].
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk_stalled: bool,
     /// Whether stalled disks have delayed one of the sender's recovery steps for too long.

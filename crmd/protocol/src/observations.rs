@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_fencing::DeviceId;
-use rota_ids::{NodeId, NodeName};
+use rota_types::{NodeId, NodeName};
 use serde::{Deserialize, Serialize};
 
 /// Silences of one member that ended before it was lost.

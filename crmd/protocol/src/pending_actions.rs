@@ -6,14 +6,14 @@
 
 use rota_cib::status::{self, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, query};
-use rota_executor::record;
-use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_execution::executor::record;
+use rota_types::{Moment, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{
     ACTIVITY_EXPIRY, ACTIVITY_INTERVAL_MIN, ACTIVITY_LINES_MAX, ACTIVITY_RESEND_INTERVAL,
 };
-use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
+use rota_execution::executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
 
 /// The DC's current activity.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -181,7 +181,7 @@ pub fn pending_operation(
     /// The exit code that stands for "not known yet".
     const UNKNOWN: i32 = 193;
     let RequestedAction::Run(op) = &request.task else { return None };
-    if op.is_notification() || rota_executor::is_validation(op) || op.interval != 0 {
+    if op.is_notification() || rota_execution::executor::is_validation(op) || op.interval != 0 {
         return None;
     }
     let resource = ResourceHistory {

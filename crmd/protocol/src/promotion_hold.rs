@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// A change to the hold on the resources that one node of a pair, the *holder*, had promoted.

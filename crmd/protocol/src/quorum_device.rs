@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use rota_ids::{NodeId, Text};
 use rota_membership::tie_breaker::Record;
+use rota_types::{NodeId, Text};
 use serde::{Deserialize, Serialize};
 
 /// The tie-breaker that a pair uses.

@@ -1,6 +1,6 @@
 //! Why a client's request was refused.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 /// The message of [`RefusalKind::NoQuorum`]. Remote nodes recognize the refusal by it, so it must not change.
 pub const NO_QUORUM_MESSAGE: &str = "cannot write transient attributes: this node has no quorum";

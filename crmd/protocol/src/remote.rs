@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use rota_cib::remote::Kind;
-use rota_executor::remote::Hello;
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_execution::executor::remote::Hello;
+use rota_types::{Incarnation, NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// The SHA-256 digest of a join secret or a public key.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_cib::change::{AttributeChange, Change, NewValue};
 use rota_fencing::FenceGoal;
-use rota_ids::{NodeName, Text, WallTime};
+use rota_types::{NodeName, Text, WallTime};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 

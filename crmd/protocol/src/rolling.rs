@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{NodeName, Text, WallTime};
+use rota_types::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::entry::CodecError;

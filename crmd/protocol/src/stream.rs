@@ -2,8 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use rota_executor::remote::UpstreamMessage;
-use rota_ids::{NodeId, Text};
+use rota_execution::executor::remote::UpstreamMessage;
+use rota_types::{NodeId, Text};
 
 /// One stream of a remote node to this member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,7 +1,7 @@
 //! Changes to tickets.
 
 use rota_cib::change::{Change, TicketAction};
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 use crate::entry::Entry;

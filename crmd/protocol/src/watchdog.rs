@@ -15,7 +15,7 @@ use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, query};
-use rota_ids::{BootId, NodeName, OpKind, Text, ViewId, WallTime, strip_instance_suffix};
+use rota_types::{BootId, NodeName, OpKind, Text, ViewId, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 /// The names of the cluster option that sets how long to wait for a lost node's watchdog to fire.

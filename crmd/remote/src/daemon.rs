@@ -9,15 +9,15 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::signal::SigSet;
-use rota_executor::remote::{
+use rota_execution::executor::remote::{
     Gateway, GatewayDirectory, RemoteEffect, RemoteLogEvent, RemoteNode, RemoteSavedState,
 };
-use rota_executor::{AgentOutcome, RunId};
+use rota_execution::executor::{AgentOutcome, RunId};
 use rota_host::agents::{AgentOptions, Agents};
 use rota_host::clock::now;
 use rota_host::{bundle_replica, incarnation, runtime, socket, systemd};
-use rota_ids::{NodeId, NodeName, Text};
 use rota_settings::permissions;
+use rota_types::{NodeId, NodeName, Text};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 
@@ -181,7 +181,7 @@ impl Daemon {
             (name, start.incarnation),
             saved,
             gateways,
-            rota_version::current().into(),
+            rota_system::version::current().into(),
         );
         node.resume(now(), &agents.known_runs());
         agents.adopt_recovered();

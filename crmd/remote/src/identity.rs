@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use rota_executor::remote::Gateway;
-use rota_ids::NodeId;
+use rota_execution::executor::remote::Gateway;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// A remote node's credentials and gateways. They share one file, so that the certificate and its CAs are replaced

@@ -6,10 +6,10 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use rota_executor::remote::Gateway;
-use rota_ids::NodeId;
+use rota_execution::executor::remote::Gateway;
+use rota_rpc::remote::{CertifyReply, CertifyRequest};
 use rota_settings::{ANY_MEMBER, ConfigDir, JoinToken};
-use rota_wire::remote::{CertifyReply, CertifyRequest};
+use rota_types::NodeId;
 use tonic::{Code, Status};
 
 use crate::identity::Identity;

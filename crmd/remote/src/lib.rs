@@ -1,6 +1,6 @@
 //! `rota-remoted`: runs resources on a host that is not a cluster member.
 //!
-//! [`rota_executor::remote::RemoteNode`] makes all decisions. The daemon holds no Raft log, no CIB and
+//! [`rota_execution::executor::remote::RemoteNode`] makes all decisions. The daemon holds no Raft log, no CIB and
 //! no cluster key.
 
 mod daemon;
@@ -25,7 +25,7 @@ use crate::settings::Settings;
 
 /// The daemon of a remote or guest node of a Rota cluster.
 #[derive(Parser)]
-#[command(name = "rota-remoted", version = rota_version::current())]
+#[command(name = "rota-remoted", version = rota_system::version::current())]
 struct Args {
     /// Directory of this host's files.
     #[arg(long, default_value = settings::CONFIG_DIR, global = true)]

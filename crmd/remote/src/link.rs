@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use hyper_util::rt::TokioIo;
-use rota_executor::remote::Gateway;
+use rota_execution::executor::remote::Gateway;
 use rota_host::tls::{client_config, dial};
+use rota_rpc::remote::gateway_client::GatewayClient;
+use rota_rpc::remote::{CertifyReply, CertifyRequest};
 use rota_settings::remote::CertificateRequest;
 use rota_settings::server_name;
-use rota_wire::remote::gateway_client::GatewayClient;
-use rota_wire::remote::{CertifyReply, CertifyRequest};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::watch;

@@ -1,8 +1,10 @@
 //! One stream to one gateway.
 
 use anyhow::Result;
-use rota_executor::remote::{DownstreamMessage, Gateway, GatewayNotice, UpstreamMessage};
-use rota_wire::remote::Frame;
+use rota_execution::executor::remote::{
+    DownstreamMessage, Gateway, GatewayNotice, UpstreamMessage,
+};
+use rota_rpc::remote::Frame;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_stream::wrappers::UnboundedReceiverStream;

@@ -17,7 +17,7 @@ const START_INTERVAL: Duration = Duration::from_millis(500);
 /// Runs the daemon until it exits successfully, or after it was told to stop.
 pub fn run(settings: &Settings) -> Result<ExitCode> {
     // Resolve the path at startup: after an upgrade, the link in /proc names a deleted file.
-    let program = rota_version::program_path().context("could not locate rota-remoted")?;
+    let program = rota_system::version::program_path().context("could not locate rota-remoted")?;
     let signals =
         SigSet::from_iter([Signal::SIGCHLD, Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP]);
     signals.thread_block()?;

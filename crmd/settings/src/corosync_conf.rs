@@ -35,7 +35,7 @@ fn value(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::NodeId;
+    use rota_types::NodeId;
 
     use super::*;
 

@@ -60,7 +60,7 @@ fn probe_address(address: &SocketAddr) -> DaemonLiveness {
 mod tests {
     use std::net::TcpListener;
 
-    use rota_ids::NodeId;
+    use rota_types::NodeId;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 use sha2::{Digest as _, Sha256};
 
 use crate::corosync_conf;

@@ -4,7 +4,7 @@ use rcgen::{
     CertificateParams, CertificateSigningRequestParams, DnType, ExtendedKeyUsagePurpose, KeyPair,
     PublicKeyData,
 };
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use sha2::{Digest, Sha256};
 
 use crate::files::Error;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// The default port for datagrams (UDP) and peer connections (TCP).

@@ -1,10 +1,10 @@
 //! Tests writing, reading and validating a host's files.
 
-use rota_ids::NodeId;
 use rota_settings::{
     CertificateAuthority, ConfigDir, Identity, JoinToken, LinkKey, LogLevel, Member, Roster,
     Settings, Timing, permissions,
 };
+use rota_types::NodeId;
 
 fn settings() -> Settings {
     Settings {

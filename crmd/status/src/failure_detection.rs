@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_ids::{NodeName, WallTime};
 use rota_protocol::timers::FENCE_RACE_WINDOW as WINDOW;
 use rota_protocol::timing::LOST_AFTER_MAX;
+use rota_types::{NodeName, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// The failure detection of the reporting node.

@@ -1,6 +1,6 @@
 //! Past and pending fencing.
 
-use rota_ids::{NodeName, Text, WallTime};
+use rota_types::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// An entry of the fencing history.

@@ -1,6 +1,6 @@
 //! The definition of a resource's health, shared by all status displays.
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 use serde::Serialize;
 
 use crate::{NodeCondition, NodeReport, ResourceReport};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{Text, strip_instance_suffix};
+use rota_types::{Text, strip_instance_suffix};
 use serde::Serialize;
 
 use crate::{NodeCondition, NodeReport, ResourceReport, Status, split_remedy};

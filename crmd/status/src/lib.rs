@@ -2,6 +2,7 @@
 //!
 //! Programs read these types as JSON, so fields are only ever added.
 
+pub mod evaluation;
 mod failure_detection;
 mod fencing;
 mod health;

@@ -1,6 +1,6 @@
 //! Links, heartbeat counters and cluster keys.
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// One link to one peer.

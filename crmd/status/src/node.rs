@@ -1,6 +1,6 @@
 //! The nodes in a status report.
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// The status of one node.

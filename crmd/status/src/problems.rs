@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rota_cib::zone::Zone;
-use rota_ids::{Text, strip_instance_suffix};
+use rota_types::{Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use crate::services::InstanceIndex;

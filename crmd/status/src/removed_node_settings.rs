@@ -2,7 +2,7 @@
 
 use rota_cib::node::Node;
 use rota_cib::nvset::NvSet;
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 /// A notice with the commands that restore these nodes' attributes and utilization; none if they have none. Rules may
 /// depend on them, so a host that rejoins without them may run nothing.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{NodeName, Text};
 use rota_protocol::entry::FenceCause;
+use rota_types::{NodeName, Text};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 

@@ -1,6 +1,6 @@
 //! Resource instances and their failed operations.
 
-use rota_ids::{NodeName, Text, WallTime};
+use rota_types::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// The status of one resource instance. Status displays classify it with [`ResourceReport::health`].

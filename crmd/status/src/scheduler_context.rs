@@ -7,10 +7,10 @@ use std::sync::Arc;
 use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
-use rota_policy::left_running::protect_left_running;
-use rota_policy::observed::Observations;
-use rota_policy::{Options, Semantics};
+use rota_scheduler::left_running::protect_left_running;
+use rota_scheduler::observed::Observations;
+use rota_scheduler::{Options, Semantics};
+use rota_types::{NodeName, Text, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 /// A node's view of the cluster, from which a [`SchedulerContext`] can be derived.
@@ -62,7 +62,7 @@ impl SchedulerContext {
     pub fn scheduler_input<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
         let mut cib = Cow::Borrowed(cib);
         if !self.left_behind.is_empty() {
-            let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
+            let plan = rota_scheduler::plan(&cib, now, &self.clone().into_options(zone.clone()));
             protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
         }
         cib

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_policy::services::Services;
+use rota_scheduler::services::Services;
+use rota_types::{NodeName, Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use crate::{Health, NodeReport, ResourceReport, Status, split_remedy};

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::Cib;
 use rota_cib::status::TicketState;
 use rota_cib::zone::Zone;
-use rota_ids::{Text, WallTime};
-use rota_policy::lifecycle::ticket_dependents;
-use rota_policy::services::is_held_elsewhere;
+use rota_scheduler::lifecycle::ticket_dependents;
+use rota_scheduler::services::is_held_elsewhere;
+use rota_types::{Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 /// Whether this cluster holds a ticket.

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, Text};
 use rota_protocol::quorum_device::DeviceHealth;
-use rota_replica::limits::VOTERS_MAX;
+use rota_raft::limits::VOTERS_MAX;
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// The state of a pair's tie-breaker.

@@ -7,8 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{LogStore, StoreId};
+use rota_raft::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::{LogStore, StoreId};
 use rota_store::{Error, OpenOutcome, open};
 
 const BATCHES: u64 = 200;

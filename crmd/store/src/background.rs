@@ -5,8 +5,8 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{Bounds, LogStore, StoreError, StoreId, SyncProgress, WriteBuffer};
+use rota_raft::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::{Bounds, LogStore, StoreError, StoreId, SyncProgress, WriteBuffer};
 
 use crate::open::open_with;
 use crate::writer::{OnDiskCopy, Writer};

@@ -40,13 +40,13 @@ impl Error {
     }
 }
 
-impl From<Error> for rota_replica::StoreError {
+impl From<Error> for rota_raft::StoreError {
     fn from(error: Error) -> Self {
         match error {
-            Error::Damaged(why) => rota_replica::StoreError::Damaged(why),
-            Error::Disk(io) => rota_replica::StoreError::Disk(io.to_string()),
+            Error::Damaged(why) => rota_raft::StoreError::Damaged(why),
+            Error::Disk(io) => rota_raft::StoreError::Disk(io.to_string()),
             Error::InUse | Error::OtherFormat(_) | Error::OtherKey | Error::TooManyDamaged => {
-                rota_replica::StoreError::Disk(error.to_string())
+                rota_raft::StoreError::Disk(error.to_string())
             }
         }
     }

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{Bounds, ByteBudget, LogStore, StoreError, StoreId};
+use rota_raft::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::{Bounds, ByteBudget, LogStore, StoreError, StoreId};
 
 use crate::encryption::{EncryptedKv, Key};
 use crate::kv::{Batch, Kv};

@@ -5,7 +5,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use rota_replica::StoreId;
+use rota_raft::StoreId;
 
 use crate::kv::Kv;
 use crate::log::KvLog;
@@ -181,8 +181,8 @@ pub(crate) fn parent_of(dir: &Path) -> &Path {
 
 #[cfg(test)]
 mod tests {
-    use rota_replica::LogStore as _;
-    use rota_replica::record::Entry;
+    use rota_raft::LogStore as _;
+    use rota_raft::record::Entry;
 
     use super::*;
 

@@ -14,7 +14,7 @@
 //! distinguished from a damaged one.
 
 use prost::Message as _;
-use rota_replica::record::{Entry, HardState, SnapshotMeta};
+use rota_raft::record::{Entry, HardState, SnapshotMeta};
 
 use crate::Error;
 

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use rota_replica::record::{Entry, Snapshot};
-use rota_replica::{LogStore as _, MemStore, StoreId};
+use rota_raft::record::{Entry, Snapshot};
+use rota_raft::{LogStore as _, MemStore, StoreId};
 
 use crate::record_format::{self, Meta};
 use crate::{Error, Key};

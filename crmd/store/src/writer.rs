@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Read as _};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use rota_replica::{LogStore as _, StoreError, StoreId, WriteBuffer, WriteJob};
+use rota_raft::{LogStore as _, StoreError, StoreId, WriteBuffer, WriteJob};
 
 use crate::file::{self, ReservedFile};
 use crate::open::{catch_db_panic, parent_of};

@@ -4,8 +4,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{LogStore, StoreId};
+use rota_raft::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::{LogStore, StoreId};
 use rota_store::{Error, OpenOutcome, open};
 
 fn create_populated_store(dir: &Path) {

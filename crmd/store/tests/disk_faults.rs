@@ -6,9 +6,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use nix::sched::{CloneFlags, unshare};
-use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::store_contract::read_model;
-use rota_replica::{LogStore, StoreId};
+use rota_raft::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::store_contract::read_model;
+use rota_raft::{LogStore, StoreId};
 use rota_store::{BackgroundLog, Error, Key, LoadedLog, OpenOutcome, open_existing, salvage_file};
 use rota_test_programs::skip;
 

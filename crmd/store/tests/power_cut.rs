@@ -16,7 +16,7 @@ mod workload;
 use std::path::Path;
 use std::process::Command;
 
-use rota_replica::{LogStore, StoreId};
+use rota_raft::{LogStore, StoreId};
 use rota_store::{Error, OpenOutcome, open};
 use rota_test_programs::skip;
 

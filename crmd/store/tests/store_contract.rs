@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::path::Path;
 
-use rota_replica::{LogStore, StoreId, store_contract};
+use rota_raft::{LogStore, StoreId, store_contract};
 use rota_store::{OpenOutcome, open};
 
 fn assert_meets_contract<S: LogStore>(open: impl Fn(&Path, StoreId) -> OpenOutcome<S>) {

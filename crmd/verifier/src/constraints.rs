@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use rota_cib::constraint::{Colocation, Constraint, Order, OrderKind, ResourceSet};
 use rota_cib::resource::{Clone_, CloneChild, Resource};
 use rota_cib::{Cib, Score, Text};
-use rota_ids::OpKind;
-use rota_transition::{Action, Graph, Task};
+use rota_execution::transition::{Action, Graph, Task};
+use rota_types::OpKind;
 
 use super::{Finding, ancestors, cycles, is_active};
 
@@ -221,7 +221,7 @@ fn final_placement<'c>(cib: &'c Cib, graph: &'c Graph) -> FinalPlacement<'c> {
                 _ => {}
             },
             (Task::Fence { target, action, .. }, _)
-                if *action != rota_transition::FenceAction::On =>
+                if *action != rota_execution::transition::FenceAction::On =>
             {
                 fenced.push(target.as_str());
             }

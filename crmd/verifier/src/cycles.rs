@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::Cib;
 use rota_cib::constraint::{Constraint, Order, OrderKind};
 use rota_cib::resource::Resource;
-use rota_ids::OpKind;
+use rota_types::OpKind;
 
 use super::constraints::resolve_resource;
 

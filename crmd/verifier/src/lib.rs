@@ -14,8 +14,8 @@ use std::fmt;
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::status::{NodeState, OperationRecord, normalize_degraded_rc};
 use rota_cib::{Cib, Text};
-use rota_ids::OpKind;
-use rota_transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
+use rota_execution::transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
+use rota_types::OpKind;
 
 /// A violation found in a transition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -147,7 +147,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Returns all violations in a transition. `fencing_enabled` is whether fencing is enabled (`rota_policy::is_fencing_enabled`).
+/// Returns all violations in a transition. `fencing_enabled` is whether fencing is enabled (`rota_scheduler::is_fencing_enabled`).
 pub fn check(cib: &Cib, graph: &Graph, fencing_enabled: bool) -> Vec<Finding> {
     let mut findings = check_structure(graph);
     if !findings.is_empty() {

@@ -3,8 +3,8 @@
 use rota_cib::resource::Resource;
 use rota_cib::status::{NodeState, OperationRecord, normalize_degraded_rc};
 use rota_cib::{Cib, Text};
-use rota_ids::{OpKind, strip_instance_suffix};
-use rota_transition::{FenceAction, Graph, Task};
+use rota_execution::transition::{FenceAction, Graph, Task};
+use rota_types::{OpKind, strip_instance_suffix};
 
 use super::meta::possible_values;
 use super::{Finding, NodeIndex, ancestors, probe_expects_stopped};

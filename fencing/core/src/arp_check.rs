@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::device::Device;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use rota_ids::Text;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 /// The cause of a fencing request.

@@ -7,7 +7,7 @@ use rota_cib::index::Index;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime};
+use rota_types::{NodeName, Text, WallTime};
 
 use crate::{Device, DeviceId, TIMEOUT, Targets};
 

@@ -8,7 +8,7 @@ mod messages;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{BootId, NodeName, Text, WallTime};
+use rota_types::{BootId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 pub use check_schedule::{DueChecks, next_due_checks};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::agents;

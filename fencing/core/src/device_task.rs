@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_types::{Moment, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::device::{Device, DeviceId};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{NodeId, NodeName};
+use rota_types::{NodeId, NodeName};
 
 use crate::device::{Device, DeviceId};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_types::{Incarnation, Moment, NodeId, NodeName, Text};
 
 use crate::device::{Device, DeviceId};
 use crate::device_task::{AttemptId, JobContext};

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 /// The fencing in progress. A job whose devices have all failed is not in progress until its retry is admitted.
 #[derive(Clone, Debug, Default)]

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, NodeName, Text, WallTime};
+use rota_types::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::cause::FenceCause;

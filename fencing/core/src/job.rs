@@ -11,7 +11,7 @@ mod power_supplies;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_types::{Incarnation, Moment, NodeId, NodeName, Text};
 
 use crate::device::DeviceId;
 use crate::device_task::{Attempt, AttemptId, AttemptLog, DeviceTask, JobContext};

@@ -1,6 +1,6 @@
 //! Which devices are tried for a target, in which order.
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use crate::device::DeviceId;
 use crate::device_task::JobContext;

@@ -3,7 +3,7 @@
 //! Every change of a record goes through [`NodeRecord::step`]. Replicas apply it to committed entries, so
 //! any change of its behaviour needs a feature level.
 
-use rota_ids::{Incarnation, Text, WallTime};
+use rota_types::{Incarnation, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};

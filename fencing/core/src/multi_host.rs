@@ -1,7 +1,7 @@
 //! A device for several hosts must distinguish between them. Otherwise it powers off its only host for every target,
 //! and wrongly confirms the fencing.
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use crate::device::{Device, Targets};
 

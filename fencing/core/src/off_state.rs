@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 /// How long a system must report "off" if no chassis confirms it. A chipset cuts the power after its button has been
 /// held for 4 s.

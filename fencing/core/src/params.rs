@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::duration::parse as duration;
-use rota_ids::{NodeName, Text};
+use rota_types::duration::parse as duration;
+use rota_types::{NodeName, Text};
 
 use self::ParameterError::{NotADuration, NotANumber};
 use crate::agents;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use rota_ids::{BootId, Incarnation, NodeName, Text};
+use rota_types::{BootId, Incarnation, NodeName, Text};
 
 use crate::history::{HistoryEntry, Outcome};
 use crate::request::{FenceGoal, Request, RequestDelay};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 use crate::limits::POST_FENCE_CHECKS;
 

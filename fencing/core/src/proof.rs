@@ -1,6 +1,6 @@
 //! Device replies, and the evidence that confirms fencing.
 
-use rota_ids::{Incarnation, NodeId, NodeName, Text, ViewId};
+use rota_types::{Incarnation, NodeId, NodeName, Text, ViewId};
 use serde::{Deserialize, Serialize};
 
 use crate::device::DeviceId;

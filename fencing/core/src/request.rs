@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_ids::{Incarnation, NodeName, Text};
+use rota_types::{Incarnation, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// A request to fence a node or to power it on.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 use crate::agents::is_bmc_agent;
 use crate::device::{Device, DeviceId, Targets};

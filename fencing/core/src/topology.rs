@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use crate::device::DeviceId;
 use crate::limits::LEVEL_MAX;

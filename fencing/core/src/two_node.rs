@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Term};
+use rota_types::{Incarnation, Term};
 use serde::{Deserialize, Serialize};
 
 use crate::lifecycle::NodeState;

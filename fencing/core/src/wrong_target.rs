@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{Moment, NodeName};
+use rota_types::{Moment, NodeName};
 
 use crate::device::{Device, DeviceId};
 use crate::post_fence_check::PostFenceChecks;

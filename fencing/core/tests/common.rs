@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rota_fencing::*;
-use rota_ids::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
+use rota_types::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
 
 pub const fn boot_incarnation(boot: u64) -> Option<Incarnation> {
     Some(Incarnation { boot: BootId(boot), start: StartId(1) })

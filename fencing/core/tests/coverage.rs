@@ -7,7 +7,7 @@ use rota_fencing::coverage::{
     reject_false_off,
 };
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
-use rota_ids::{BootId, WallTime};
+use rota_types::{BootId, WallTime};
 
 use crate::common;
 use crate::common::{device, node, unreachable_reply};
@@ -257,7 +257,7 @@ fn duplicate_bmc_address_is_reported() {
 fn first_two_executors_keep_sessions() {
     let keepers = |nodes: &[rota_fencing::Executor], dc| {
         let keeps = |me: &u32| {
-            let id = rota_ids::NodeId;
+            let id = rota_types::NodeId;
             rota_fencing::should_keep_session(&common::device("bmc", "n3"), nodes, id(dc), id(*me))
         };
         (1..=5).filter(keeps).collect::<Vec<_>>()

@@ -4,7 +4,7 @@
 //! target's loss and the committed result are separate steps. A weakening hides one fact from the production gate.
 
 use rota_fencing::gate::{Candidate, Denial, Gate, Precedence};
-use rota_ids::NodeName;
+use rota_types::NodeName;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 const NODES: usize = 3;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_fencing::*;
-use rota_ids::{BootId, Incarnation, StartId};
+use rota_types::{BootId, Incarnation, StartId};
 
 use crate::common::*;
 
@@ -582,13 +582,13 @@ fn history_is_bounded_and_a_dead_device_does_not_fill_it() {
         took: Duration::ZERO,
     };
     for i in 0..600 {
-        history.push(rota_ids::WallTime(i), entry.clone());
+        history.push(rota_types::WallTime(i), entry.clone());
     }
     assert_eq!(history.iter().count(), HISTORY_ENTRIES_MAX);
     history.clear(None);
     entry.outcome = Outcome::Exhausted { why: "dead".into() };
     for i in 0..600 {
-        history.push(rota_ids::WallTime(i), entry.clone());
+        history.push(rota_types::WallTime(i), entry.clone());
     }
     assert_eq!(history.iter().map(|r| r.at.0).collect::<Vec<_>>(), [599]);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rota_fencing::*;
-use rota_ids::{BootId, Incarnation, StartId};
+use rota_types::{BootId, Incarnation, StartId};
 
 use crate::common::*;
 

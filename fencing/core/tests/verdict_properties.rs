@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use rota_fencing::*;
-use rota_ids::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
+use rota_types::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
 
 use crate::common::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_fencing::*;
-use rota_ids::{Moment, NodeName};
+use rota_types::{Moment, NodeName};
 
 use crate::common::*;
 

@@ -5,12 +5,12 @@
 
 use std::path::Path;
 
-use rota_agent_process::metadata::Metadata;
 use rota_cib::secret::Secrets;
 use rota_cib::validate::corosync;
 use rota_fencing::off_state::SETTLING_TIME;
 use rota_fencing::{Action, Reply, agents};
-use rota_ids::Text;
+use rota_system::process::metadata::Metadata;
+use rota_types::Text;
 use tokio::time::{Instant, sleep};
 use zeroize::Zeroizing;
 

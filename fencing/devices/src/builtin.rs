@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_agent_process::metadata::Metadata;
 use rota_fencing::{Action, Reply};
-use rota_ids::{NodeName, Text};
+use rota_system::process::metadata::Metadata;
+use rota_types::{NodeName, Text};
 
 use crate::device::Params;
 use crate::preflight::PreflightReport;

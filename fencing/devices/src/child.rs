@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use rota_agent_process::agent_environment;
-pub(crate) use rota_agent_process::child::{ExitKind, ProcessResult};
-use rota_agent_process::child::{Invocation, run_with_input};
+use rota_system::process::agent_environment;
+pub(crate) use rota_system::process::child::{ExitKind, ProcessResult};
+use rota_system::process::child::{Invocation, run_with_input};
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 

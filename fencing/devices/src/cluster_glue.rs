@@ -5,10 +5,10 @@
 
 use std::borrow::Cow;
 
-use rota_agent_process::metadata::{Metadata, Parameter};
 use rota_fencing::Reply;
 use rota_fencing::multi_host::{HOST_CHECK, MULTI_HOST};
-use rota_ids::NodeName;
+use rota_system::process::metadata::{Metadata, Parameter};
+use rota_types::NodeName;
 use tokio::time::{Instant, timeout_at};
 use zeroize::Zeroizing;
 

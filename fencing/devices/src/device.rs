@@ -1,6 +1,6 @@
 //! A fence device call and its parameters.
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 /// A configured device and the node it is to act on.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use rota_fencing::multi_host::{HOST_CHECK, MULTI_HOST, is_single_host};
 use rota_fencing::{Action, Reply};
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::time::{Instant, timeout};
 
 use crate::device::DeviceCall;

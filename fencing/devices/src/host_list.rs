@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 /// The hosts that a device lists.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

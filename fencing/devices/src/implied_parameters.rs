@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_agent_process::metadata::Metadata;
+use rota_system::process::metadata::Metadata;
 
 use crate::device::Params;
 use crate::registry::ClusterToolPaths;

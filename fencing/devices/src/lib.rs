@@ -25,7 +25,7 @@ mod sanitize;
 mod simulated_bmc;
 pub mod standalone;
 
-use rota_ids::Text;
+use rota_types::Text;
 
 pub use builtin::BuiltIn;
 pub use core_dumps::disable_core_dumps;

@@ -2,10 +2,10 @@
 //!
 //! The format is the fence-agent API's XML (`lib/metadata.rng` of fence-agents).
 
-use rota_agent_process::metadata::{ActionSpec, Metadata, MetadataParseError, Parameter};
 use rota_fencing::agents;
-use rota_ids::Text;
-use rota_ids::xml::Escaping::AnyQuoted;
+use rota_system::process::metadata::{ActionSpec, Metadata, MetadataParseError, Parameter};
+use rota_types::Text;
+use rota_types::xml::Escaping::AnyQuoted;
 
 /// The type of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -111,7 +111,7 @@ impl ParameterType {
             Self::Integer => {
                 value.trim().parse::<i64>().is_err().then(|| "is not a whole number".into())
             }
-            Self::Second => rota_ids::duration::parse(value)
+            Self::Second => rota_types::duration::parse(value)
                 .is_none()
                 .then(|| "is not a time in seconds".into()),
             Self::Select(values) => (!values.iter().any(|known| known == value)).then(|| {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_fencing::multi_host::NODE_NAME;
 use rota_fencing::{Action, Reply};
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::time::Instant;
 
 use crate::agent::{NO_STATUS, refuse_if_needs_corosync};

@@ -31,7 +31,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rota_fencing::{Action, Reply};
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout_at};
 

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use rota_agent_process::metadata::{Metadata, Parameter};
 use rota_cib::secret::SecretReference;
 use rota_fencing::{Action, Reply};
-use rota_ids::Text;
+use rota_system::process::metadata::{Metadata, Parameter};
+use rota_types::Text;
 use strsim::levenshtein;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout_at};

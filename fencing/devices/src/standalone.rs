@@ -76,7 +76,7 @@ fn run_action(device: BuiltIn, params: &Params) -> u8 {
         Ok(runtime) => runtime,
         Err(error) => return report_failure(device, &error),
     };
-    let given = |name| params.get(name).and_then(rota_ids::duration::parse_timeout);
+    let given = |name| params.get(name).and_then(rota_types::duration::parse_timeout);
     // `power_timeout` covers only the change of the power state. Redfish needs several requests before that.
     let login = match device {
         BuiltIn::Ipmi => given("login_timeout").unwrap_or(crate::ipmi::DEFAULT_LOGIN_TIMEOUT),

@@ -10,7 +10,7 @@ use rota_fencing::{
 };
 use rota_fencing_devices::ipmi::server::{Behaviour, PacketFault};
 use rota_fencing_devices::{DeviceCall, Params, Registry};
-use rota_ids::{Moment, NodeId};
+use rota_types::{Moment, NodeId};
 
 use crate::common::*;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId};
+use rota_types::{BootId, Incarnation, LinkId, Moment, NodeId};
 
 use crate::duplicate_boots::DuplicateBoots;
 use crate::events::{JoinKind, LostReason};

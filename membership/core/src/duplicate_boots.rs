@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use rota_ids::{BootId, Moment};
+use rota_types::{BootId, Moment};
 
 use crate::limits::{DUPLICATE_WARNING_DURATION, RETIRED_BOOTS_MAX};
 use crate::options::Options;

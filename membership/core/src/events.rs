@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_ids::{Incarnation, LinkId, Moment, NodeId};
+use rota_types::{Incarnation, LinkId, Moment, NodeId};
 
 use crate::links::LinkState;
 use crate::message::Heartbeat;

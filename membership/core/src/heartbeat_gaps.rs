@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 /// The length of a tracking period. A gap is remembered for one to two periods, which covers daily backups.
 const TRACKING_PERIOD: Duration = Duration::from_secs(24 * 3600);

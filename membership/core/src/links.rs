@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, LinkId, Moment};
+use rota_types::{Incarnation, LinkId, Moment};
 
 use crate::limits::SEND_HISTORY_LEN;
 use crate::message::{Echo, Heartbeat};

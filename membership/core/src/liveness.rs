@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId};
+use rota_types::{Incarnation, Moment, NodeId};
 
 use crate::events::LostReason;
 use crate::heartbeat_gaps::HeartbeatGaps;

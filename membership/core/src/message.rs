@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, NodeId};
+use rota_types::{Incarnation, NodeId};
 
 /// One heartbeat to one peer on one link.
 #[derive(Clone, Debug, PartialEq, Eq)]

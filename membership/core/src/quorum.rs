@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// Conditions for quorum besides a majority.

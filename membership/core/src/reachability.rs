@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId};
+use rota_types::{Incarnation, Moment, NodeId};
 
 use crate::limits::SETTLE_PERIODS_MAX;
 use crate::options::Options;

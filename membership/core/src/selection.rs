@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{Incarnation, NodeId};
+use rota_types::{Incarnation, NodeId};
 
 use crate::limits::NODES_MAX;
 use crate::quorum::majority;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rota_ids::{Incarnation, LinkId, Moment, NodeId};
+use rota_types::{Incarnation, LinkId, Moment, NodeId};
 
 use crate::detector::{Peer, PeerChange};
 use crate::events::{Effect, Input, PeerLinks, Report};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_ids::{Incarnation, LinkId, NodeId};
+use rota_types::{Incarnation, LinkId, NodeId};
 
 use crate::events::LostReason;
 use crate::links::LinkState;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{Incarnation, NodeId, ViewId};
+use rota_types::{Incarnation, NodeId, ViewId};
 use serde::{Deserialize, Serialize};
 
 /// A membership, which takes effect identically on all nodes when the Raft log commits it.
@@ -75,7 +75,7 @@ impl View {
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::{BootId, StartId};
+    use rota_types::{BootId, StartId};
 
     use super::*;
 

@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use rota_ids::{NodeId, Text};
+use rota_types::{NodeId, Text};
 
 /// The fewest voters that tolerate a failure without fencing or a tie-breaker.
 pub const MAJORITY_VOTERS_MIN: usize = 3;

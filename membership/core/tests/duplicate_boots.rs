@@ -1,7 +1,7 @@
 //! A virtual machine that is started twice: two boots use one node id and address.
 
-use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 use rota_membership::{Effect, Input, Membership, Options, PeerLinks, PeerLiveness, PeerStatus};
+use rota_types::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 
 const OBSERVER: usize = 0;
 const ORIGINAL: usize = 1;

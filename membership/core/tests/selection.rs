@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
-use rota_ids::{BootId, Incarnation, NodeId, StartId};
 use rota_membership::{
     ProposedMembers, Reachability, ReachabilityRow, SelectionError, select_members,
     select_with_probation,
 };
+use rota_types::{BootId, Incarnation, NodeId, StartId};
 
 fn incarnation_of(node: u32) -> Incarnation {
     Incarnation { boot: BootId(u64::from(node) * 100), start: StartId(1) }

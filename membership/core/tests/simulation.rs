@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::time::Duration;
 
-use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 use rota_membership::{
     Effect, Heartbeat, Input, Membership, Options, PeerLinks, Reachability, Report, select_members,
 };
+use rota_types::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 
 /// How long a packet travels.
 const LATENCY_MS: u64 = 1;

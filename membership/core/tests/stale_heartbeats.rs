@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use proptest::prelude::*;
-use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 use rota_membership::{Echo, Effect, Heartbeat, Input, Membership, Options, PeerLinks};
+use rota_types::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 
 const LOCAL_INCARNATION: Incarnation = Incarnation { boot: BootId(1), start: StartId(5) };
 

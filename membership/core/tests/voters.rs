@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::NodeId;
 use rota_membership::voters::{VoteCandidate, VotePolicy, choose_voters};
+use rota_types::NodeId;
 
 const LEADER: NodeId = NodeId(1);
 

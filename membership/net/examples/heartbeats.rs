@@ -11,9 +11,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
-use rota_ids::{BootId, Incarnation, NodeId, StartId};
 use rota_membership::{Options, Report};
 use rota_membership_net::{Config, Handle, Key, Keys, PeerAddresses, start};
+use rota_types::{BootId, Incarnation, NodeId, StartId};
 
 const NODES: u32 = 3;
 const LINKS: u8 = 2;

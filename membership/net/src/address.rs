@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use rota_ids::{LinkId, NodeId};
 use rota_membership::{LINKS_MAX, PeerLinks};
+use rota_types::{LinkId, NodeId};
 
 /// A peer and its address on each link.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use prost::Message;
-use rota_ids::{BootId, Incarnation, NodeId, StartId};
 use rota_membership::{Echo, Heartbeat, NODES_MAX};
+use rota_types::{BootId, Incarnation, NodeId, StartId};
 
 use crate::crypto::RejectReason;
 

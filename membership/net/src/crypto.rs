@@ -36,7 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use chacha20poly1305::aead::{AeadInPlace, KeyInit};
 use chacha20poly1305::{Tag, XChaCha20Poly1305, XNonce};
 use hmac::{Hmac, Mac};
-use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
+use rota_types::{BootId, Incarnation, LinkId, NodeId, StartId};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 

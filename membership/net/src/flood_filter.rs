@@ -7,7 +7,7 @@
 use std::io;
 use std::net::UdpSocket;
 
-use rota_ids::Moment;
+use rota_types::Moment;
 use socket2::{SockFilter, SockRef};
 
 use crate::limits::{FLOOD_THRESHOLD, FLOOD_WINDOW};

@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, LinkId, NodeId};
 use rota_membership::{LINKS_MAX, NODES_MAX, Options, Report, Status};
+use rota_types::{Incarnation, LinkId, NodeId};
 
 use crate::address::PeerAddresses;
 use crate::counters::Counters;

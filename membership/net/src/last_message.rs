@@ -7,7 +7,7 @@
 use std::io;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, LinkId, NodeId, StartId};
+use rota_types::{Incarnation, LinkId, NodeId, StartId};
 
 use crate::crypto::{DecryptedDatagram, Encryptor};
 use crate::handle::Config;
@@ -69,7 +69,7 @@ const fn invert(incarnation: Incarnation) -> Incarnation {
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::BootId;
+    use rota_types::BootId;
 
     use super::*;
     use crate::codec::decode_heartbeat;

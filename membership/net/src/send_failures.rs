@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use nix::errno::Errno;
-use rota_ids::{LinkId, Moment, NodeId};
+use rota_types::{LinkId, Moment, NodeId};
 
 use crate::limits::SEND_FAILURE_WINDOW;
 

@@ -13,8 +13,8 @@ use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::time::TimeSpec;
 use nix::time::{ClockId, clock_gettime};
-use rota_ids::{Incarnation, LinkId, Moment, NodeId};
 use rota_membership::{Effect, Heartbeat, Input, Membership, Report};
+use rota_types::{Incarnation, LinkId, Moment, NodeId};
 
 use crate::address::PeerAddresses;
 use crate::codec;

@@ -12,7 +12,7 @@ use std::io;
 use std::net::{SocketAddr, UdpSocket};
 
 use nix::sys::socket::{setsockopt, sockopt};
-use rota_ids::NodeId;
+use rota_types::NodeId;
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::flood_filter::BPF_RETURN;

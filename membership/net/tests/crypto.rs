@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
-use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership_net::crypto::{Decryptor, Encryptor, OVERHEAD, RejectReason};
 use rota_membership_net::{Key, Keys};
+use rota_types::{BootId, Incarnation, LinkId, NodeId, StartId};
 
 const LINK: LinkId = LinkId(1);
 

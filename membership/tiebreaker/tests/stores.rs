@@ -5,11 +5,11 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use rota_ids::{NodeId, WallTime};
 use rota_membership::tie_breaker::{Claim, ClaimOutcome, Claimant, Demand, Record};
 use rota_protocol::quorum_device::{DeviceKey, DeviceStore, Exchange, QuorumDevice};
 use rota_tiebreaker::arbiter::{Arbiter, issue_token};
 use rota_tiebreaker::{Connection, Error, initialise_disk, register_with_arbiter};
+use rota_types::{NodeId, WallTime};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 

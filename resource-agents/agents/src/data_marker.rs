@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd as _;
 use std::path::{Path, PathBuf};
 
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 

@@ -89,7 +89,7 @@ pub fn spawn_background_task(
 ) -> Result<(), Failure> {
     let to_failure =
         |error| Failure::generic(format!("could not start the background task '{task}': {error}"));
-    let mut command = Command::new(rota_version::program_path().map_err(to_failure)?);
+    let mut command = Command::new(rota_system::version::program_path().map_err(to_failure)?);
     // Override argv[0], because this program may have been called through a link with the agent's name.
     command
         .arg0("rota-agent")

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 use crate::ocf::{AgentCall, Failure};
 

@@ -1,13 +1,13 @@
-//! Agent process helpers: [`rota_agent_process::child`] plus what is specific to resource agents.
+//! Agent process helpers: [`rota_system::process::child`] plus what is specific to resource agents.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::unistd::Pid;
-pub(crate) use rota_agent_process::child::{
+pub(crate) use rota_system::process::child::{
     ExitKind, Invocation, OutputPipes, ProcessResult, group_members, is_group_alive, run,
     signal_group, supervise, surviving_group,
 };
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 /// Seconds since 1970 by this host's clock.
 pub(crate) fn wall_now() -> WallTime {

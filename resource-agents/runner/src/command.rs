@@ -5,8 +5,8 @@ use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use rota_ids::WallTime;
 use rota_instance::OcfCode;
+use rota_types::WallTime;
 
 use crate::child::{ExitKind, Invocation, ProcessResult, wall_now};
 use crate::environment::environment;

@@ -18,7 +18,7 @@ pub(crate) const AGENT_MARKER_VAR: (&str, &str) = ("PCMK_service", "pacemaker-ex
 /// Builds the complete environment of one agent call. The agent inherits no other variables.
 pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, String> {
     // The socket is among the extra variables.
-    let mut all = rota_agent_process::agent_environment(config.tools.as_deref(), None);
+    let mut all = rota_system::process::agent_environment(config.tools.as_deref(), None);
     let mut set = |name: &str, value: &str| {
         all.insert(name.to_owned(), value.to_owned());
     };

@@ -11,8 +11,8 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rota_atomic_file::AtomicFile;
-use rota_ids::{Text, WallTime};
+use rota_system::atomic_file::AtomicFile;
+use rota_types::{Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{JOURNAL_BYTES, RECORD_BYTES};

@@ -18,7 +18,7 @@ use nix::unistd::{Pid, getpgrp, getpid};
 
 use crate::child::ExitKind;
 use crate::limits::SPAWN_RETRY_DELAY;
-use rota_agent_process::is_transient;
+use rota_system::process::is_transient;
 
 /// What the keeper exits with when it could not start the agent.
 const NOT_STARTED: u8 = 127;

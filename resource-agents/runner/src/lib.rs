@@ -7,7 +7,7 @@
 //! Actions that change state run under a [`keeper`], a small process that survives the daemon and records how the agent
 //! ended. With the [`journal`], a restarted daemon finds every unreported result and every running agent.
 //!
-//! [`metadata`] fetches and caches agent metadata. `rota-node` schedules recurring monitors.
+//! [`metadata`] fetches and caches agent metadata. `rota-engine` schedules recurring monitors.
 
 mod child;
 mod command;
@@ -36,7 +36,7 @@ pub use exit_code::OcfCode;
 pub use outcome::{Outcome, Status};
 pub use recovery::{InFlightOperation, RecoveredOperations, RecoveredOutcome};
 pub use request::{Action, Agent, AgentError, Class, OpId, Request};
-pub use rota_agent_process::agent_environment;
+pub use rota_system::process::agent_environment;
 pub use runner::{Config, Error, Keeper, Runner};
 pub use secret_store::{SecretError, SecretStore};
 pub use secrets::resolve_secrets;

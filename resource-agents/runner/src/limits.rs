@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-pub use rota_agent_process::limits::{
+pub use rota_system::process::limits::{
     KILL_POLL, KILL_WAIT, METADATA_DEPTH, SPAWN_RETRY_DELAY, TERM_GRACE,
 };
 

@@ -15,7 +15,7 @@ use crate::limits::METADATA_TIMEOUT;
 use crate::request::{Action, Agent, OpId, Request};
 use crate::runner::Config;
 
-pub use rota_agent_process::metadata::{
+pub use rota_system::process::metadata::{
     ActionSpec, Metadata, MetadataParseError, Parameter, ParameterFault,
 };
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use rota_ids::WallTime;
 use rota_instance::OcfCode;
+use rota_types::WallTime;
 use serde::{Deserialize, Serialize};
 
 /// The execution status: whether the exit code came from the agent, and if not, why.

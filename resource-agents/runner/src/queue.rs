@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::timeout;
 

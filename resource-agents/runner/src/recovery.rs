@@ -11,7 +11,7 @@ use std::{fs, io};
 use nix::time::{ClockId, clock_gettime};
 use nix::unistd::Pid;
 use rota_cib::secret::Secrets;
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::net::unix::pipe::Receiver;
 use tokio::time::{Instant, sleep};
 

@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 /// Identifies an operation on this host. The caller must keep it unique within one boot, for example by combining the

@@ -176,7 +176,7 @@ impl Runner {
 
     /// Waits until systemd signals that a unit has stopped, and returns the affected monitored resources. Supports only
     /// one caller.
-    pub async fn wait_for_stopped_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
+    pub async fn wait_for_stopped_units(&self) -> std::collections::BTreeSet<rota_types::Text> {
         self.0.systemd.signals().wait_for_stopped().await
     }
 

@@ -9,7 +9,7 @@ use md5::{Digest as _, Md5};
 use nix::libc::O_NONBLOCK;
 use nix::unistd::geteuid;
 use rota_cib::secret::{SecretReference, Secrets};
-use rota_ids::{Text, strip_instance_suffix};
+use rota_types::{Text, strip_instance_suffix};
 
 /// The kernel limits the length of an environment variable to twice this.
 const SECRET_BYTES_MAX: usize = 64 << 10;

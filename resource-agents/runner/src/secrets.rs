@@ -2,7 +2,7 @@
 
 use nix::unistd::Pid;
 use rota_cib::secret::{SecretReference, Secrets};
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::child::ProcessResult;
 use crate::request::{Action, Request};

@@ -10,8 +10,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use nix::unistd::Pid;
-use rota_ids::Text;
 use rota_instance::OcfCode;
+use rota_types::Text;
 
 use crate::child::is_group_alive;
 use crate::outcome::Outcome;

@@ -9,8 +9,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use rota_atomic_file::AtomicFile;
 use rota_instance::management::{HostService, UnitGuards};
+use rota_system::atomic_file::AtomicFile;
 
 use crate::drop_in;
 use crate::systemd::{full_unit_name, is_valid_unit_name};

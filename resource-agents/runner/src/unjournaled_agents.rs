@@ -11,7 +11,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use nix::unistd::Pid;
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::time::{Instant, sleep};
 
 use crate::child::{ExitKind, supervise, surviving_group};

@@ -4,8 +4,8 @@ use std::fs::{Permissions, create_dir_all, set_permissions, write};
 use std::os::unix::fs::PermissionsExt;
 
 use rota_cib::secret::Secrets;
-use rota_ids::Text;
 use rota_runner::{Action, SecretStore};
+use rota_types::Text;
 
 use crate::common::{RunnerFixture, request};
 

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use rota_engine::ObserverEvent;
 use rota_events::history::{HistoryRecorder, Record, RecordTimes};
 use rota_events::{LocalNode, LogWatcher};
-use rota_node::ObserverEvent;
 use rota_sim::agents::AgentFault;
 use rota_sim::clock::{MS, SECOND, Time, wall_clock};
 use rota_sim::operator::Cause;

@@ -5,13 +5,13 @@ use rota_cib::change::{Author, Change};
 use rota_edit::{
     AgentInfo, AgentMetadata, AgentSpec, Context, EditRequest, Goal, Outcome, Parameter,
 };
-use rota_ids::WallTime;
-use rota_node::ClientRequest;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::ClientRequest;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{SECOND, wall_clock};
 use rota_sim::world::World;
 use rota_status::Status;
+use rota_types::WallTime;
 
 /// The metadata of the simulator's agent.
 pub struct SimulatedAgents;
@@ -55,7 +55,7 @@ impl View {
         let mut cib = Cib::clone(&snapshot.cib());
         (cib.header.have_quorum, cib.header.execution_date) = (Some(snapshot.quorum), Some(now.0));
         cib.header.dc_uuid = snapshot.leader.map(|id| id.to_string().into());
-        let mut status = rota_node::report::full_status(&snapshot, &world.name(host), now);
+        let mut status = rota_engine::report::full_status(&snapshot, &world.name(host), now);
         status.troubles = status.problems(&snapshot.zone);
         Some(Self { cib, status, now })
     }

@@ -10,16 +10,16 @@ use rota_cib::zone::UTC;
 use rota_client::transaction::verify::StateBeforeCommand;
 use rota_client::transaction::{Observation, judge};
 use rota_edit::Outcome;
-use rota_health::{
-    Assessment, Evaluator, FencingAbility, Forecast, SimulationCache, UnavailableService, Votes,
-};
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::SECOND;
 use rota_sim::operator::Cause;
 use rota_sim::world::World;
+use rota_status::evaluation::{
+    Assessment, Evaluator, FencingAbility, Forecast, SimulationCache, UnavailableService, Votes,
+};
 
 use crate::client::{View, commit, commit_change, wait_idle};
 use crate::seeds::assert_seeds;

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, diff};
-use rota_node::state::ClusterState;
+use rota_engine::state::ClusterState;
+use rota_rpc::admin::ChangeRequest;
+use rota_rpc::admin::admin_client::AdminClient;
 use rota_settings::ConfigDir;
 use rota_store::{Key, Store};
 use rota_test_programs::loopback::{self, Daemon, LoopbackHost};
 use rota_test_programs::reserve_port;
-use rota_wire::admin::ChangeRequest;
-use rota_wire::admin::admin_client::AdminClient;
 use serde_json::Value;
 
 /// The directory of the recorded stores and of the agents that they name.
@@ -291,8 +291,8 @@ impl Cluster {
 
     /// The state that this build replays from the store of a stopped node.
     pub fn replay(&self, node: &str) -> ClusterState {
-        let log = rota_replica::salvage(&self.store(node)).unwrap();
-        rota_node::import::replay(&log.snapshot, &log.entries).unwrap()
+        let log = rota_raft::salvage(&self.store(node)).unwrap();
+        rota_engine::import::replay(&log.snapshot, &log.entries).unwrap()
     }
 }
 

@@ -4,16 +4,16 @@ use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 
-use rota_node::entry::Proposal;
-use rota_node::state::ClusterState;
-use rota_replica::{Effect, Replica};
+use rota_engine::entry::Proposal;
+use rota_engine::state::ClusterState;
+use rota_raft::{Effect, Replica};
 
 use crate::cluster::{Cluster, THREE_NODES, wait_until};
 
 /// Replaces a stopped node's log by a well-formed snapshot without any resources.
 fn alter_state(cluster: &Cluster, node: &str) {
     let id = rota_settings::ConfigDir::new(cluster.path(node)).settings().unwrap().node_id;
-    let mut replica = Replica::open(rota_replica::Config::new(id), cluster.store(node)).unwrap();
+    let mut replica = Replica::open(rota_raft::Config::new(id), cluster.store(node)).unwrap();
     let (mut effects, mut state) = (Vec::new(), ClusterState::default());
     replica.flush(&mut effects).unwrap();
     for effect in effects {

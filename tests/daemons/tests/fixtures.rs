@@ -3,9 +3,9 @@
 use std::fs;
 
 use rota_cib::Cib;
-use rota_node::consistency::DigestJob;
-use rota_node::level::{FLOOR, LATEST};
-use rota_node::state::ClusterState;
+use rota_engine::consistency::DigestJob;
+use rota_engine::level::{FLOOR, LATEST};
+use rota_engine::state::ClusterState;
 use serde_json::{Value, json};
 
 use crate::cluster::{ARBITER, Cluster, RELEASES_DIR, REMOTE_NODE, wait_until};
@@ -56,7 +56,7 @@ pub fn as_shown_by(release: &str, mut text: String) -> String {
 /// `digest` must never change: replicas of different releases compare it.
 pub fn assert_replays_exactly(name: &str, digest: &str) {
     let (cluster, expected) = unpack_fixture(name);
-    let replayed = NODES.map(|node| rota_replica::salvage(&cluster.store(node)).unwrap().entries);
+    let replayed = NODES.map(|node| rota_raft::salvage(&cluster.store(node)).unwrap().entries);
     let least = if name.ends_with("-offline") { 30 } else { 80 };
     assert!(replayed.iter().any(|entries| entries.len() > least), "no node replays the scenario");
     let reference = cluster.replay("n4");
@@ -95,7 +95,7 @@ pub fn assert_starts_with_its_remote_node(name: &str) {
     wait_until("the upgrade is finalized", || cluster.try_rota("n2", "upgrade finalize").is_ok());
     cluster.kill(&NODES);
     for node in NODES {
-        let snapshot = rota_replica::salvage(&cluster.store(node)).unwrap().snapshot;
+        let snapshot = rota_raft::salvage(&cluster.store(node)).unwrap().snapshot;
         assert_eq!(
             ClusterState::decode(&snapshot).unwrap().reached,
             LATEST,

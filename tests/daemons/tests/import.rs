@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rota_cib::Cib;
+use rota_engine::import::replay;
+use rota_engine::level::LATEST;
+use rota_engine::state::ClusterState;
 use rota_fencing::lifecycle::PowerState;
-use rota_node::import::replay;
-use rota_node::level::LATEST;
-use rota_node::state::ClusterState;
 
 use crate::cluster::{Cluster, RELEASES_DIR, wait_until};
 use crate::fixtures::{NODES, PAIR, as_shown_by, hosts, unpack_fixture, unpack_to_start};
@@ -119,8 +119,7 @@ fn recorded_logs_give_the_state_that_their_releases_gave() {
 /// Compares each node's log with what the release printed, and with the snapshot that it wrote for n4.
 fn assert_imports(name: &str) {
     let (cluster, expected) = unpack_fixture(name);
-    let lengths =
-        NODES.map(|node| rota_replica::salvage(&cluster.store(node)).unwrap().entries.len());
+    let lengths = NODES.map(|node| rota_raft::salvage(&cluster.store(node)).unwrap().entries.len());
     assert!(lengths.iter().any(|length| *length > 80), "no node replays the scenario");
     let reference = owned_data(&cluster.replay("n4"));
     for node in NODES {
@@ -149,7 +148,7 @@ fn the_stores_of_each_release_are_imported_whole() {
 fn stores_that_were_finalized_over_old_snapshots_are_imported_whole() {
     let (cluster, _) = unpack_fixture("d5a97af0-finalized");
     for node in NODES {
-        let log = rota_replica::salvage(&cluster.store(node)).unwrap();
+        let log = rota_raft::salvage(&cluster.store(node)).unwrap();
         assert!(ClusterState::decode(&log.snapshot).unwrap().needs_import());
     }
     assert_imports("d5a97af0-finalized");

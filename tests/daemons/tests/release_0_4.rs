@@ -1,7 +1,7 @@
 //! The stores of 0.4.0, in the states in which an upgrade can find them.
 
 use rota_cib::Config;
-use rota_node::level::LATEST;
+use rota_engine::level::LATEST;
 use rota_protocol::entry::Entry;
 use rota_protocol::entry::Proposal;
 
@@ -31,7 +31,7 @@ fn new_stores_replay_exactly() {
 fn a_promotion_without_a_scored_node_and_a_refused_removal_replay_exactly() {
     assert_replays_exactly("d5a97af0-offline", "5b26cb167965ab3259c148050c6565e0");
     let (cluster, _) = unpack_fixture("d5a97af0-offline");
-    let log = rota_replica::salvage(&cluster.store("n2")).unwrap();
+    let log = rota_raft::salvage(&cluster.store("n2")).unwrap();
     let mut entries = log.entries.iter().map(|it| Proposal::decode(it).unwrap().entry);
     assert!(entries.any(|entry| matches!(entry, Entry::Removed { .. })));
     let nodes = cluster.replay("n2").cib.config.nodes.clone();

@@ -1,7 +1,7 @@
 //! The leader validates; replicas apply what it accepted.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit};
-use rota_node::entry::{Entry, Proposal};
+use rota_engine::entry::{Entry, Proposal};
 
 use crate::cluster::{Cluster, THREE_NODES, edit_from_xml, wait_until};
 
@@ -16,7 +16,7 @@ fn the_log_holds_the_leaders_validation_result_and_replicas_do_not_revalidate() 
         assert!(cluster.propose(node, &change).unwrap_err().contains("remote connection"));
     }
     cluster.kill(&["n1", "n2"]);
-    let log = rota_replica::salvage(&cluster.store("n2")).unwrap().entries;
+    let log = rota_raft::salvage(&cluster.store("n2")).unwrap().entries;
     let mut proposals = log.iter().map(|bytes| Proposal::decode(bytes).unwrap());
     let rejected = proposals.rfind(|it| matches!(it.entry, Entry::Rejected { .. })).unwrap();
 
@@ -60,7 +60,7 @@ fn a_reload_leaves_no_change_to_replay_and_keeps_its_history() {
     wait_until("the history opens", || cluster.try_rota("n1", "history").is_ok());
     assert!(cluster.run_rota("n1", "history").contains("batch-limit"));
     cluster.kill(&["n1"]);
-    let snapshot = rota_replica::salvage(&cluster.store("n1")).unwrap().snapshot;
-    let state = rota_node::state::ClusterState::decode(&snapshot).unwrap();
+    let snapshot = rota_raft::salvage(&cluster.store("n1")).unwrap().snapshot;
+    let state = rota_engine::state::ClusterState::decode(&snapshot).unwrap();
     assert_eq!(state.cib.config.properties[0].get("batch-limit").unwrap(), "77");
 }

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use nix::errno::Errno;
 use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockProtocol, SockType, recv, socket};
-use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership_net::crypto::{Encryptor, Key, Keys};
+use rota_types::{BootId, Incarnation, LinkId, NodeId, StartId};
 
 /// The length of the Ethernet, IPv4 (without options) and UDP headers.
 const HEADERS_LEN: usize = 14 + 20 + 8;

@@ -13,12 +13,12 @@ use std::collections::BTreeMap;
 
 use rota_cib::status::{DONE, PENDING};
 use rota_cib::{Cib, Text, constraint};
-use rota_ids::{NodeId, NodeName, OpKind, WallTime, strip_instance_suffix};
+use rota_execution::transition::{Action, FenceAction, Graph, ResourceOp, Task};
 use rota_instance::{
     ActiveLimit, Event, Instances, Intent, IntentId, Key, Limits, OcfCode, Op, Refusal, Role,
 };
-use rota_policy::{ConfiguredLimits, Options, Plan, Semantics, plan_with_limits};
-use rota_transition::{Action, FenceAction, Graph, ResourceOp, Task};
+use rota_scheduler::{ConfiguredLimits, Options, Plan, Semantics, plan_with_limits};
+use rota_types::{NodeId, NodeName, OpKind, WallTime, strip_instance_suffix};
 
 use crate::generate::NOW;
 
@@ -41,7 +41,7 @@ pub fn check_admission(document: &str) -> anyhow::Result<AdmissionReport> {
     let now = WallTime(cib.header.execution_date.unwrap_or(NOW));
     let options = Options { semantics: Semantics::Live, ..Options::default() };
     let (plan, limits) = plan_with_limits(None, &cib, now, &options);
-    let is_fencing_enabled = rota_policy::is_fencing_enabled(&cib, now, &options.zone);
+    let is_fencing_enabled = rota_scheduler::is_fencing_enabled(&cib, now, &options.zone);
     let mut initial = Replay {
         limits: &limits,
         is_fencing_enabled,
@@ -64,7 +64,7 @@ pub fn check_admission(document: &str) -> anyhow::Result<AdmissionReport> {
 /// A DC has quorum, always probes, and assumes that the operations in flight succeed.
 fn prepare_as_dc(cib: &mut Cib) {
     cib.header.have_quorum = Some(true);
-    rota_policy::left_running::force_probes(cib);
+    rota_scheduler::left_running::force_probes(cib);
     for history in cib.status.nodes.iter_mut().flat_map(|node| node.history.iter_mut()) {
         history.operations.retain(|op| op.op_status != PENDING || !op.is_probe());
         let last_call = history.operations.iter().map(|op| op.call_id).max().unwrap_or(0);

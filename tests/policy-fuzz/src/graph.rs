@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use anyhow::Context;
-use rota_ids::{WallTime, strip_instance_suffix};
-use rota_policy::Options;
-use rota_transition::{Action, Graph, Task};
+use rota_execution::transition::{Action, Graph, Task};
+use rota_scheduler::Options;
+use rota_types::{WallTime, strip_instance_suffix};
 
 use crate::generate::NOW;
 use crate::xml::Element;
@@ -133,7 +133,7 @@ impl ActionGraph {
         let cib = rota_cib::xml::read(document.as_bytes())?;
         let now = WallTime(cib.header.execution_date.unwrap_or(NOW));
         let options = Options { needs_device: true, ..Options::default() };
-        Ok(Self::from_transition(&rota_policy::plan(&cib, now, &options).graph))
+        Ok(Self::from_transition(&rota_scheduler::plan(&cib, now, &options).graph))
     }
 
     fn from_transition(graph: &Graph) -> Self {

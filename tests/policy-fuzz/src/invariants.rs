@@ -7,9 +7,9 @@ use rota_cib::Cib;
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, NodeUpdate, OperationFilter, apply,
 };
-use rota_ids::WallTime;
-use rota_policy::{Options, Plan, is_fencing_enabled, plan, simulate};
-use rota_transition::{FenceAction, Graph, Task};
+use rota_execution::transition::{FenceAction, Graph, Task};
+use rota_scheduler::{Options, Plan, is_fencing_enabled, plan, simulate};
+use rota_types::WallTime;
 
 use crate::generate::NOW;
 

@@ -1,7 +1,7 @@
 //! A minimal XML tree for the generator and the reducer.
 
 use quick_xml::events::Event;
-use rota_ids::xml::Escaping;
+use rota_types::xml::Escaping;
 
 /// An element without text, as all elements of a CIB are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

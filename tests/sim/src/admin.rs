@@ -4,7 +4,7 @@ use rota_cib::Config;
 use rota_cib::change::{Change, ConfigSection, Configure, Edit, Item, OperationFilter};
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::set_values;
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 
 use crate::client::ClientAction;
 use crate::clock::SECOND;

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
-use rota_ids::{BootId, Text};
-use rota_node::entry::DampenedWrite;
-use rota_node::{ClientRequest, RequestId};
-use rota_transition::ResourceOp;
+use rota_engine::entry::DampenedWrite;
+use rota_engine::{ClientRequest, RequestId};
+use rota_execution::transition::ResourceOp;
+use rota_types::{BootId, Text};
 
 use crate::agents::StartedRun;
 use crate::client::ClientAction;

@@ -1,8 +1,8 @@
 //! Additional agent behaviours. They are drawn separately, so that existing seeds keep their services.
 
-use rota_ids::Text;
-use rota_node::AgentParams;
-use rota_transition::ResourceOp;
+use rota_engine::AgentParams;
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::resources::{ResourceKind, Workload};
 use crate::rng::Rng;

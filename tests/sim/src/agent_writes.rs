@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use rota_ids::BootId;
-use rota_node::{RequestId, RunId};
+use rota_engine::{RequestId, RunId};
+use rota_types::BootId;
 
 use crate::agent_models::{AgentModel, AttributeWrite};
 use crate::agents::{AgentFault, RunState};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rota_ids::Text;
-use rota_node::table::Role;
-use rota_node::{AgentOutcome, ExecStatus, RunId};
-use rota_transition::ResourceOp;
+use rota_engine::table::Role;
+use rota_engine::{AgentOutcome, ExecStatus, RunId};
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 mod fault;
 
@@ -390,7 +390,7 @@ impl HostServices {
     }
 
     /// The resource and target of a migration that is about to succeed; none for any other run.
-    pub fn migration_target(&self, id: RunId) -> Option<(Text, rota_ids::NodeName)> {
+    pub fn migration_target(&self, id: RunId) -> Option<(Text, rota_types::NodeName)> {
         let run = self.runs.get(&id)?;
         let RunState::Running { trick: fault, .. } = run.state else { return None };
         let works = matches!(

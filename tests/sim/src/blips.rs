@@ -5,7 +5,7 @@ mod kinds;
 use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, Configure};
-use rota_ids::{BootId, Text};
+use rota_types::{BootId, Text};
 
 pub use self::kinds::Blip;
 use crate::bmc::BmcBehaviour;

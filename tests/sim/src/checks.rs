@@ -8,9 +8,9 @@ use std::hash::{DefaultHasher, Hasher};
 
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
-use rota_ids::{Incarnation, NodeId, Text};
-use rota_node::LogEvent;
-use rota_replica::LogStore as _;
+use rota_engine::LogEvent;
+use rota_raft::LogStore as _;
+use rota_types::{Incarnation, NodeId, Text};
 
 use crate::clock::{SECOND, Time};
 use crate::setup::ClusterSetup;
@@ -246,7 +246,7 @@ impl World {
             return;
         }
         let replica = daemon.node.replica();
-        if replica.role() == rota_replica::Role::Leader {
+        if replica.role() == rota_raft::Role::Leader {
             let term = replica.term().0;
             let known = *self.checks.leader_by_term.entry(term).or_insert(host_index);
             if known != host_index {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
-use rota_ids::{NodeName, Text};
-use rota_node::{ClientReply, ClientRequest, Input, RequestId, RunId};
+use rota_engine::{ClientReply, ClientRequest, Input, RequestId, RunId};
+use rota_types::{NodeName, Text};
 
 use crate::agent_writes::BlockedAgent;
 use crate::clock::{MS, SECOND, Time};
@@ -102,7 +102,7 @@ impl World {
         &mut self,
         host_index: usize,
         action: ClientAction,
-        command: rota_node::Submission,
+        command: rota_engine::Submission,
     ) -> Option<RequestId> {
         self.hosts[host_index].is_working(self.now).then_some(())?;
         self.client.last_request_id += 1;
@@ -118,9 +118,9 @@ impl World {
         let Some(node) = self.hosts[host].daemon.as_ref().map(|it| &it.node) else { return };
         let now = crate::clock::wall_clock(self.now, 0);
         let calls =
-            rota_node::planner::required_validations(node.state(), &change, now, node.zone());
+            rota_engine::planner::required_validations(node.state(), &change, now, node.zone());
         let request = ClientRequest::Change(change);
-        let request = rota_node::Submission::validated(request, calls);
+        let request = rota_engine::Submission::validated(request, calls);
         self.send_extended_request(host, ClientAction::Admin, request);
     }
 
@@ -143,7 +143,7 @@ impl World {
         }
         self.client.pending_requests.insert(request, (host_index, action));
         let command = match is_agent {
-            true => rota_node::Submission::from_tool(command),
+            true => rota_engine::Submission::from_tool(command),
             false => command.into(),
         };
         self.push_input(host_index, Input::Request { id: request, request: command });
@@ -182,7 +182,7 @@ impl World {
             ClientAction::Token(newcomer) | ClientAction::Admit(newcomer)
                 if self.hosts[newcomer].disk.provisioned => {}
             ClientAction::Token(newcomer) => {
-                let expires = rota_ids::WallTime(wall.0 + 600);
+                let expires = rota_types::WallTime(wall.0 + 600);
                 self.send_request(
                     at,
                     action,

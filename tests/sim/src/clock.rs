@@ -1,6 +1,6 @@
 //! Simulated time, and each host's clocks.
 
-use rota_ids::Moment;
+use rota_types::Moment;
 use std::time::Duration;
 
 /// The world's time in nanoseconds since its beginning. No host ever sees it.
@@ -48,6 +48,6 @@ impl Clock {
 }
 
 /// What a wall clock shows that is so many seconds fast.
-pub fn wall_clock(now: Time, offset_s: i64) -> rota_ids::WallTime {
-    rota_ids::WallTime(WALL_AT_START + offset_s + i64::try_from(now / SECOND).unwrap_or(0))
+pub fn wall_clock(now: Time, offset_s: i64) -> rota_types::WallTime {
+    rota_types::WallTime(WALL_AT_START + offset_s + i64::try_from(now / SECOND).unwrap_or(0))
 }

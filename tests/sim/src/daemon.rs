@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
+use rota_engine::message::Message;
+use rota_engine::state::ClusterState;
+use rota_engine::timers::Timers;
+use rota_engine::{Config, Input, Node, Now, Output, RunId};
 use rota_membership::{
     Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks, Report,
 };
-use rota_node::message::Message;
-use rota_node::state::ClusterState;
-use rota_node::timers::Timers;
-use rota_node::{Config, Input, Node, Now, Output, RunId};
-use rota_replica::limits::TICK_MS;
-use rota_replica::{LogStore, Replica};
+use rota_raft::limits::TICK_MS;
+use rota_raft::{LogStore, Replica};
+use rota_types::{BootId, Incarnation, LinkId, NodeId, StartId};
 
 use crate::agents::RunState;
 use crate::clock::{self, MS, SECOND, Time};
@@ -122,8 +122,8 @@ impl World {
         &mut self,
         host_index: usize,
         incarnation: Incarnation,
-    ) -> Result<Replica, rota_replica::Error> {
-        let mut config = rota_replica::Config::new(self.hosts[host_index].id);
+    ) -> Result<Replica, rota_raft::Error> {
+        let mut config = rota_raft::Config::new(self.hosts[host_index].id);
         if let Some(short) = self.setup.short_logs {
             (config.compact_entries, config.keep_entries) = short;
         }
@@ -340,9 +340,9 @@ impl World {
     }
 
     /// The disk failed under the node: the host loses its power in the middle of a write.
-    pub(crate) fn on_node_error(&mut self, host_index: usize, error: &rota_node::Error) {
+    pub(crate) fn on_node_error(&mut self, host_index: usize, error: &rota_engine::Error) {
         let root = format!("{error:?}");
-        let is_fork = matches!(error, rota_node::Error::Replica(rota_replica::Error::Diverged(_)));
+        let is_fork = matches!(error, rota_engine::Error::Replica(rota_raft::Error::Diverged(_)));
         if root.contains("simulated crash") {
             self.power_off(host_index);
             let downtime = self.rng.between(SECOND, 20 * SECOND);
@@ -350,7 +350,7 @@ impl World {
         } else if is_fork && self.may_fork()
             || matches!(
                 error,
-                rota_node::Error::Import(rota_node::import::ImportExit::Resynchronize)
+                rota_engine::Error::Import(rota_engine::import::ImportExit::Resynchronize)
             )
         {
             self.set_log_aside(host_index);
@@ -402,7 +402,8 @@ impl World {
                 self.cancelled_bmc_commands.insert((host_index, attempt), self.now);
             }
             Output::Reply { request, reply } => {
-                let reply = reply.unwrap_or_else(|it| rota_node::ClientReply::Refused(it.message));
+                let reply =
+                    reply.unwrap_or_else(|it| rota_engine::ClientReply::Refused(it.message));
                 self.on_reply(host_index, request, &reply)
             }
             Output::NotifyRemote(stream, notice) => self.notify_remote(stream, notice),
@@ -464,9 +465,9 @@ impl World {
         }
     }
 
-    fn on_log_event(&mut self, host_index: usize, log_event: rota_node::LogEvent) {
+    fn on_log_event(&mut self, host_index: usize, log_event: rota_engine::LogEvent) {
         self.observe_event(&log_event);
-        if log_event == rota_node::LogEvent::QuorumLost {
+        if log_event == rota_engine::LogEvent::QuorumLost {
             self.check_survivor_keeps_serving(host_index);
         }
         if let Some(reports) = &mut self.reports {

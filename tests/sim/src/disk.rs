@@ -3,8 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{
+use rota_raft::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::{
     Bounds, LogStore, MemStore, StoreError, StoreId, SyncProgress, WriteBuffer, WriteJob,
 };
 
@@ -232,7 +232,7 @@ impl SimDisk {
     pub fn lower_snapshot_level(&self) {
         let mut inner = self.0.borrow_mut();
         let mut snapshot = inner.file.snapshot().expect("reading memory cannot fail");
-        let field = [&b"\xa7reached"[..], &[rota_node::level::FLOOR as u8]].concat();
+        let field = [&b"\xa7reached"[..], &[rota_engine::level::FLOOR as u8]].concat();
         let at = snapshot.data.windows(field.len()).position(|it| it == field);
         snapshot.data[at.expect("the snapshot has a level") + field.len() - 1] -= 1;
         let first = inner.file.bounds().first;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_fencing::off_state::{Finding, OffDetector, Reading};
 use rota_fencing::{Action, Reply};
-use rota_ids::Moment;
+use rota_types::Moment;
 
 use crate::chaos::FaultEvent;
 use crate::clock::{MS, SECOND, Time};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{BootId, Incarnation, NodeId, NodeName};
+use rota_engine::Node;
+use rota_engine::entry::Member;
+use rota_engine::keys::KeyRing;
 use rota_membership::Membership;
-use rota_node::Node;
-use rota_node::entry::Member;
-use rota_node::keys::KeyRing;
+use rota_types::{BootId, Incarnation, NodeId, NodeName};
 
 use crate::agents::HostServices;
 use crate::bmc::BmcBehaviour;
@@ -59,7 +59,7 @@ pub struct Host {
     /// A BMC has powered it off, and not on again.
     pub off_by_card: bool,
     /// The PDUs that have cut one of its two power supplies.
-    pub dead_supplies: std::collections::BTreeSet<rota_ids::Text>,
+    pub dead_supplies: std::collections::BTreeSet<rota_types::Text>,
     /// A boot is under way.
     pub booting: bool,
     /// When it was switched on last.

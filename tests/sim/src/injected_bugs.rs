@@ -1,8 +1,8 @@
 //! Deliberate bugs that test the checkers. They are in the simulator, not in the product.
 
-use rota_ids::Text;
-use rota_node::{AgentOutcome, ExecStatus, RunId};
-use rota_transition::ResourceOp;
+use rota_engine::{AgentOutcome, ExecStatus, RunId};
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::agents::RunState;
 use crate::clock::{self, MS, SECOND, Time};

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::Text;
-use rota_node::{ExecStatus, LogEvent, RunId};
-use rota_transition::ResourceOp;
+use rota_engine::{ExecStatus, LogEvent, RunId};
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::agents::{RunState, VALIDATE};
 use crate::clock::{SECOND, Time};

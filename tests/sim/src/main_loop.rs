@@ -1,7 +1,7 @@
 //! Runs the daemon's real main loop ([`run_iteration`]) in virtual time.
 
-use rota_node::event_loop::{BATCH_MAX, Driver, run_iteration};
-use rota_node::{Input, Node, Now, Output, SchedulerJob, SchedulerResult};
+use rota_engine::event_loop::{BATCH_MAX, Driver, run_iteration};
+use rota_engine::{Input, Node, Now, Output, SchedulerJob, SchedulerResult};
 
 use crate::clock::{MS, SECOND, Time};
 use crate::injected_bugs::InjectedBug;
@@ -93,7 +93,7 @@ impl World {
         let disk = self.hosts[host_index].disk.log.clone();
         let was_busy_until = disk.busy_until();
         if let Err(error) = disk.advance(self.now) {
-            return self.on_node_error(host_index, &rota_replica::Error::from(error).into());
+            return self.on_node_error(host_index, &rota_raft::Error::from(error).into());
         }
         let Some(daemon) = self.hosts[host_index].daemon.as_mut() else { return };
         daemon.round_due = false;

@@ -1,6 +1,6 @@
 //! What administrators do to services directly, while the cluster does not manage them.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::world::World;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::Text;
-use rota_node::ClientRequest;
-use rota_node::report::full_status;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::ClientRequest;
+use rota_engine::report::full_status;
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_types::Text;
 
 use crate::chaos::FaultEvent;
 use crate::client::ClientAction;
@@ -43,7 +43,7 @@ pub(crate) struct PairState {
     /// The writes that each host has acknowledged as the only voter.
     sole_writes: BTreeMap<usize, Vec<Text>>,
     /// Since when each host has been off, and the boot in which its peer had quorum until then.
-    off_since: BTreeMap<usize, (Time, Option<rota_ids::BootId>)>,
+    off_since: BTreeMap<usize, (Time, Option<rota_types::BootId>)>,
 }
 
 /// Runs a seed of two hosts with an operator who follows the advice of their status.

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, Configure, Edit};
+use rota_engine::Submission;
+use rota_engine::quorum_device::{DeviceKey, DeviceStore, Exchange, ExchangeResult, QuorumDevice};
 use rota_membership::tie_breaker::Record;
-use rota_node::Submission;
-use rota_node::quorum_device::{DeviceKey, DeviceStore, Exchange, ExchangeResult, QuorumDevice};
 
 use crate::client::ClientAction;
 use crate::clock::{MS, SECOND, Time};
@@ -86,7 +86,7 @@ impl World {
             DeviceStore::Disk("/dev/sim".into()),
         );
         let request = Submission::by_user(
-            rota_node::ClientRequest::QuorumDevice(Some(Box::new(device))),
+            rota_engine::ClientRequest::QuorumDevice(Some(Box::new(device))),
             "admin".into(),
         );
         self.send_extended_request(0, ClientAction::Admin, request);
@@ -153,7 +153,7 @@ impl World {
                 }
                 Stage::Reply(result) => self.deliver_input(
                     host,
-                    rota_node::Input::TieBreakerReplied(exchange.device.key, result),
+                    rota_engine::Input::TieBreakerReplied(exchange.device.key, result),
                 ),
             }
         }

@@ -9,11 +9,11 @@ mod streams;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_executor::remote::{Gateway, RemoteNode, RemoteSavedState};
+use rota_engine::message::FenceDeviceRequest;
+use rota_engine::{Input, RunId, StreamId};
+use rota_execution::executor::remote::{Gateway, RemoteNode, RemoteSavedState};
 use rota_fencing::{Action, Reply};
-use rota_ids::{BootId, MachineDigest, NodeName, Text};
-use rota_node::message::FenceDeviceRequest;
-use rota_node::{Input, RunId, StreamId};
+use rota_types::{BootId, MachineDigest, NodeName, Text};
 
 pub use self::chaos::run;
 pub use self::config::{FENCE_DEVICE_ID, RemoteFleet};

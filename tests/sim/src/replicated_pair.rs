@@ -4,7 +4,7 @@
 //! constraint that bans the promotion elsewhere. The checks use only the rows that each disk really has.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit, diff};
-use rota_node::{ClientRequest, Submission};
+use rota_engine::{ClientRequest, Submission};
 
 use crate::agent_models::AgentModel;
 use crate::bmc::BmcBehaviour;

@@ -1,6 +1,6 @@
 //! The resources of `--rough` runs ("pieces") and their constraints ("ties").
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::agent_models::{AgentModel, PING_ATTRIBUTE};
 use crate::agent_options::AgentOptions;

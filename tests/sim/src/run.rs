@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 
 use crate::chaos::FaultProfile;
 use crate::checks::Violation;
@@ -66,7 +66,7 @@ impl RunOptions {
             minutes,
             verbose: false,
             migrates_apart: false,
-            level: rota_node::level::LATEST,
+            level: rota_engine::level::LATEST,
             bug,
             profile,
             setup,

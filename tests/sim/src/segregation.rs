@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::client::host_name;
 use crate::resources::{ResourceSpec, Workload};

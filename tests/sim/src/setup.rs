@@ -2,7 +2,7 @@
 
 use rota_cib::change::{Edit, InsertPosition, Item};
 use rota_cib::resource::{CloneChild, Resource};
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::resources::{Dependency, ResourceKind, ResourceSpec, Workload};
 use crate::rng::Rng;

@@ -1,7 +1,7 @@
 //! Checks the invariant of the instance table against what really runs.
 
-use rota_ids::{NodeId, NodeName};
-use rota_node::table::{InstanceTable, Key, Role};
+use rota_engine::table::{InstanceTable, Key, Role};
+use rota_types::{NodeId, NodeName};
 
 use crate::agents::HostServices;
 use crate::world::World;

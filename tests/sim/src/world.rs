@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
+use rota_engine::entry::Member;
+use rota_engine::message::{FenceDeviceRequest, Message};
+use rota_engine::{AgentOutcome, RunId, SchedulerResult};
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{BootId, LinkId, MachineDigest, NodeId, NodeName};
 use rota_membership::{Heartbeat, Report};
-use rota_node::entry::Member;
-use rota_node::message::{FenceDeviceRequest, Message};
-use rota_node::{AgentOutcome, RunId, SchedulerResult};
+use rota_types::{BootId, LinkId, MachineDigest, NodeId, NodeName};
 
 use crate::bmc::BmcBehaviour;
 use crate::checks::{SafetyChecker, Violation};
@@ -45,7 +45,7 @@ pub enum SimEvent {
     /// A scheduler run completes.
     Planned(usize, u64, Box<SchedulerResult>),
     /// A state digest is computed.
-    Digested(usize, u64, rota_node::consistency::StateDigest),
+    Digested(usize, u64, rota_engine::consistency::StateDigest),
     /// A heartbeat arrives: receiver, sender and link.
     Heartbeat(usize, usize, LinkId, Box<Heartbeat>),
     /// A message arrives: receiver and sender.
@@ -65,7 +65,7 @@ pub enum SimEvent {
     /// A fence agent reads the power state again.
     CardPolled(Box<crate::firmware::PowerPoll>),
     /// The daemon learns what a fence device's monitor has found.
-    CardMonitored(usize, u64, Box<rota_node::MonitoredPower>),
+    CardMonitored(usize, u64, Box<rota_engine::MonitoredPower>),
     /// A BMC's reply arrives.
     CardSaid(usize, u64, AttemptId, Reply),
     /// An ARP check finds a node cut off.
@@ -189,7 +189,7 @@ pub struct World {
     /// The number of events so far.
     pub events: u64,
     /// If set, collects what the nodes report, each with its host.
-    pub reports: Option<Vec<(usize, rota_node::LogEvent)>>,
+    pub reports: Option<Vec<(usize, rota_engine::LogEvent)>>,
     /// If set, computing a transition takes this long instead of a random time.
     pub planning_time: Option<Time>,
     /// The agent and the harm checker of an operator run.
@@ -198,7 +198,7 @@ pub struct World {
     /// The provisional attribute writes on each host's disk.
     pub(crate) provisional_writes: BTreeMap<usize, Vec<u8>>,
     /// The inputs that wait for each host's main loop.
-    pub(crate) inputs: BTreeMap<usize, VecDeque<rota_node::Input>>,
+    pub(crate) inputs: BTreeMap<usize, VecDeque<rota_engine::Input>>,
     queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
     last_serial: u64,
@@ -569,7 +569,7 @@ impl World {
     pub fn leaders(&self) -> Vec<(usize, u64)> {
         let led = |host: &Host| {
             let node = &host.daemon.as_ref()?.node;
-            let leads = node.replica().role() == rota_replica::Role::Leader;
+            let leads = node.replica().role() == rota_raft::Role::Leader;
             leads.then(|| node.replica().term().0)
         };
         let all = self.hosts.iter().enumerate();
@@ -611,11 +611,11 @@ fn new_host(rng: &mut Rng, host_index: usize) -> Host {
         card: BmcBehaviour::Good,
         firmware: crate::firmware::Firmware::default(),
         has_lost_memory: false,
-        level: rota_node::level::LATEST,
+        level: rota_engine::level::LATEST,
         disk: Disk {
             log: SimDisk::new(u64::from(number), 1_000 + rng.below(1_000)),
             provisioned: host_index == 0,
-            keys: rota_node::keys::KeyRing::new(0, ()),
+            keys: rota_engine::keys::KeyRing::new(0, ()),
             founded: false,
             roster: Vec::new(),
         },
@@ -643,4 +643,4 @@ pub fn seconds(time: Time) -> f64 {
 }
 
 /// An event that a daemon has passed to its history, with the time and the host.
-pub type Observed = (Time, usize, rota_node::ObserverEvent);
+pub type Observed = (Time, usize, rota_engine::ObserverEvent);

@@ -1,9 +1,9 @@
 //! Shared setup and assertions for the scenario tests.
 
 use rota_cib::change::{Change, Configure, Edit};
-use rota_node::ClientRequest;
-use rota_node::report::{Status, full_status};
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::ClientRequest;
+use rota_engine::report::{Status, full_status};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
@@ -19,7 +19,7 @@ pub const SIGN_OF_LIFE_EXTENSION: Time = 27 * SECOND;
 
 /// A settled cluster without random faults.
 pub fn settled_world(setup: ClusterSetup) -> World {
-    settled_world_at(rota_node::level::LATEST, setup)
+    settled_world_at(rota_engine::level::LATEST, setup)
 }
 
 /// The same at this feature level.

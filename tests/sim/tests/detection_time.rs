@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::resources::{ResourceKind, ResourceSpec};

@@ -1,7 +1,7 @@
 //! Whatever the cluster manages again is probed on all nodes before it acts.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
-use rota_node::level::{LATEST, RELEASE_0_5};
+use rota_engine::level::{LATEST, RELEASE_0_5};
 use rota_sim::agent_models::AgentModel;
 use rota_sim::clock::{MS, SECOND, wall_clock};
 use rota_sim::resources::{ResourceKind, ResourceSpec};

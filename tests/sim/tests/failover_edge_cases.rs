@@ -1,7 +1,7 @@
 //! Regression scenarios for bugs that code review found and random runs did not.
 
-use rota_node::report;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::report;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agent_options::AgentOptions;

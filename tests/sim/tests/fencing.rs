@@ -265,7 +265,7 @@ fn a_fencing_request_on_a_lagging_host_targets_the_current_boot() {
     world.run_for(10 * SECOND);
     let action = rota_fencing::FenceGoal::Off;
     let ask =
-        rota_node::ClientRequest::Fence { target: "n5".into(), wish: action, by: "admin".into() };
+        rota_engine::ClientRequest::Fence { target: "n5".into(), wish: action, by: "admin".into() };
     world.send_request(behind, ClientAction::SwitchOff(target), ask);
     cut_messages(&mut world, false);
     world.hosts[target].card = BmcBehaviour::Good;

@@ -1,6 +1,6 @@
 //! BMCs that report "off" early or wrongly, and watchdogs that fire late, at the default settings.
 
-use rota_node::level::{LATEST, RELEASE_0_5};
+use rota_engine::level::{LATEST, RELEASE_0_5};
 use rota_sim::Blip;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::clock::{MS, SECOND, Time};

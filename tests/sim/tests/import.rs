@@ -1,7 +1,7 @@
 //! Clusters whose stores are below the lowest supported feature level.
 
 use rota_cib::Config;
-use rota_node::level::{FLOOR, LATEST};
+use rota_engine::level::{FLOOR, LATEST};
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::clock::{MS, SECOND};
@@ -148,7 +148,7 @@ fn an_import_survives_the_crash_of_its_leader() {
         let leader = |w: &World| {
             let leads = |host: &usize| {
                 let daemon = w.hosts[*host].daemon.as_ref();
-                daemon.is_some_and(|it| it.node.replica().role() == rota_replica::Role::Leader)
+                daemon.is_some_and(|it| it.node.replica().role() == rota_raft::Role::Leader)
             };
             (0..3).find(leads)
         };

@@ -104,10 +104,10 @@ fn a_resource_gets_its_new_parameters_after_its_failed_stop_expires() {
 
 #[test]
 fn a_join_without_quorum_is_refused_at_once() {
-    use rota_node::{ClientRequest, Input, Now, Output, RequestId};
+    use rota_engine::{ClientRequest, Input, Now, Output, RequestId};
     let mut world = common::settled_world(rota_sim::setup::ClusterSetup::SMALL);
     let (digest, request) = ([2; 32], RequestId(u64::MAX));
-    let ask = ClientRequest::Token { digest, expires: rota_ids::WallTime(i64::MAX / 2) };
+    let ask = ClientRequest::Token { digest, expires: rota_types::WallTime(i64::MAX / 2) };
     world.push_input(0, Input::Request { id: request, request: ask.into() });
     world.run_for(SECOND);
     (1..3).for_each(|other| world.power_off(other));

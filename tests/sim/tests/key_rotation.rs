@@ -1,7 +1,7 @@
 //! Key rotation in a running cluster. Nodes with incompatible keys cannot communicate, so any gap would end in fencing.
 
-use rota_node::ClientRequest;
-use rota_node::keys::{KeySet, RotationStep as KeyStep};
+use rota_engine::ClientRequest;
+use rota_engine::keys::{KeySet, RotationStep as KeyStep};
 use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};

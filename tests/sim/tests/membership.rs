@@ -1,7 +1,7 @@
 //! Membership scenarios: unresponsive nodes, voters and learners, lost stores and lost runtime state.
 
 use rota_cib::change::{Change, Configure, Edit};
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::client::ClientAction;
@@ -326,11 +326,11 @@ fn runtime_state_from_a_later_term_or_another_cluster_blocks_nothing() {
 fn a_token_from_a_term_beyond_the_log_is_ignored() {
     let mut world = cluster();
     let host = (leader(&world) + 1) % 3;
-    for from in [world.hosts[(host + 1) % 3].id, rota_ids::NodeId(77)] {
-        let term = rota_ids::Term(1 << 60);
-        let token = rota_node::action_request::FencingToken { term, ..Default::default() };
-        let message = rota_node::message::Message::Sync { token };
-        world.push_input(host, rota_node::Input::Peer { from, message });
+    for from in [world.hosts[(host + 1) % 3].id, rota_types::NodeId(77)] {
+        let term = rota_types::Term(1 << 60);
+        let token = rota_engine::action_request::FencingToken { term, ..Default::default() };
+        let message = rota_engine::message::Message::Sync { token };
+        world.push_input(host, rota_engine::Input::Peer { from, message });
     }
     // Move all resources to that host.
     let others = [(host + 1) % 3, (host + 2) % 3];

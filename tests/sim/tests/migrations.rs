@@ -375,7 +375,7 @@ fn a_migration_waits_while_its_target_is_suspect() {
         );
         let edits = crate::common::constraint_edits(world, &xml);
         let change = Change::Configure(Configure { edits, ..Configure::default() });
-        world.send_request(dc, ClientAction::Admin, rota_node::ClientRequest::Change(change));
+        world.send_request(dc, ClientAction::Admin, rota_engine::ClientRequest::Change(change));
     };
     prefer(&mut world, dc, 100);
     world.run_for(10 * SECOND);

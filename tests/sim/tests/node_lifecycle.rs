@@ -5,8 +5,8 @@ use std::time::Duration;
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, Lifetime, NewValue,
 };
-use rota_node::ClientRequest;
-use rota_node::entry::DampenedWrite;
+use rota_engine::ClientRequest;
+use rota_engine::entry::DampenedWrite;
 use rota_sim::admin::AdminAction;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;

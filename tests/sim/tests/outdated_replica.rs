@@ -1,7 +1,7 @@
 //! A pair never promotes a replica that its lost primary has outdated, and keeps the newer of two histories.
 
-use rota_node::ClientRequest;
-use rota_node::level::{LATEST, RELEASE_0_5};
+use rota_engine::ClientRequest;
+use rota_engine::level::{LATEST, RELEASE_0_5};
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;

@@ -4,8 +4,8 @@ use rota_cib::change::{
     AttributeChange, Change, Configure, Edit, Item, Lifetime, NewValue, STALE_MESSAGE_PREFIX, diff,
 };
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, Input, Submission};
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::{ClientRequest, Input, Submission};
 use rota_sim::agent_models::AgentModel;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
@@ -110,7 +110,7 @@ fn lose_with_bmc(world: &mut World, host: usize) {
 
 fn deliver(world: &mut World, host: usize, input: Input) {
     let moment = world.hosts[host].clock.to_local(world.now);
-    let now = rota_node::Now { moment, wall: Default::default() };
+    let now = rota_engine::Now { moment, wall: Default::default() };
     world.hosts[host].daemon.as_mut().unwrap().node.handle(now, input).unwrap();
 }
 

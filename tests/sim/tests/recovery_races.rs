@@ -1,7 +1,7 @@
 //! Regression scenarios for bugs that `--rough` seeds found.
 
-use rota_node::entry::Proposal;
-use rota_node::message::Message;
+use rota_engine::entry::Proposal;
+use rota_engine::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agents::AgentFault;

@@ -15,8 +15,8 @@ mod scenario;
 mod shutdown;
 mod transition;
 
-use rota_node::LogEvent;
-use rota_node::message::Message;
+use rota_engine::LogEvent;
+use rota_engine::message::Message;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agents::AgentFault;

@@ -2,9 +2,9 @@
 
 use rota_cib::change::{Change, NodeUpdate, OperationFilter};
 use rota_cib::resource::Operation;
-use rota_node::ClientRequest;
-use rota_node::remotes::LossResponse;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::ClientRequest;
+use rota_engine::remotes::LossResponse;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND, wall_clock};
 use rota_sim::remotes::{MaintenanceScope, RemoteFleet};
@@ -40,9 +40,12 @@ fn dc_snapshot(world: &World) -> StatusSnapshot {
 
 #[track_caller]
 fn assert_warns(world: &World, text: &str) {
-    let warnings =
-        rota_node::report::full_status(&dc_snapshot(world), &"n1".into(), wall_clock(world.now, 0))
-            .warnings;
+    let warnings = rota_engine::report::full_status(
+        &dc_snapshot(world),
+        &"n1".into(),
+        wall_clock(world.now, 0),
+    )
+    .warnings;
     assert!(warnings.iter().any(|it| it.contains(text)), "{warnings:?}");
 }
 
@@ -90,7 +93,7 @@ fn status_does_not_suggest_fencing_an_absent_node_in_maintenance() {
         world.shut_down_remote(0);
         world.run_for(40 * SECOND);
         let now = wall_clock(world.now, 0);
-        let report = rota_node::report::full_status(&dc_snapshot(&world), &"n1".into(), now);
+        let report = rota_engine::report::full_status(&dc_snapshot(&world), &"n1".into(), now);
         let why = report
             .resources
             .iter()

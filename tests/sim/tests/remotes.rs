@@ -1,7 +1,7 @@
 //! Remote and guest nodes.
 
 use rota_cib::change::{Change, ConfigSection, Configure, Edit};
-use rota_node::remotes::LossResponse;
+use rota_engine::remotes::LossResponse;
 use rota_sim::agents::AgentFault;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
@@ -37,7 +37,7 @@ pub fn two_hosts() -> RemoteFleet {
     RemoteFleet { hosts: 2, services: 1, ..RemoteFleet::default() }
 }
 
-pub fn remote_state(world: &World, name: &str) -> rota_node::state::RemoteNode {
+pub fn remote_state(world: &World, name: &str) -> rota_engine::state::RemoteNode {
     let leader = world.hosts[world.leaders()[0].0].daemon.as_ref().unwrap();
     leader.node.state().remote_named(&name.into()).unwrap().clone()
 }

@@ -228,7 +228,7 @@ fn a_refresh_on_a_preferred_node_without_the_agent_restarts_nothing() {
     refresh(&mut world, "db", Some(preferred));
     world.run_for(10 * SECOND);
     let is_stop =
-        |it: &_| matches!(it, rota_node::LogEvent::Ordered { key, .. } if key == "db_stop_0");
+        |it: &_| matches!(it, rota_engine::LogEvent::Ordered { key, .. } if key == "db_stop_0");
     let has_stopped = world.reports.iter().flatten().any(|(_, event)| is_stop(event));
     assert!(!has_stopped, "{}", log_tail(&world));
     assert_eq!(sole_host(&world, "db"), host);

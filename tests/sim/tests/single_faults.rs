@@ -1,11 +1,11 @@
 //! Scenarios of single faults with a known outcome.
 
 use rota_cib::change::{Change, Configure, Edit};
+use rota_engine::ClientRequest;
+use rota_engine::report::{NodeCondition, NodeReport, full_status};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_fencing::FenceGoal;
-use rota_node::ClientRequest;
-use rota_node::report::{NodeCondition, NodeReport, full_status};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_replica::LogStore as _;
+use rota_raft::LogStore as _;
 use rota_sim::agents::AgentFault;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::chaos::FaultProfile;

@@ -1,6 +1,6 @@
 //! What ends the wait for a suspect node, at the default settings.
 
-use rota_node::{Input, ObservedPowerStatus};
+use rota_engine::{Input, ObservedPowerStatus};
 use rota_sim::Blip;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::clock::{MS, SECOND, Time};

@@ -2,9 +2,9 @@
 
 use rota_cib::change::TicketAction;
 use rota_cib::status::TicketState;
-use rota_node::Submission;
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::ticket::TicketUpdate;
+use rota_engine::Submission;
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::ticket::TicketUpdate;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
@@ -51,7 +51,7 @@ fn site(setup: ClusterSetup, loss_policy: &str) -> World {
 
 fn update(world: &mut World, host: usize, actions: Vec<TicketAction>) {
     let request = Submission::by_user(
-        rota_node::ClientRequest::Ticket(TicketUpdate::new("T".into(), actions)),
+        rota_engine::ClientRequest::Ticket(TicketUpdate::new("T".into(), actions)),
         "booth".into(),
     );
     world.send_extended_request(host, ClientAction::Admin, request).unwrap();

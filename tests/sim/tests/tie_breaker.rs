@@ -1,6 +1,6 @@
 //! A pair with a tie-breaker and watchdogs, and without BMCs.
 
-use rota_node::Submission;
+use rota_engine::Submission;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
@@ -173,7 +173,7 @@ fn slow_a_split_during_the_removal_of_the_tie_breaker_lets_at_most_one_node_cont
         world.send_extended_request(
             0,
             ClientAction::Admin,
-            Submission::by_user(rota_node::ClientRequest::QuorumDevice(None), "admin".into()),
+            Submission::by_user(rota_engine::ClientRequest::QuorumDevice(None), "admin".into()),
         );
         world.run_for(delay_us * MS / 1_000);
         let since = world.now;

@@ -1,15 +1,15 @@
 //! Two-node clusters: the survivor continues, and never both nodes.
 
 use rota_cib::change::{Change, Configure, Edit};
-use rota_ids::WallTime;
-use rota_node::report::full_status;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::report::full_status;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::resources::{ResourceKind, ResourceSpec};
 use rota_sim::setup::ClusterSetup;
 use rota_sim::world::{SimEvent, World};
+use rota_types::WallTime;
 
 use crate::common::{
     GRACE, assert_healthy, assert_no_violation, assert_within, log_tail, power_losses,

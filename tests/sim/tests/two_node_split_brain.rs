@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use rota_node::ClientRequest;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::ClientRequest;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
@@ -101,7 +101,7 @@ fn a_restored_sole_voter_does_not_compete_with_its_running_peer() {
             assert_no_violation(&world);
             assert_eq!(world.active_hosts("vip"), [1], "{}", log_tail(&world));
         }
-        let report = rota_node::report::full_status(
+        let report = rota_engine::report::full_status(
             &node_snapshot(&world, 0),
             &world.name(0),
             Default::default(),
@@ -171,7 +171,7 @@ fn a_restored_node_that_took_charge_after_a_false_confirmation_reports_a_fork() 
     world.hosts[0].disk.log = backup;
     world.power_on(0, SECOND);
     world.run_for(10 * SECOND);
-    let report = rota_node::report::full_status(
+    let report = rota_engine::report::full_status(
         &node_snapshot(&world, 0),
         &world.name(0),
         Default::default(),

@@ -3,7 +3,7 @@
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
-use rota_node::ClientRequest;
+use rota_engine::ClientRequest;
 use rota_sim::admin::AdminAction;
 use rota_sim::agent_models::AgentModel;
 use rota_sim::agent_options::AgentOptions;

@@ -1,7 +1,7 @@
 //! Votes follow the nodes that are online, and a cold start waits for the absent ones.
 
-use rota_node::ClientRequest;
-use rota_node::level::{FLOOR, LATEST};
+use rota_engine::ClientRequest;
+use rota_engine::level::{FLOOR, LATEST};
 use rota_sim::bmc::BmcBehaviour;
 use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};

@@ -293,7 +293,7 @@ fn a_fenced_node_with_running_resources_resets_without_waiting_for_its_watchdog(
     world.pause(holder, GRACE + 2 * SECOND);
     world.run_for(GRACE + SECOND + SECOND / 2);
     let confirm =
-        rota_node::ClientRequest::Confirm { target: world.name(holder), by: "root".into() };
+        rota_engine::ClientRequest::Confirm { target: world.name(holder), by: "root".into() };
     world.send_request((holder + 1) % 3, ClientAction::Change, confirm);
     while world.hosts[holder].boot == boot && world.now < since + 20 * SECOND {
         // The checkers rightly object to the false confirmation.

@@ -85,7 +85,7 @@ fn every_http_route_and_grpc_package_is_documented() {
     let routes = read("crmd/monitoring/src/web/routes.rs");
     let page = "docs/contributing/interfaces.md";
     assert_documented(page, &substrings_between(&routes, ".route(\"", '"'));
-    let protos = fs::read_dir(repo_root().join("crmd/wire/proto")).unwrap().flatten();
+    let protos = fs::read_dir(repo_root().join("crmd/rpc/proto")).unwrap().flatten();
     let protos = protos.map(|file| fs::read_to_string(file.path()).unwrap());
     let packages: Vec<_> =
         protos.flat_map(|proto| substrings_between(&proto, "\npackage ", ';')).collect();

@@ -79,12 +79,12 @@ fn only_the_importer_checks_levels_up_to_the_floor() {
 fn applying_a_log_entry_calls_no_scheduler_code() {
     const SCHEDULER: &str = "rota_policy";
     const RULES: [&str; 3] = ["state", "table", "import"];
-    let src = repo_root().join("crmd/node/src");
+    let src = repo_root().join("crmd/engine/src");
     let mut forbidden = vec![SCHEDULER.to_owned(), "planner".to_owned()];
     // The rules use `cib`, which may re-export a module of the scheduler but not call one.
     for path in parse_sources(&src.join("cib")).iter().flat_map(|file| &file.referenced_paths) {
         if let Some(module) = path.strip_prefix(&format!("{SCHEDULER}::")) {
-            let file = repo_root().join(format!("crmd/policy/src/{module}.rs"));
+            let file = repo_root().join(format!("crmd/scheduler/src/{module}.rs"));
             assert!(file.exists(), "`cib` uses {path}");
             forbidden
                 .extend(parse_source(&file).function_lengths.into_iter().map(|(name, _)| name));

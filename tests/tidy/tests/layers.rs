@@ -25,7 +25,7 @@ fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
 
 #[test]
 fn top_level_modules_have_no_cycle() {
-    for crate_dir in ["crmd/instance", "crmd/executor", "crmd/node", "crmd/daemon"] {
+    for crate_dir in ["crmd/instance", "crmd/execution", "crmd/engine", "crmd/daemon"] {
         let mut rest = dependencies(crate_dir);
         assert!(rest.values().any(|used| !used.is_empty()), "{crate_dir} was not read");
         while let Some(lowest) =
@@ -47,9 +47,9 @@ fn message_pack_is_used_only_where_a_format_is_defined() {
         "crmd/daemon/src/fencing/reachability.rs",
         "crmd/daemon/src/peer/keys.rs",
         "crmd/daemon/src/scheduler_inputs.rs",
-        "crmd/executor/src/remote/codec.rs",
+        "crmd/execution/src/executor/remote/codec.rs",
         "crmd/status/src/history/record.rs",
-        "crmd/node/src/",
+        "crmd/engine/src/",
         "crmd/protocol/src/",
         "crmd/settings/src/join_token.rs",
     ];

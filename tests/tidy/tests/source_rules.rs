@@ -15,8 +15,8 @@ use crate::source::{SourceFile, parse_source, parse_sources, repo_root, rust_fil
 
 /// Crates without a clock, I/O or randomness of their own (docs/contributing/architecture.md), and what each may
 /// depend on beside them.
-const PURE_CRATES: [(&str, &[&str]); 19] = [
-    ("membership/ids", &["serde", "smol_str"]),
+const PURE_CRATES: [(&str, &[&str]); 14] = [
+    ("crmd/types", &["serde", "smol_str"]),
     ("membership/core", &["serde", "thiserror"]),
     (
         "crmd/cib",
@@ -27,30 +27,26 @@ const PURE_CRATES: [(&str, &[&str]); 19] = [
             "rmp-serde",
             "rustc-hash",
             "serde",
+            "serde_json",
             "smol_str",
             "strsim",
             "thiserror",
         ],
     ),
-    ("crmd/xml", &["quick-xml", "thiserror"]),
-    ("crmd/access", &["serde_json"]),
-    ("crmd/transition", &["md-5", "serde"]),
     ("crmd/instance", &["serde"]),
-    ("crmd/executor", &["rmp-serde", "serde"]),
+    ("crmd/execution", &["md-5", "rmp-serde", "serde"]),
     ("crmd/verifier", &[]),
     ("crmd/protocol", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
-    ("crmd/status", &["rmp-serde", "serde", "serde_json"]),
-    ("crmd/health", &["schemars", "serde"]),
-    ("crmd/policy", &["regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
+    ("crmd/status", &["rmp-serde", "schemars", "serde", "serde_json"]),
+    ("crmd/scheduler", &["regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
-        "crmd/replica",
+        "crmd/raft",
         // raft logs through slog, and draws its election timeouts itself.
         &["crc32fast", "prost", "protobuf", "raft", "slog", "thiserror", "tracing"],
     ),
     ("fencing/core", &["serde", "thiserror"]),
-    ("crmd/node", &["md-5", "rmp-serde", "serde", "thiserror"]),
+    ("crmd/engine", &["md-5", "rmp-serde", "serde", "thiserror"]),
     ("crmd/events", &[]),
-    ("resource-agents/oslo-config", &[]),
     ("cli/topology", &["serde", "thiserror", "toml"]),
 ];
 
@@ -103,12 +99,12 @@ fn pure_crates_depend_on_pure_crates() {
 fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
     assert!(depends_on("cli/rota", "rota-instance"), "indirect dependencies were not followed");
     for (crate_dir, forbidden) in [
-        ("cli/rota", "rota-node"),
-        ("crmd/status", "rota-node"),
-        ("crmd/remote", "rota-node"),
-        ("crmd/protocol", "rota-node"),
-        ("crmd/protocol", "rota-policy"),
-        ("crmd/executor", "rota-policy"),
+        ("cli/rota", "rota-engine"),
+        ("crmd/status", "rota-engine"),
+        ("crmd/remote", "rota-engine"),
+        ("crmd/protocol", "rota-engine"),
+        ("crmd/protocol", "rota-scheduler"),
+        ("crmd/execution", "rota-scheduler"),
     ] {
         assert!(!depends_on(crate_dir, forbidden), "{crate_dir} depends on {forbidden}");
     }
@@ -116,7 +112,7 @@ fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
 
 #[test]
 fn the_tests_of_the_command_line_do_not_depend_on_the_engine() {
-    let engine = "rota-node";
+    let engine = "rota-engine";
     for entry in fs::read_dir(repo_root().join("cli")).unwrap() {
         let text = fs::read_to_string(entry.unwrap().path().join("Cargo.toml")).unwrap();
         let manifest: toml::Table = text.parse().unwrap();
@@ -131,7 +127,7 @@ fn the_tests_of_the_command_line_do_not_depend_on_the_engine() {
 #[test]
 fn parent_modules_are_named_after_their_directories() {
     // Cargo would take `benches/foo.rs` for a benchmark of its own.
-    let exempt = ["crmd/policy/benches"].map(|dir| repo_root().join(dir));
+    let exempt = ["crmd/scheduler/benches"].map(|dir| repo_root().join(dir));
     let mut wrong = rust_files(&repo_root());
     wrong
         .retain(|file| file.ends_with("mod.rs") && !exempt.iter().any(|dir| file.starts_with(dir)));
@@ -190,12 +186,7 @@ fn slow_pure_crates_compile_for_wasm() {
     let cores = PURE_CRATES.iter().filter(|(dir, _)| {
         !matches!(
             *dir,
-            "crmd/replica"
-                | "crmd/protocol"
-                | "crmd/status"
-                | "crmd/node"
-                | "crmd/events"
-                | "crmd/health"
+            "crmd/raft" | "crmd/protocol" | "crmd/status" | "crmd/engine" | "crmd/events"
         )
     });
     let mut check = Command::new("cargo");
@@ -270,15 +261,15 @@ fn overlong_functions() -> BTreeMap<String, usize> {
 #[test]
 fn serialized_formats_match_the_recorded_list() {
     let crates = [
-        "membership/ids",
+        "crmd/types",
         "membership/core",
         "fencing/core",
         "crmd/cib",
-        "crmd/transition",
+        "crmd/execution",
         "crmd/instance",
-        "crmd/executor",
+        "crmd/execution",
         "crmd/protocol",
-        "crmd/node",
+        "crmd/engine",
         "crmd/status",
         "crmd/daemon",
     ];
@@ -290,8 +281,8 @@ fn serialized_formats_match_the_recorded_list() {
         lines.sort();
         now += &format!("# {name}\n{}\n", lines.join("\n"));
     }
-    let path = repo_root().join("crmd/wire/carried.txt");
-    let written = fs::read_to_string(&path).expect("crmd/wire/carried.txt");
+    let path = repo_root().join("crmd/rpc/carried.txt");
+    let written = fs::read_to_string(&path).expect("crmd/rpc/carried.txt");
     let known: BTreeSet<&str> = now.lines().collect();
     let gone: Vec<&str> = written.lines().filter(|line| !known.contains(line)).collect();
     assert!(

@@ -1,8 +1,8 @@
 //! The tokens of the HTTP API.
 
 use rota_edit::error::Error;
-use rota_wire::admin::api_tokens_client::ApiTokensClient;
-use rota_wire::admin::{ApiTokenInfo, ListApiTokensRequest};
+use rota_rpc::admin::api_tokens_client::ApiTokensClient;
+use rota_rpc::admin::{ApiTokenInfo, ListApiTokensRequest};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 

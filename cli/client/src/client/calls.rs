@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use rota_edit::error::Error;
 use rota_protocol::refusal::RefusalKind;
+use rota_rpc::admin::AgreedRequest;
+use rota_rpc::admin::admin_client::AdminClient;
 use rota_settings::reload::{Guard, Locks, START_TIMEOUT};
-use rota_wire::admin::AgreedRequest;
-use rota_wire::admin::admin_client::AdminClient;
 use tonic::metadata::MetadataValue;
 use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::Channel;
@@ -41,7 +41,7 @@ impl Interceptor for ActingUser {
         }
         if let Some(user) = &self.0 {
             request.metadata_mut().insert_bin(
-                rota_access::ACTING_USER_KEY,
+                rota_cib::access::ACTING_USER_KEY,
                 MetadataValue::from_bytes(user.as_bytes()),
             );
         }

@@ -3,9 +3,9 @@
 use rota_cib::change::{Change, Configure};
 use rota_cib::{Cib, xml};
 use rota_edit::error::Error;
+use rota_rpc::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 use rota_status::history::TransitionId;
 use rota_status::{SchedulerContext, Status};
-use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 use tonic::metadata::MetadataValue;
 
 use super::{Client, OpHistory, parse_status};

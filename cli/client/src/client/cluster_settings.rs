@@ -6,7 +6,7 @@ use rota_edit::error::Error;
 use rota_protocol::cluster_settings::ClusterSetting;
 use rota_protocol::links::LinkChangeRequest;
 use rota_protocol::request::ClientRequest;
-use rota_wire::admin::{AgreedReply, AgreedRequest};
+use rota_rpc::admin::{AgreedReply, AgreedRequest};
 
 use super::Client;
 

@@ -1,9 +1,9 @@
 //! Queries about the disks that hold the Raft logs.
 
 use rota_edit::error::Error;
-use rota_ids::NodeId;
-use rota_wire::admin::StalledRequest;
-use rota_wire::admin::disks_client::DisksClient;
+use rota_rpc::admin::StalledRequest;
+use rota_rpc::admin::disks_client::DisksClient;
+use rota_types::NodeId;
 use tonic::Response;
 
 use super::calls::ActingUser;

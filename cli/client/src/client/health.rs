@@ -1,9 +1,9 @@
 //! The daemon's health check.
 
 use rota_edit::error::Error;
-use rota_health::HealthReport;
-use rota_wire::admin::HealthRequest;
-use rota_wire::admin::health_client::HealthClient;
+use rota_rpc::admin::HealthRequest;
+use rota_rpc::admin::health_client::HealthClient;
+use rota_status::evaluation::HealthReport;
 
 use super::Client;
 use super::calls::ActingUser;

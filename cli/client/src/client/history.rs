@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use rota_edit::error::Error;
+use rota_rpc::admin::HistoryRequest;
 use rota_status::history::{Record, RecordPosition};
-use rota_wire::admin::HistoryRequest;
 
 use super::calls::{RETRIES_MAX, RETRY_DELAY};
 use super::{Client, convert_rpc_error, is_connection_lost};

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use rota_edit::error::Error;
-use rota_wire::admin::WaitRequest;
+use rota_rpc::admin::WaitRequest;
 
 use super::{Client, convert_rpc_error, is_connection_lost, millis};
 

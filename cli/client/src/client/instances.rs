@@ -1,9 +1,9 @@
 //! Queries of the daemon's instance table, which records where resources may be active.
 
 use rota_edit::error::Error;
-use rota_ids::Text;
-use rota_wire::admin::instances_client::InstancesClient;
-use rota_wire::admin::{AgentNodesRequest, StoppedRequest, agent_nodes_reply};
+use rota_rpc::admin::instances_client::InstancesClient;
+use rota_rpc::admin::{AgentNodesRequest, StoppedRequest, agent_nodes_reply};
+use rota_types::Text;
 
 use super::Client;
 use super::calls::ActingUser;

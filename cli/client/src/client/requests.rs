@@ -8,8 +8,8 @@ use rota_edit::error::Error;
 use rota_protocol::command::TOOL_KEY;
 use rota_protocol::entry::DampenedWrite;
 use rota_protocol::request::ClientRequest;
+use rota_rpc::admin::{ChangeReply, SubmitRequest};
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_wire::admin::{ChangeReply, SubmitRequest};
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Extensions, Request, Response, Status};
 

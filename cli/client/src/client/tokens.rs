@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_edit::error::Error;
 use rota_protocol::request::ClientRequest;
-use rota_wire::admin::WebLinkRequest;
+use rota_rpc::admin::WebLinkRequest;
 
 use super::Client;
 

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rota_cib::date;
 use rota_cib::zone::Zone;
 use rota_edit::error::Error;
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 /// The local time zone, loaded once because a listing may format thousands of timestamps.
 static ZONE: LazyLock<Zone> = LazyLock::new(rota_settings::system_zone);

@@ -5,7 +5,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as
 use std::path::Path;
 
 use nix::unistd::{AccessFlags, access};
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 /// Replaces a file atomically, so that a full disk cannot destroy it. Its owner and mode are kept.
 ///

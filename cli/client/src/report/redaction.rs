@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use rota_access::redact_element;
+use rota_cib::access::redact_element;
 use rota_cib::change::Edit;
+use rota_cib::dom::Element;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::Resource;
 use rota_cib::secret::{REDACTED, Secrets};
 use rota_cib::{Config, Text};
-use rota_xml::Element;
 
 /// A document with all passwords redacted.
-pub(super) fn redact_document(document: &str) -> Result<String, rota_xml::XmlError> {
+pub(super) fn redact_document(document: &str) -> Result<String, rota_cib::dom::XmlError> {
     let mut root = Element::from_xml(document)?;
     redact_element(&mut root);
     Ok(root.text())

@@ -7,7 +7,7 @@
 use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::nvset::NvSet;
 use rota_cib::{Cib, Config, Text};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 /// The node attribute changes that turn `cib` into `new_config`; `None` if anything else differs.
 pub fn to_attribute_changes(cib: &Cib, new_config: &Config) -> Option<Vec<Change>> {

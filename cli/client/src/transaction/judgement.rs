@@ -9,9 +9,9 @@ use rota_cib::{Cib, Text};
 use rota_edit::error::Error;
 use rota_edit::failure_filter::FailureFilter;
 use rota_edit::goal::{Goal, Intended, Placement};
-use rota_health::Evaluator;
-use rota_ids::strip_instance_suffix;
+use rota_status::evaluation::Evaluator;
 use rota_status::{FencingReport, SchedulerContext, Status};
+use rota_types::strip_instance_suffix;
 
 use super::verify::{StateBeforeCommand, fenced_message};
 use crate::host::clock::now;
@@ -403,7 +403,7 @@ impl CommandCheck<'_> {
 
 #[cfg(test)]
 mod tests {
-    use rota_policy::status_tree::{CollectiveInfo, Group};
+    use rota_scheduler::status_tree::{CollectiveInfo, Group};
 
     use super::*;
     use crate::status_view::ResourceStatus;

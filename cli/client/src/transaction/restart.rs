@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use rota_cib::constraint::Role;
 use rota_edit::Restart;
 use rota_edit::error::Error;
-use rota_ids::NodeName;
 use rota_status::{NodeCondition, ResourceReport, Status};
+use rota_types::NodeName;
 
 use crate::client::Client;
 use crate::transaction::temporary_constraints::TemporaryConstraints;

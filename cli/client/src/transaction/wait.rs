@@ -10,8 +10,8 @@ use rota_cib::{Cib, Text};
 use rota_edit::error::Error;
 use rota_edit::goal::Goal;
 use rota_edit::{Outcome, PreliminaryStop, TEMPORARY_CONSTRAINT_LIFETIME};
-use rota_ids::{NodeName, strip_instance_suffix};
 use rota_status::{NodeCondition, ResourceReport, Status};
+use rota_types::{NodeName, strip_instance_suffix};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;

@@ -1,10 +1,10 @@
 //! Stores an edited document in the cluster or the file.
 
 use rota_cib::change::{Author, Change, Configure, ReplaceConfig, diff};
+use rota_cib::dom::Element;
 use rota_cib::{Cib, Config, Text, Version};
 use rota_client::host::clock::now;
 use rota_edit::document::{limits, schema};
-use rota_xml::Element;
 
 use super::{EXIT_OLD, OLD_UPDATE_MESSAGE, call_failure};
 use crate::cib_source::{CibSource, parse_cib, parse_cluster_cib};

@@ -1,9 +1,9 @@
 //! The edits of `cibadmin`, made on a document: create, modify, replace, delete.
 
 use super::{SECTIONS, section_path};
+use rota_cib::dom::Element;
+use rota_cib::dom::XPath;
 use rota_edit::document::patchset;
-use rota_xml::Element;
-use rota_xml::XPath;
 
 /// The arguments of an edit.
 pub struct EditRequest<'a> {
@@ -25,7 +25,7 @@ pub enum EditError {
     /// The object already exists.
     Exists(Element),
     /// The XPath expression is invalid or exceeds a limit.
-    XPath(rota_xml::XPathError),
+    XPath(rota_cib::dom::XPathError),
     /// A required argument is missing.
     Usage(&'static str),
     /// The patch does not apply.

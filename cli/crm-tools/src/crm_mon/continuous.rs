@@ -41,7 +41,7 @@ pub fn spawn_daemon(args: &Args, argv: &[String]) -> ToolResult {
     let failed = |context: &str, error: std::io::Error| {
         Failure::new(EXIT_ERROR, format!("crm_mon: {context}: {error}"))
     };
-    let program = rota_version::program_path()
+    let program = rota_system::version::program_path()
         .map_err(|error| failed("could not find the path of the running executable", error))?;
     let mut command = Command::new(program);
     command.args(["compat", "crm_mon"]).args(without_daemonize(argv)).env(DAEMON_ENV_VAR, "1");

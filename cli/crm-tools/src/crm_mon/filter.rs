@@ -3,8 +3,8 @@
 use rota_cib::Text;
 use rota_cib::constraint::Constraint;
 use rota_client::status_view::StatusView;
-use rota_ids::strip_instance_suffix;
-use rota_policy::status_tree::{Instance, ResourceStatus};
+use rota_scheduler::status_tree::{Instance, ResourceStatus};
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 

@@ -5,8 +5,8 @@ use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::value::{parse_duration, parse_score};
 use rota_cib::{Score, Text};
 use rota_client::status_view::StatusView;
-use rota_ids::strip_instance_suffix;
 use rota_status::{FencingReport, NodeCondition};
+use rota_types::strip_instance_suffix;
 
 pub use rota_cib::status_names::{rc_text, status_text};
 

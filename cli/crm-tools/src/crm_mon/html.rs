@@ -1,6 +1,6 @@
 //! Converts the text output to HTML headings and lists.
 
-use rota_ids::xml::Escaping::{Content, DoubleQuoted};
+use rota_types::xml::Escaping::{Content, DoubleQuoted};
 
 use super::super::args::Args;
 

@@ -6,11 +6,11 @@ mod history_sections;
 
 use rota_client::host::clock::ctime;
 use rota_client::status_view::{Instance, Node, StatusView};
-use rota_policy::status_tree::text::{
+use rota_scheduler::status_tree::text::{
     DisplayOptions, bullet_line, node_type_label, render_instance, render_node_state, render_nodes,
     render_resource,
 };
-use rota_policy::status_tree::{NodeKind, ResourceStatus};
+use rota_scheduler::status_tree::{NodeKind, ResourceStatus};
 
 use super::xml::{expected_connectivity, negative_locations, visible_attributes};
 use super::{MonitorOptions, format_iso8601};

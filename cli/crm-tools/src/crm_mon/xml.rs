@@ -15,9 +15,9 @@ use attributes_and_bans::{attributes_element, bans_element, tickets_element};
 use history_sections::{failures_element, fence_history_element, node_history_element};
 use nodes_and_resources::nodes_element;
 pub use nodes_and_resources::resources_element;
+use rota_cib::dom::{Element, element};
 use rota_client::host::clock::ctime;
 use rota_client::status_view::StatusView;
-use rota_xml::{Element, element};
 
 const fn bool_str(value: bool) -> &'static str {
     if value { "true" } else { "false" }

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use rota_cib::dom::element;
 use rota_client::agents::HostAgents;
 use rota_edit::AgentMetadata as _;
-use rota_xml::element;
 
 use super::super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, Failure, ToolResult};
 use super::super::stonith_admin::devices;

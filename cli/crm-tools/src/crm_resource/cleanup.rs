@@ -12,7 +12,7 @@ use rota_client::status_view::node_id;
 use rota_edit::cleanup_guard::UnfencedNodes;
 use rota_edit::cleanup_order::sort_for_cleanup;
 use rota_edit::failure_filter::FailureFilter;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 use super::super::cib_source::CibSource;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use rota_cib::constraint::{Colocation, Constraint, Role};
+use rota_cib::dom::{Element, element};
 use rota_cib::{Cib, Config};
 use rota_client::out;
-use rota_xml::{Element, element};
 
 use crate::args::Args;
 use crate::failure::ToolResult;

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use rota_cib::{Cib, Text};
 use rota_client::out;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 use super::super::failure::{EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::super::xml_output;
 use super::resolved_agent::resolve_parameters;
 use super::{TOOL_NAME, find_top_level};
-use rota_xml::element;
+use rota_cib::dom::element;
 
 /// Runs `--digests`. Positional `NAME=VALUE` arguments override the resource's parameters.
 pub fn run(cib: &Cib, id: &str, args: &Args, argv: &[String]) -> ToolResult {
@@ -42,7 +42,7 @@ pub fn run(cib: &Cib, id: &str, args: &Args, argv: &[String]) -> ToolResult {
     let kinds = [("all", "all", &all), ("nonprivate", "non-private", &public)];
     let hash = |pairs: &BTreeMap<Text, Text>| {
         let pairs: Vec<(Text, Text)> = pairs.clone().into_iter().collect();
-        rota_policy::parameters_digest(&pairs)
+        rota_scheduler::parameters_digest(&pairs)
     };
     if args.value("output-as") != Some("xml") {
         kinds.iter().for_each(|(_, word, params)| out!("{} ({word} parameters)", hash(params)));

@@ -1,9 +1,9 @@
 //! `--element`: the attributes of a resource's own XML element, such as `description`.
 
+use rota_cib::dom::Element;
 use rota_cib::{Config, Text};
 use rota_client::out;
 use rota_edit::document::schema::config_to_element;
-use rota_xml::Element;
 
 use super::super::args::Args;
 use super::super::cib_source::CibSource;

@@ -9,9 +9,9 @@ use rota_client::out;
 use rota_client::status_view::{StatusView, matching_instances};
 use rota_client::transaction::manual_run::ManualRun;
 use rota_edit::TEMPORARY_CONSTRAINT_LIFETIME;
-use rota_ids::NodeName;
 use rota_runner::{Action, Agent, Class, Config, OpId, Request, environment};
 use rota_settings::Settings;
+use rota_types::NodeName;
 
 use super::super::args::Args;
 use super::super::cib_source::{CibSource, host_name};
@@ -24,7 +24,7 @@ use super::agents::ocf_root;
 use super::foreground::{self, AgentOutput};
 use super::resolved_agent::ResolvedAgent;
 use super::{TOOL_NAME, find_top_level};
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// The agent action for each option.
 const ACTION_OPTIONS: &[(&str, Action)] = &[

@@ -6,8 +6,8 @@ use rota_cib::change::{
 use rota_cib::{Cib, Text};
 use rota_client::host::clock::now;
 use rota_client::status_view::matching_instances;
-use rota_ids::strip_instance_suffix;
-use rota_policy::simulate;
+use rota_scheduler::simulate;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 use super::super::cib_source::CibSource;

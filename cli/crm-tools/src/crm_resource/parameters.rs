@@ -9,7 +9,7 @@ use rota_cib::{Cib, Score, Text};
 use rota_client::host::clock::now;
 use rota_client::out;
 use rota_edit::document::limits;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 use super::super::attribute::ambiguous_attribute_error;
@@ -20,7 +20,7 @@ use super::constraint_tree::{ColocationSide, colocated_resources};
 use super::{
     TOOL_NAME, clone_and_child_ids, element_attribute, find_top_level, invalid_config_failure,
 };
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// The kind of attribute set.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -8,10 +8,10 @@ use rota_client::host::clock::ctime;
 use rota_client::out;
 use rota_client::status_view::{StatusView, matching_instances};
 use rota_edit::{AgentMetadata, AgentSpec};
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
-use rota_policy::status_tree::text::{DisplayOptions, render_instance};
+use rota_scheduler::status_tree::text::{DisplayOptions, render_instance};
 
 use super::super::crm_mon::{MonitorOptions, history, text, xml};
 use super::super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, Failure, ToolResult};
@@ -19,7 +19,7 @@ use super::super::stonith_admin::devices;
 use super::super::xml_output;
 use super::TOOL_NAME;
 use super::agents::ocf_root;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// Prints the status of all resources, for `--list`.
 pub fn list_resources(view: &StatusView) -> ToolResult {
@@ -86,7 +86,7 @@ pub fn print_resource_xml(view: &StatusView, document: &str, id: &str, expand: b
         out!("{}", render_instance(one, text::RENDER_OPTIONS));
     }
     out!("Resource XML:");
-    let root = rota_xml::Element::from_xml(document)
+    let root = rota_cib::dom::Element::from_xml(document)
         .map_err(|e| Failure::new(EXIT_ERROR, e.to_string()))?;
     let path = root.find(&|element| {
         element.name != "lrm_resource" && element.get("id") == Some(strip_instance_suffix(id))

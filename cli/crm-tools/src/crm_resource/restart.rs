@@ -13,7 +13,7 @@ use rota_client::transaction::restart::{wait_for_start, wait_for_stop};
 use rota_client::transaction::verify;
 use rota_edit::EditRequest;
 use rota_edit::error::Error;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::args::Args;
 use super::super::cib_source::CibSource;

@@ -4,9 +4,9 @@ use super::super::args::Args;
 use super::super::failure::ToolResult;
 use super::super::xml_output;
 use super::TOOL_NAME;
+use rota_cib::dom::{Element, element};
 use rota_client::out;
 use rota_client::status_view::{Instance, StatusView, matching_instances};
-use rota_xml::{Element, element};
 
 /// The result of `--why` for one resource.
 struct ResourceCheck {

@@ -2,10 +2,10 @@
 
 use rota_cib::Cib;
 use rota_client::status_view::node_id;
-use rota_transition::graph::{Action, Graph, Task};
+use rota_execution::transition::graph::{Action, Graph, Task};
 
 use crate::FEATURE_SET;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// Renders the transition graph as Pacemaker's XML.
 pub fn render_graph_xml(cib: &Cib, graph: &Graph) -> String {
@@ -153,7 +153,7 @@ fn action_children(action: &Action) -> Vec<Element> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rota_policy::{Options, plan};
+    use rota_scheduler::{Options, plan};
 
     #[test]
     fn graph_lists_start_actions_with_their_nodes() {
@@ -164,12 +164,12 @@ mod tests {
             <constraints/></configuration><status><node_state id="7" uname="n1" in_ccm="true"
             crmd="online" join="member" expected="member"/></status></cib>"#;
         let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
-        let plan = plan(&cib, rota_ids::WallTime(1_800_000_000), &Options::default());
+        let plan = plan(&cib, rota_types::WallTime(1_800_000_000), &Options::default());
         let graph = Element::from_xml(&render_graph_xml(&cib, &plan.graph)).unwrap();
         let path = "//synapse[inputs/trigger/rsc_op/@operation_key='a_monitor_0']/action_set\
                     /rsc_op[@operation='start'][@on_node='n1'][@on_node_uuid='7']\
                     /primitive[@id='a' and @class='ocf' and @provider='heartbeat']";
-        let found = rota_xml::XPath::parse(path).unwrap().select(&graph);
+        let found = rota_cib::dom::XPath::parse(path).unwrap().select(&graph);
         assert_eq!(found.len(), 1, "{}", graph.text());
     }
 }

@@ -2,8 +2,8 @@
 
 use rota_cib::node::Node;
 use rota_cib::{Cib, nvset};
-use rota_ids::WallTime;
-use rota_policy::{Options, simulate, status_tree};
+use rota_scheduler::{Options, simulate, status_tree};
+use rota_types::WallTime;
 
 use super::request::{Modification, parse_operation_spec};
 

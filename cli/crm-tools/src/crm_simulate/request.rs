@@ -1,6 +1,6 @@
 //! The command line of `crm_simulate`.
 
-use rota_policy::simulate::InjectedFailures;
+use rota_scheduler::simulate::InjectedFailures;
 
 use crate::args::{
     Args, FlagSpec, OptionValue::Flag, OptionValue::Unsupported, OptionValue::Value,

@@ -2,8 +2,8 @@
 
 use rota_cib::Cib;
 use rota_cib::nvset::NvSet;
-use rota_ids::strip_instance_suffix;
-use rota_policy::Plan;
+use rota_scheduler::Plan;
+use rota_types::strip_instance_suffix;
 
 /// Utilization attributes, each as a name and an amount.
 type Capacities = Vec<(String, i64)>;

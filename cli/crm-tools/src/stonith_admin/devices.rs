@@ -10,15 +10,15 @@ use rota_client::{out, out_part};
 use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::metadata::render_xml;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
-use rota_ids::NodeName;
 use rota_runner::SecretStore;
+use rota_types::NodeName;
 use tokio::runtime::LocalRuntime;
 
 use super::super::args::Args;
 use super::super::cib_source::CibSource;
 use super::super::failure::{EXIT_ERROR, EXIT_NOT_FOUND, EXIT_USAGE, Failure, ToolResult};
 use super::super::xml_output;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// The timeout of device queries.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);

@@ -22,7 +22,7 @@ Options may appear anywhere before '--'. Every 'cluster' command also takes --co
 pub fn build_tree(commands: &[&Syntax], groups: &GroupDescriptions) -> Command {
     let root = Command::new("rota")
         .about("Configure and operate a Rota high-availability cluster")
-        .version(rota_version::current())
+        .version(rota_system::version::current())
         .after_help(HELP_FOOTER)
         .disable_help_subcommand(true)
         .max_term_width(100)

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use rota_cib::constraint::{Constraint, Location};
+use rota_cib::dom::Element;
 use rota_cib::rule::{Condition, Rule};
 use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Score};
-use rota_xml::Element;
 
 use crate::document::schema::config_to_element;
 use crate::error::UserError;
@@ -113,7 +113,7 @@ fn render_condition(session: &EditSession<'_>, condition: &Condition, indent: &s
         ),
         (None, None) => return line(&expression, &test.id),
     };
-    let list = rota_xml::element(
+    let list = rota_cib::dom::element(
         "",
         &Vec::from_iter(list.iter().map(|(name, value)| (name.as_str(), value.as_str()))),
     );

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::acl::are_enforced;
 use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
+use rota_cib::dom::Element;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::value::parse_bool;
 use rota_cib::{Config, Text};
-use rota_xml::Element;
 
 use super::DRBD_FENCE_PREFIX;
 use super::replay::refusals;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use rota_access::display::is_sensitive;
+use rota_cib::access::display::is_sensitive;
 use rota_cib::change::{ConfigSection, Edit, InsertPosition, Item, diff};
 use rota_cib::resource::{CloneChild, Operations, Primitive, Resource};
 use rota_cib::{Config, Text};
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 use serde::Serialize;
 
 use super::source::SourceMap;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use rota_cib::dom::Element;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::value::parse_duration;
-use rota_xml::Element;
 
 /// For each child of `ours`, the index of its counterpart among the children of `theirs`.
 pub(super) fn match_children(ours: &Element, theirs: &Element) -> Vec<Option<usize>> {

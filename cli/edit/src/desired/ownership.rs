@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::constraint::{Constraint, bans_promotion_elsewhere};
+use rota_cib::dom::Element;
 use rota_cib::{Config, Text};
-use rota_xml::Element;
 
 use super::matching::{id_of, is_constraint, is_plain_set, is_resource, kind, owner_name};
 use super::record::{Key, Keys, Record};

@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_access::display::is_sensitive;
+use rota_cib::access::display::is_sensitive;
+use rota_cib::dom::Element;
 use rota_cib::id_generator::IdGenerator;
 use rota_cib::secret::REDACTED;
 use rota_cib::{Config, xml};
-use rota_xml::Element;
 
 use super::matching::{
     has_same_content, id_of, is_constraint, is_plain_set, is_resource, is_set, kind,

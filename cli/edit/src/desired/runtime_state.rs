@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
+use rota_cib::dom::Element;
 use rota_cib::node::WITNESS_SET_PREFIX;
 use rota_cib::nvset::is_agents_set;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::value::parse_bool;
 use rota_protocol::rolling::ROLLING_ATTRIBUTE;
-use rota_xml::Element;
 
 use super::DRBD_FENCE_PREFIX;
 use super::matching::{id_of, is_constraint, is_plain_set, owner_name};

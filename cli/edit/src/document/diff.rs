@@ -7,7 +7,7 @@ use rota_cib::nvset::OWNERS_SET;
 use rota_cib::{Config, xml};
 use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
-pub use rota_access::redact_json as redact_secrets;
+pub use rota_cib::access::redact_json as redact_secrets;
 use rota_cib::secret::{REDACTED, is_sensitive, redact_recipient, redact_text};
 
 /// How two configurations differ.

@@ -1,8 +1,8 @@
 //! Schema rules that the CIB reader does not enforce, because it must accept whatever a cluster has stored.
 
+use rota_cib::dom::Element;
 use rota_cib::value::{parse_bool, parse_score};
 use rota_cib::{Config, xml};
-use rota_xml::Element;
 
 use crate::error::Error;
 

@@ -9,7 +9,7 @@ use rota_cib::failures::parse_name;
 use rota_cib::resource::Resource;
 use rota_cib::status::NodeState;
 use rota_cib::value::parse_score;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::super::cleanup_guard::UnfencedNodes;
 use super::super::cleanup_order::sort_for_cleanup;

@@ -418,7 +418,7 @@ fn constraint_node(location: &Location) -> Option<&str> {
 
 fn is_expired(
     location: &Location,
-    now: rota_ids::WallTime,
+    now: rota_types::WallTime,
     zone: &rota_cib::zone::Zone,
     index: &rota_cib::index::Index<'_>,
 ) -> bool {

@@ -8,8 +8,8 @@ use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::rule::{BooleanOp, Rule};
 use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Score, Text, date};
-use rota_ids::NodeName;
-use rota_policy::InstanceStatus;
+use rota_scheduler::InstanceStatus;
+use rota_types::NodeName;
 
 use super::super::goal::{Goal, Intended};
 use super::super::node::node_names;
@@ -113,7 +113,7 @@ pub fn expiring_meta_set(id: &str, (name, value): (&str, &str), until: i64) -> N
 fn running_instances(session: &EditSession<'_>, target: &Restart) -> Vec<InstanceStatus> {
     let zone = session.context.zone;
     let mut running =
-        rota_policy::instance_statuses(session.context.cib, session.context.now, zone);
+        rota_scheduler::instance_statuses(session.context.cib, session.context.now, zone);
     running.retain(|instance| {
         !instance.nodes.is_empty() && target.includes_instance(&instance.id, &instance.parents)
     });
@@ -171,7 +171,7 @@ fn check_managed(running: &[InstanceStatus], node: Option<&str>) -> Result<(), U
             format!("'{}' has failed and is blocked, so it cannot be restarted", instance.id),
             format!(
                 "fix the cause, then run: rota resource cleanup {}",
-                rota_ids::strip_instance_suffix(&instance.id)
+                rota_types::strip_instance_suffix(&instance.id)
             ),
         )),
         Some(instance) => Err(UserError::refused(
@@ -191,7 +191,7 @@ fn with_instance_counts(
     running: &[InstanceStatus],
 ) -> Restart {
     let zone = session.context.zone;
-    let lost = rota_policy::unclean_nodes(session.context.cib, session.context.now, zone);
+    let lost = rota_scheduler::unclean_nodes(session.context.cib, session.context.now, zone);
     let count_active = |instance: &InstanceStatus| {
         instance.nodes.iter().filter(|node| !lost.contains(*node)).count()
     };

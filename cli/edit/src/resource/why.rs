@@ -1,7 +1,7 @@
 //! `rota resource why`: explains a resource's placement on each node.
 
-use rota_ids::{Text, WallTime};
-use rota_policy::explain::{Error, explain_placement as explain};
+use rota_scheduler::explain::{Error, explain_placement as explain};
+use rota_types::{Text, WallTime};
 
 use super::super::find;
 use super::super::session::{EditSession, OutputFormat};

@@ -2,7 +2,7 @@
 
 use rota_cib::node::NodeKind;
 use rota_fencing::{Device, Targets};
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::super::node::node_names;
 use super::super::session::EditSession;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::suggest::closest_match;
 use rota_fencing::{Device, TIMEOUT, Targets};
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::super::node::node_names;
 use super::super::session::EditSession;

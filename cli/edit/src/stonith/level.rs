@@ -5,7 +5,7 @@ use rota_cib::fencing::{Level, LevelTarget};
 use rota_cib::resource::AgentClass;
 use rota_fencing::DeviceId;
 use rota_fencing::coverage::unused_level_reason;
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::super::node::node_names;
 use super::super::session::EditSession;

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
 use std::path::Path;
 
-use rota_atomic_file::AtomicFile;
 use rota_client::client::{Client, OpHistory};
 use rota_client::command::Command;
 use rota_client::host::{config_directory, input, secrets};
@@ -17,6 +16,7 @@ use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_protocol::cluster_settings::LinkMode;
 use rota_settings::Roster;
+use rota_system::atomic_file::AtomicFile;
 use serde::{Deserialize, Serialize};
 
 use crate::commands::cib;

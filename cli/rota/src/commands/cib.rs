@@ -23,7 +23,7 @@ use rota_edit::{Context, REDACTED, describe_change, disable_fencing_refusal, lin
 
 use crate::commands::cib::scope::Scope;
 use crate::commands::cib::staleness::Export;
-use rota_xml::Element;
+use rota_cib::dom::Element;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

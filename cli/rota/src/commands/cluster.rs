@@ -38,11 +38,11 @@ use rota_client::host::system_or_local_path;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_ids::{NodeId, NodeName};
 use rota_protocol::request::ClientRequest;
 use rota_settings::{
     CertificateAuthority, ConfigDir, DEFAULT_PORT, LinkKey, Member, Roster, Settings, Timing,
 };
+use rota_types::{NodeId, NodeName};
 
 use bind_check::PortRequirement;
 use daemon::start;

@@ -10,7 +10,7 @@ use rota_client::command::Command;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_health::{HealthLevel, HealthReport, NodeLoss};
+use rota_status::evaluation::{HealthLevel, HealthReport, NodeLoss};
 use serde_json::json;
 
 use super::history::wants_json;

@@ -8,7 +8,7 @@ pub mod undo;
 
 use std::ops::ControlFlow;
 
-use rota_access::display::redact_message;
+use rota_cib::access::display::redact_message;
 use rota_cib::change::{Edit, Item};
 use rota_client::client::{Client, HistoryRange, OpHistory};
 use rota_client::command::Command;

@@ -12,8 +12,8 @@ use rota_client::command::CommandTarget;
 use rota_crm_tools::prepare_simulation_input;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_policy::explain::{ActionExplanation, Reason};
-use rota_policy::{Options, Plan, plan};
+use rota_scheduler::explain::{ActionExplanation, Reason};
+use rota_scheduler::{Options, Plan, plan};
 use rota_status::history::TransitionId;
 
 /// The commands of this module.
@@ -142,7 +142,7 @@ fn print_transition(
     let plan = plan(&cib, now, &Options { scores, ..options });
     rota_client::output::print_block(&match format {
         OutputFormat::Text => render_text(&plan),
-        OutputFormat::Dot => rota_transition::dot::render(&plan.graph),
+        OutputFormat::Dot => rota_execution::transition::dot::render(&plan.graph),
         OutputFormat::Json => render_json(&plan)?,
     });
     Ok(())

@@ -198,7 +198,7 @@ fn write_resources(out: &mut StyledText, report: &Status, summarize: bool) -> st
     if report.resources.is_empty() {
         writeln!(out, "  none; add one with 'rota resource create'")?;
     }
-    let mut parents: &[rota_ids::Text] = &[];
+    let mut parents: &[rota_types::Text] = &[];
     let absent = report.absent_nodes();
     let all =
         report.resources.iter().map(|it| (it.clone(), describe::resource_colour(it, &absent)));

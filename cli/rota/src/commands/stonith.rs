@@ -50,7 +50,7 @@ pub(super) const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
 pub(crate) fn find_node_name<'a>(report: &'a rota_status::Status, name: &str) -> Option<&'a str> {
-    rota_ids::NodeName::resolve(name, report.all_nodes().map(|node| node.name.as_str()))
+    rota_types::NodeName::resolve(name, report.all_nodes().map(|node| node.name.as_str()))
 }
 
 fn single_node_arg<'a>(args: &CommandArgs<'a>) -> Result<&'a str, Error> {

@@ -121,7 +121,7 @@ fn follow_history(events: &Sender<Event>, refresh: &Sender<()>) {
             range.newest_count = None;
             let clock = rota_client::host::clock::format_millis(record.at_ms);
             // Show only the time of day, which is enough for live events.
-            let text = rota_access::display::redact_message(&record.what.to_string());
+            let text = rota_cib::access::display::redact_message(&record.what.to_string());
             let line = format!("{}  {text}", clock.get(11..19).unwrap_or(&clock));
             match events.send(Event::HistoryLine(line)).is_ok() && refresh.send(()).is_ok() {
                 true => ControlFlow::Continue(()),

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use rota_ids::Text;
 use rota_status::{NodeCondition, NodeReport, ResourceReport, Status};
+use rota_types::Text;
 
 use super::key_bindings::{self, KeyBinding};
 use crate::commands::status;

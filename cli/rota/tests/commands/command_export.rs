@@ -2,7 +2,7 @@
 
 use rota_cib::change::{Author, apply};
 use rota_cib::{Cib, xml};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::run;
 use super::stories::split_args;

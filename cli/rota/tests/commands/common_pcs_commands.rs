@@ -5,7 +5,7 @@ use rota_cib::xml;
 use rota_cli::app::{self, Invocation};
 use rota_edit::Context;
 use rota_edit::error::UserError;
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::agents::MockAgents;
 use super::run;

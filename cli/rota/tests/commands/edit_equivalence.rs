@@ -6,8 +6,8 @@ use rota_cib::{Cib, Config, xml};
 use rota_client::transaction::merge::merge;
 use rota_edit::Outcome;
 use rota_edit::error::UserError;
-use rota_ids::WallTime;
 use rota_test_programs::random::Random;
+use rota_types::WallTime;
 
 use super::stories::split_args;
 use super::{file_context, run};

@@ -9,7 +9,7 @@ use rota_edit::EditRequest;
 use rota_edit::args::{Arguments, ParseStyle};
 use rota_edit::error::UserError;
 use rota_edit::{expand_to_primitives, is_secret, preview_transition};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 fn split_args(command_line: &str) -> Vec<String> {
     command_line.split_whitespace().map(str::to_owned).collect()

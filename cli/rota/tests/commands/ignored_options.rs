@@ -131,7 +131,7 @@ fn resources_without_fencing_cause_a_warning() {
         let text =
             format!("<cib><configuration><resources>{resources}</resources></configuration></cib>");
         let cib = rota_cib::xml::read(text.as_bytes()).expect("a good document");
-        rota_edit::no_fencing_warning(&cib, rota_ids::WallTime(0), &rota_cib::zone::UTC).is_some()
+        rota_edit::no_fencing_warning(&cib, rota_types::WallTime(0), &rota_cib::zone::UTC).is_some()
     };
     let service = "<primitive id='a' class='ocf' provider='p' type='T'/>";
     assert!(is_warned(service) && !is_warned(""));

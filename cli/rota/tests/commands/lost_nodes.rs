@@ -3,7 +3,7 @@
 use rota_cib::change::Change;
 use rota_cib::xml;
 use rota_edit::{CibScope, disable_fencing_refusal};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::{cib_needs, run};
 

@@ -6,7 +6,7 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, xml};
 use rota_edit::Context;
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::agents::MockAgents;
 use super::run;
@@ -69,14 +69,14 @@ fn started_and_managed(cib: &Cib, id: &str) -> (bool, bool) {
     let mut cib = cib.clone();
     apply_command(&mut cib, "property set stonith-enabled=false --force");
     let zone = rota_settings::system_zone();
-    let plan = rota_policy::plan(
+    let plan = rota_scheduler::plan(
         &cib,
         NOW,
-        &rota_policy::Options { zone: zone.clone(), ..Default::default() },
+        &rota_scheduler::Options { zone: zone.clone(), ..Default::default() },
     );
     let placed = plan.placements.iter().find(|one| one.resource == id);
     let is_started = placed.is_some_and(|one| one.next_role != rota_cib::constraint::Role::Stopped);
-    let running = rota_policy::instance_statuses(&cib, NOW, &zone);
+    let running = rota_scheduler::instance_statuses(&cib, NOW, &zone);
     (is_started, running.iter().any(|one| one.id == id && one.managed))
 }
 

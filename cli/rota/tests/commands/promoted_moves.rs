@@ -3,7 +3,7 @@
 use rota_cib::change::{Change, NewValue};
 use rota_cib::{Cib, xml};
 use rota_edit::{Context, PromotedRoleMove};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::agents::MockAgents;
 use super::run;

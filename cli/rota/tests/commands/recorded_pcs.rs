@@ -8,8 +8,8 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::{Cib, Config, xml};
 use rota_edit::Context;
-use rota_ids::WallTime;
 use rota_test_programs::skip;
+use rota_types::WallTime;
 
 use super::agents::InstalledAgents;
 use super::run;
@@ -143,7 +143,7 @@ fn import_preserves_real_configurations_except_remote_nodes() {
         let (imported, remarks) = rota_edit::adapt_pacemaker_config(
             &theirs,
             &super::agents::MockAgents,
-            rota_ids::WallTime(0),
+            rota_types::WallTime(0),
             &rota_cib::zone::UTC,
         );
         let is_reported = |prefix: &str, id: &str| {

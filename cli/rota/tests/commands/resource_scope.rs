@@ -6,7 +6,7 @@ use rota_cib::resource::{Clone_, CloneChild, Primitive, Resource};
 use rota_cib::{Cib, xml};
 use rota_edit::error::UserError;
 use rota_edit::{Context, Outcome, Restart};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::agents::MockAgents;
 use super::run;
@@ -118,7 +118,7 @@ fn a_member_of_a_cloned_group_is_restarted_without_the_clone() {
     let stopped = |now| {
         let config = outcome.config.clone().expect("a change");
         let cib = Cib { config, ..shop.clone() };
-        let plan = rota_policy::plan(&cib, WallTime(now), &rota_policy::Options::default());
+        let plan = rota_scheduler::plan(&cib, WallTime(now), &rota_scheduler::Options::default());
         let stops = plan.placements.into_iter().filter(|one| one.next_role == Role::Stopped);
         let active = stops.filter(|one| one.role != Role::Stopped);
         active.map(|one| one.resource.to_string()).collect::<Vec<_>>()

@@ -10,8 +10,8 @@ use std::process::Command;
 use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::{Cib, xml};
 use rota_edit::{CibScope, Context, WaitTimeout};
-use rota_ids::WallTime;
 use rota_test_programs::skip;
+use rota_types::WallTime;
 
 use super::agents::MockAgents;
 use super::{cib_needs, run};

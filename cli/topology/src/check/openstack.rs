@@ -1,6 +1,6 @@
 //! Checks OpenStack's own configuration.
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use super::HostCheck;
 use super::network::{AMQP_PORT, listeners};

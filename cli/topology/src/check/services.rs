@@ -1,6 +1,6 @@
 //! Checks what Neutron's agents, Cinder's locks, Swift's proxy and Horizon need from the host.
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use super::{HostCheck, UnitFileState};
 use crate::catalog::SWIFT_UNIT;

@@ -1,6 +1,6 @@
 //! Checks that Cinder's backends suit the volume mode.
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use super::HostCheck;
 use crate::catalog::VOLUME_UNIT;

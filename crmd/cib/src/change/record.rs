@@ -1,6 +1,6 @@
 //! Changes of the status: nodes, operations, tickets.
 
-use rota_ids::{OpKind, WallTime, strip_instance_suffix};
+use rota_types::{OpKind, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use super::text_validation::sanitize_exit_reason;

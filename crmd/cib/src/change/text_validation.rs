@@ -5,7 +5,7 @@ use super::{AttributeChange, Change, ChangeError, attribute, edit};
 use crate::node::Node;
 use crate::xml::{UnwritableText, find_unwritable, find_unwritable_in_config};
 use crate::{Cib, Config, Text};
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 /// The maximum stored length of an exit reason, in characters. Some agents print a whole file.
 pub const REASON_CHARS_MAX: usize = 200;

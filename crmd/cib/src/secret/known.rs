@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rota_ids::xml::Escaping;
+use rota_types::xml::Escaping;
 
 use super::patterns::{embedded_secrets, http_paths, redact_ranges, redact_text};
 use super::reference::SecretReference;

@@ -1,6 +1,6 @@
 //! The role that an operation history shows.
 
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use crate::Config;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::WallTime;
+use rota_types::WallTime;
 
 use super::{Finding, Findings, Problem};
 use crate::constraint::Constraint;

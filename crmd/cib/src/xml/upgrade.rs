@@ -3,7 +3,7 @@
 //! The reader accepts plain renames (Master, Slave, `read` permissions, `master` elements) under any schema. This
 //! module relocates the settings that moved ("Changes in Pacemaker 2.0" in Pacemaker's release notes).
 
-use rota_ids::OpKind;
+use rota_types::OpKind;
 
 use crate::change::xml_id;
 use crate::nvset::{NvPair, NvSet};

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
-use rota_ids::{NodeId, WallTime};
 use rota_protocol::api_token::{ApiToken, ApiTokenChange, NewApiToken};
 use rota_protocol::cluster_settings::ClusterSetting;
 use rota_protocol::command::CommandRecord;
@@ -13,6 +12,7 @@ use rota_protocol::links::LinkChangeRequest;
 use rota_protocol::quorum_device::{DeviceKey, DeviceStore, NewDeviceStore, QuorumDevice};
 use rota_protocol::remote::RemoteEvent;
 use rota_protocol::request::ClientRequest;
+use rota_types::{NodeId, WallTime};
 
 /// Requests that need permission to write the whole CIB.
 pub fn administrative() -> Vec<ClientRequest> {

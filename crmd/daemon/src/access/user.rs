@@ -3,10 +3,10 @@
 use std::ffi::CString;
 
 use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist};
-use rota_access::{ACTING_USER_KEY, UNRESTRICTED_USERS};
+use rota_cib::access::{ACTING_USER_KEY, UNRESTRICTED_USERS};
 use rota_cib::change::{Author, Change};
-use rota_ids::Text;
-use rota_node::{ClientRequest, Submission};
+use rota_engine::{ClientRequest, Submission};
+use rota_types::Text;
 use tonic::transport::server::UdsConnectInfo;
 use tonic::{Request, Status};
 

@@ -1,7 +1,7 @@
 //! Node attributes that are not in the CIB.
 
-use rota_node::state::ClusterState;
-use rota_wire::admin::{PrivateAttribute, PrivateReply, WaitingAttribute};
+use rota_engine::state::ClusterState;
+use rota_rpc::admin::{PrivateAttribute, PrivateReply, WaitingAttribute};
 
 /// The private attributes of all nodes, and dampened values that are not yet written.
 pub fn private_attributes_reply(state: &ClusterState) -> PrivateReply {

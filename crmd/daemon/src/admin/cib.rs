@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use rota_cib::Cib;
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_wire::admin::{CibReply, CibRequest};
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_rpc::admin::{CibReply, CibRequest};
 use tonic::Status;
 
 use super::node_ids::ShownIds;

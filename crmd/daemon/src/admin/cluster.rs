@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use rota_cib::remote::Kind;
-use rota_ids::NodeId;
-use rota_node::Node;
-use rota_node::cluster_settings::LinkMode;
-use rota_node::level::LATEST;
-use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::Node;
+use rota_engine::cluster_settings::LinkMode;
+use rota_engine::level::LATEST;
+use rota_engine::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_protocol::timers::Timers;
-use rota_wire::admin::{AgreedReply, NodeLevel};
+use rota_rpc::admin::{AgreedReply, NodeLevel};
+use rota_types::NodeId;
 use tonic::Status;
 
 use crate::inputs::InputSender;
@@ -153,6 +153,6 @@ pub fn join_addresses(node: &Node, me: NodeId) -> Vec<SocketAddr> {
 }
 
 /// Generates new cluster keys.
-pub fn generate_keys(cluster: &str) -> Result<Box<rota_node::keys::KeySet>, Status> {
+pub fn generate_keys(cluster: &str) -> Result<Box<rota_engine::keys::KeySet>, Status> {
     keys::generate(cluster).map_err(|error| Status::internal(format!("{error:#}")))
 }

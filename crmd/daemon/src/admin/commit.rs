@@ -3,12 +3,12 @@
 use std::time::{Duration, Instant};
 
 use rota_cib::change::Change;
+use rota_engine::planner::{may_change_parameters, required_validations};
+use rota_engine::{ClientReply, Node, Submission};
 use rota_host::clock::now;
-use rota_node::planner::{may_change_parameters, required_validations};
-use rota_node::{ClientReply, Node, Submission};
 use rota_protocol::refusal::{Refusal, RefusalKind};
+use rota_rpc::admin::ChangeReply;
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_wire::admin::ChangeReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use rota_engine::Input;
+use rota_engine::report::{FencingReport, full_status};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, TimestampedEntry};
-use rota_ids::{NodeName, Text};
-use rota_node::Input;
-use rota_node::report::{FencingReport, full_status};
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_rpc::admin::FenceReply;
 use rota_status::Status as ClusterStatus;
-use rota_wire::admin::FenceReply;
+use rota_types::{NodeName, Text};
 use tonic::Status;
 
 use crate::inputs::{InputSender, LoopInput};
@@ -241,7 +241,7 @@ fn target_history(history: &History, target: &NodeName) -> Vec<TimestampedEntry>
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::WallTime;
+    use rota_types::WallTime;
 
     use super::*;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rota_health::{Assessment, HealthReport};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_host::clock::now;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_status::evaluation::{Assessment, HealthReport};
 use tonic::Status;
 
 use super::status::StatusReporter;

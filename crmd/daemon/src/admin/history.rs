@@ -3,10 +3,10 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rota_access::{redact_json, redaction};
+use rota_cib::access::{redact_json, redaction};
 use rota_events::history::{HistoryEvent, Record, RecordPosition};
 use rota_monitoring::{HistoryQuery, HistoryStore};
-use rota_wire::admin::{HistoryRecord, HistoryRequest};
+use rota_rpc::admin::{HistoryRecord, HistoryRequest};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::mpsc::{Sender, channel};
 use tokio_stream::wrappers::ReceiverStream;

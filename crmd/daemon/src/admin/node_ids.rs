@@ -9,8 +9,8 @@ use rota_cib::change::{Change, ConfigSection, Edit, InsertPosition, Item};
 use rota_cib::node::{Node, NodeKind};
 use rota_cib::query::{node_uuid, parse_node_uuid};
 use rota_cib::{Cib, Config, Text};
-use rota_ids::NodeName;
-use rota_node::state::ClusterState;
+use rota_engine::state::ClusterState;
+use rota_types::NodeName;
 
 /// The ID that clients see, by stored ID.
 pub struct ShownIds(BTreeMap<Text, Text>);

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use rota_host::clock::now;
+use rota_rpc::storage::storage_client::StorageClient;
+use rota_rpc::storage::storage_server::Storage;
+use rota_rpc::storage::{RestoreReply, RestoreRequest};
 use rota_settings::ConfigDir;
-use rota_wire::storage::storage_client::StorageClient;
-use rota_wire::storage::storage_server::Storage;
-use rota_wire::storage::{RestoreReply, RestoreRequest};
 use tonic::{Request, Response, Status};
 
 use crate::access::user;
@@ -64,7 +64,7 @@ impl Storage for RestoreService {
         let (copy, state) = run_blocking(move || {
             let none = "this node has no intact saved configuration; 'rota status' names a node that has one";
             let copy = saved.newest().ok_or_else(|| Status::failed_precondition(none))?;
-            let state = rota_node::import::replay(&copy.encoded_state, &[]).map_err(|it| Status::data_loss(it.to_string()))?;
+            let state = rota_engine::import::replay(&copy.encoded_state, &[]).map_err(|it| Status::data_loss(it.to_string()))?;
             Ok((copy, state))
         })
         .await?;
@@ -86,7 +86,7 @@ impl Storage for RestoreService {
 
 impl RestoreService {
     async fn await_voters(&self) {
-        let is_complete = |node: &rota_node::Node| {
+        let is_complete = |node: &rota_engine::Node| {
             let wanted = rota_status::votes::odd_voter_count(node.state().roster.len());
             node.is_quorate() && node.members().voters.len() >= wanted
         };

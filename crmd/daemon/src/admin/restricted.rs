@@ -7,16 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::change::{Change, NewValue};
+use rota_engine::entry::DampenedWrite;
+use rota_engine::report::full_status;
+use rota_engine::state::{ClusterState, RemoteNode};
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::{ClientRequest, report};
 use rota_host::clock::now;
-use rota_node::entry::DampenedWrite;
-use rota_node::report::full_status;
-use rota_node::state::{ClusterState, RemoteNode};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{ClientRequest, report};
 use rota_protocol::entry::decode_change;
+use rota_rpc::admin as wire;
+use rota_rpc::admin::admin_server::Admin;
 use rota_status::Status as ClusterStatus;
-use rota_wire::admin as wire;
-use rota_wire::admin::admin_server::Admin;
 use tokio::sync::Semaphore;
 use tonic::{Extensions, Request, Response, Status};
 

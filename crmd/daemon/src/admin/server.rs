@@ -15,15 +15,14 @@ use std::time::Duration;
 
 use anyhow::Result;
 use rota_cib::codec::DecodeError;
-use rota_node::ClientRequest;
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_settings::Settings;
-use rota_wire::admin::admin_server::{Admin, AdminServer};
-use rota_wire::admin::api_tokens_server::ApiTokensServer;
-use rota_wire::admin::disks_server::DisksServer;
-use rota_wire::admin::health_server::HealthServer;
-use rota_wire::admin::instances_server::InstancesServer;
-use rota_wire::admin::{
+use rota_engine::ClientRequest;
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_rpc::admin::admin_server::{Admin, AdminServer};
+use rota_rpc::admin::api_tokens_server::ApiTokensServer;
+use rota_rpc::admin::disks_server::DisksServer;
+use rota_rpc::admin::health_server::HealthServer;
+use rota_rpc::admin::instances_server::InstancesServer;
+use rota_rpc::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
     CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
     PrivateReply, PrivateRequest, RemoteTokenRequest, RemoveNodeReply, RemoveNodeRequest,
@@ -31,7 +30,8 @@ use rota_wire::admin::{
     SubmitRequest, TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply,
     WaitRequest, WebLinkReply, WebLinkRequest,
 };
-use rota_wire::storage::storage_server::StorageServer;
+use rota_rpc::storage::storage_server::StorageServer;
+use rota_settings::Settings;
 use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};

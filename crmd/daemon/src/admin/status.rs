@@ -6,17 +6,17 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use rota_cib::Version;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeId, Term, Text, WallTime};
+use rota_engine::SchedulerJob;
+use rota_engine::planner::{SchedulerHistory, SchedulerRunId};
+use rota_engine::report::{StatusBuilder, membership_status};
+use rota_engine::state::ClusterState;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_membership_net::Handle;
 use rota_monitoring::HistoryStore;
-use rota_node::SchedulerJob;
-use rota_node::planner::{SchedulerHistory, SchedulerRunId};
-use rota_node::report::{StatusBuilder, membership_status};
-use rota_node::state::ClusterState;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_rpc::admin::StatusReply;
 use rota_settings::{ConfigDir, Settings};
 use rota_status::{DetectionTimeSource, ResourceReport, SchedulerContext, Status as ClusterStatus};
-use rota_wire::admin::StatusReply;
+use rota_types::{NodeId, Term, Text, WallTime};
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status};
 
@@ -65,7 +65,7 @@ pub struct StatusReporter {
     /// The cached reasons why resources are stopped; initially empty.
     pub reasons: ReasonCache,
     /// The cached simulations of health checks; initially empty.
-    pub simulations: Arc<tokio::sync::Mutex<rota_health::SimulationCache>>,
+    pub simulations: Arc<tokio::sync::Mutex<rota_status::evaluation::SimulationCache>>,
     /// The event history, used to warn if it cannot be read or written.
     pub history: Arc<OnceLock<HistoryStore>>,
 }
@@ -181,7 +181,7 @@ impl StatusReporter {
             let path = self.settings.state_dir.join("history");
             warnings.push(HostWarning::HistoryUnavailable { node: via.clone(), cause, path });
         }
-        let exposed = rota_access::redaction::exposed_secrets(&snapshot.state.cib.config);
+        let exposed = rota_cib::access::redaction::exposed_secrets(&snapshot.state.cib.config);
         warnings.extend(exposed.into_iter().map(HostWarning::ExposedPassword));
         if report.fencing {
             warnings.extend(reachability::coverage_warnings(snapshot, self.checker.results(), now));

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, gethostname};
-use rota_health::HealthReport;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_host::clock::now;
 use rota_monitoring::HistoryStore;
 use rota_monitoring::metrics::{Counters, metrics_document};
@@ -19,10 +19,10 @@ use rota_monitoring::web::{
     self, AccessPolicy, Backend, BackendReply, Caller, Document, DocumentError, DocumentSource,
     FqdnPolicy, Restriction, SessionStore, SessionUser, status_document,
 };
-use rota_node::status_snapshot::StatusSnapshot;
 use rota_protocol::command::API_TOKEN_VARIABLE;
+use rota_rpc::admin::WebLinkReply;
 use rota_settings::{ConfigDir, Settings};
-use rota_wire::admin::WebLinkReply;
+use rota_status::evaluation::HealthReport;
 use sha2::{Digest, Sha256};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;

@@ -4,6 +4,6 @@
 static ALLOCATOR: rotad::SparseAllocator = rotad::SparseAllocator;
 
 fn main() -> std::process::ExitCode {
-    rota_version::init(rota_version::from_git!());
+    rota_system::version::init(rota_system::version::from_git!());
     rotad::main()
 }

@@ -11,7 +11,7 @@ const INTERVAL_MAX: Duration = Duration::from_millis(100);
 const LOST_AFTER_LOCAL_MIN: Duration = Timers::SHORT.detection();
 
 /// The longest local failure detection time. A peer with the shortest one waits no longer for an answer.
-const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::PEER_RESPONSE_TIMEOUT;
+const LOST_AFTER_LOCAL_MAX: Duration = rota_engine::limits::PEER_RESPONSE_TIMEOUT;
 
 /// The timers until the Raft log has been read.
 pub fn initial_timers(local: &rota_settings::Timing) -> Timers {
@@ -44,7 +44,7 @@ pub fn effective_options(timers: Timers, local: &rota_settings::Timing) -> Resul
 
 #[cfg(test)]
 mod tests {
-    use rota_node::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
+    use rota_engine::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
     use super::*;
 

@@ -64,7 +64,7 @@ impl Batch {
 mod tests {
     use std::sync::Arc;
 
-    use rota_node::ClientRequest;
+    use rota_engine::ClientRequest;
     use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
     use super::*;

@@ -6,13 +6,13 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rota_arp::NetworkSegment;
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::{Input, fences};
 use rota_fencing::AttemptId;
 use rota_fencing::arp_check::{ROUNDS, device_addresses, find_isolated_host};
-use rota_ids::{NodeId, Text};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{Input, fences};
-use rota_wire::peer::{NeighbourReply, NeighbourRequest};
+use rota_rpc::peer::{NeighbourReply, NeighbourRequest};
+use rota_system::arp::NetworkSegment;
+use rota_types::{NodeId, Text};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 

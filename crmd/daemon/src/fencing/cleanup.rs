@@ -30,7 +30,7 @@ pub fn failure_cleanups(cib: &Cib, checks: &[DeviceCheck]) -> Vec<Change> {
 #[cfg(test)]
 mod tests {
     use rota_fencing::Reply;
-    use rota_ids::WallTime;
+    use rota_types::WallTime;
 
     use super::*;
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use rota_engine::Input;
+use rota_engine::message::FenceDeviceRequest;
 use rota_fencing::{AttemptId, Reply};
 use rota_fencing_devices::{DeviceCall, Registry};
-use rota_node::Input;
-use rota_node::message::FenceDeviceRequest;
 use tokio::task::AbortHandle;
 
 use super::secrets;

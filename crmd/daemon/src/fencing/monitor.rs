@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
+use rota_engine::{AgentOutcome, ExecStatus, LOGIN_REJECTED, MonitoredPower};
+use rota_execution::transition::ResourceOp;
 use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::{DeviceCall, MonitorResult, Registry};
-use rota_ids::{NodeName, Text};
-use rota_node::{AgentOutcome, ExecStatus, LOGIN_REJECTED, MonitoredPower};
-use rota_transition::ResourceOp;
+use rota_types::{NodeName, Text};
 
 use rota_host::clock::now;
 

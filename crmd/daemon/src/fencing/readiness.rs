@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_fencing::coverage::{DeviceCheck, NodeCoverage};
 use rota_fencing::{DeviceId, Executor, Reply};
-use rota_health::FencingAbility;
-use rota_ids::{NodeName, WallTime};
-use rota_node::status_snapshot::StatusSnapshot;
 use rota_status::Status;
+use rota_status::evaluation::FencingAbility;
+use rota_types::{NodeName, WallTime};
 
 use super::reachability::FencingSetup;
 

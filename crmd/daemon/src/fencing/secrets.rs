@@ -5,8 +5,8 @@ use std::time::Duration;
 use rota_cib::secret::{SecretReference, Secrets};
 use rota_fencing::Reply;
 use rota_fencing_devices::Params;
-use rota_ids::Text;
 use rota_runner::SecretStore;
+use rota_types::Text;
 
 /// A stalled disk must not keep the fencer from trying another node or device.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);

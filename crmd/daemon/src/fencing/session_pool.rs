@@ -1,10 +1,10 @@
 //! Keeps IPMI sessions open to the BMCs that this node would use for fencing.
 
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_engine::{fences, recorded_rejection};
 use rota_fencing::{Device, should_keep_session};
 use rota_fencing_devices::{Params, ipmi};
-use rota_ids::NodeId;
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_node::{fences, recorded_rejection};
+use rota_types::NodeId;
 
 use crate::inputs::InputSender;
 use rota_host::clock::now;

@@ -10,10 +10,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use rota_ids::{Moment, Text};
-use rota_node::{HostAcknowledgement, Input};
+use rota_engine::{HostAcknowledgement, Input};
 use rota_protocol::watchdog::ArmedDevice;
 use rota_settings::Settings;
+use rota_types::{Moment, Text};
 
 use crate::device_process::{DeviceProcess, ProcessError};
 use crate::inputs::{InputSender, LoopInput};

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use rota_fencing_devices::{ClusterToolPaths, Registry};
-use rota_ids::Incarnation;
 use rota_membership_net::Handle;
 use rota_monitoring::metrics::Counters;
 use rota_settings::{ConfigDir, Settings};
+use rota_types::Incarnation;
 
 use crate::admin::status::StatusReporter;
 use crate::admin::web::WebServer;
@@ -138,7 +138,7 @@ fn spawn_background_tasks(
     checker: &DeviceChecker,
     exclusion: &ExclusionTracker,
     inputs: &InputSender,
-    me: rota_ids::NodeId,
+    me: rota_types::NodeId,
 ) {
     tokio::spawn(checker.clone().run_periodic_checks());
     tokio::spawn(session_pool::maintain_ipmi_sessions(inputs.clone(), me));

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use rota_cib::change::{Change, Configure};
+use rota_engine::{ClientRequest, Input, Node};
 use rota_monitoring::LogObserver;
-use rota_node::{ClientRequest, Input, Node};
-use rota_replica::LogStore as _;
+use rota_raft::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
 use tokio::sync::RwLockWriteGuard;
 use tokio::time::{sleep, timeout};

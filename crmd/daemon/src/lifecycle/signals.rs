@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use nix::sys::signal::{SigSet, Signal as Number, raise};
+use rota_engine::ClientRequest;
 use rota_membership_net::Handle;
 use rota_monitoring::LogObserver;
-use rota_node::ClientRequest;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::file_queue::FileQueue;
@@ -225,7 +225,7 @@ enum SuccessorError {
 /// Runs `rotad check` with the binary on disk.
 async fn check_successor(level: u32) -> Result<(), SuccessorError> {
     // A daemon that is still importing its store shows the level of that store.
-    let level = level.max(rota_node::level::FLOOR);
+    let level = level.max(rota_engine::level::FLOOR);
     let mut check = {
         let mut args = std::env::args_os();
         let mut check = tokio::process::Command::new(args.next().unwrap_or_default());

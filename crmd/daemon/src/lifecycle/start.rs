@@ -7,15 +7,15 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use rota_ids::{Incarnation, NodeName};
+use rota_engine::Error::Import;
+use rota_engine::import::{ImportExit, KnownVersions, WAYS_FORWARD};
+use rota_engine::level::{FLOOR, LATEST};
+use rota_engine::{Config, Input, Node};
 use rota_monitoring::metrics::Counters;
-use rota_node::Error::Import;
-use rota_node::import::{ImportExit, KnownVersions, WAYS_FORWARD};
-use rota_node::level::{FLOOR, LATEST};
-use rota_node::{Config, Input, Node};
-use rota_replica::Replica;
+use rota_raft::Replica;
 use rota_settings::{ConfigDir, Settings, permissions};
 use rota_store::OpenOutcome;
+use rota_types::{Incarnation, NodeName};
 
 use crate::effects::EffectDispatcher;
 use crate::event_loop::EventLoop;
@@ -103,13 +103,13 @@ pub fn check_startup(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> 
             "the installed Rota version {} is too old and would not start: the cluster is at feature level \
              {level}, and this version supports only level {LATEST}. Reinstall the newer version before this host \
              restarts",
-            rota_version::current()
+            rota_system::version::current()
         );
     }
     if let Some(level) = level.filter(|level| *level < FLOOR) {
         bail!(
             "Rota {} cannot take over a running cluster that is at feature level {level}. {WAYS_FORWARD}",
-            rota_version::current()
+            rota_system::version::current()
         );
     }
     let directory = ConfigDir::new(config_dir);
@@ -257,7 +257,7 @@ fn build_node(
     };
     let mut node = Node::new(config, replica, now());
     node.set_known_versions(known_versions);
-    node.set_version(rota_version::current().into());
+    node.set_version(rota_system::version::current().into());
     node.set_diverged(consistency::is_diverged(&settings.state_dir));
     if settings.run_dir.join(rota_settings::markers::SHUTDOWN_MARKER).exists() {
         node.started_after_shutdown();

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use rota_engine::LogEvent;
+use rota_engine::state::{ClusterState, RemoteChange};
 use rota_events::with_node_names;
-use rota_ids::{NodeId, Term};
 use rota_membership::{LinkState, LostReason, Report};
-use rota_node::LogEvent;
-use rota_node::state::{ClusterState, RemoteChange};
 use rota_settings::Roster;
+use rota_types::{NodeId, Term};
 
 /// Writes cluster events to the daemon log.
 pub struct EventLog {

@@ -11,11 +11,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use rota_ids::{NodeId, NodeName};
-use rota_node::Input;
-use rota_node::state::ClusterState;
+use rota_engine::Input;
+use rota_engine::state::ClusterState;
 use rota_settings::ConfigDir;
 use rota_status::Status;
+use rota_types::{NodeId, NodeName};
 use tonic::metadata::MetadataMap;
 
 use crate::inputs::{InputSender, LoopInput};
@@ -27,7 +27,7 @@ use rota_host::files;
 const NAME_HEADER: &str = "rota-node";
 
 /// How long a peer's report that it has no Raft log stays valid. The peer repeats it while that is true.
-const EMPTY_LOG_EXPIRY: Duration = rota_node::limits::RESEND_RAFT_JOIN.saturating_mul(5);
+const EMPTY_LOG_EXPIRY: Duration = rota_engine::limits::RESEND_RAFT_JOIN.saturating_mul(5);
 
 /// How long an observed connection failure stays valid. Peers reconnect constantly, so a lasting one is renewed.
 const OBSERVATION_EXPIRY: Duration = Duration::from_secs(10);

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 
 use anyhow::{Context, Result};
-use rota_ids::{Incarnation, LinkId, NodeId};
+use rota_engine::Input;
+use rota_engine::links::address_on_link;
 use rota_membership_net::{
     Config, Handle, Keys, NetStatus, PeerAddresses, PrivilegeOutcome, start_with_last_messages,
 };
-use rota_node::Input;
-use rota_node::links::address_on_link;
 use rota_protocol::timers::Timers;
 use rota_settings::{Roster, Settings};
+use rota_types::{Incarnation, LinkId, NodeId};
 
 use crate::config::timing;
 use crate::inputs::{InputSender, LoopInput};

@@ -1,14 +1,14 @@
-//! This node's keys, and its part in a key rotation ([`rota_node::keys`]).
+//! This node's keys, and its part in a key rotation ([`rota_engine::keys`]).
 
 use std::sync::{Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use rota_ids::NodeId;
+use rota_engine::keys::{KeyRing, KeyRotation, KeySet, RotationStep};
+use rota_engine::{HostAcknowledgement, Input};
 use rota_membership_net as net;
-use rota_node::keys::{KeyRing, KeyRotation, KeySet, RotationStep};
-use rota_node::{HostAcknowledgement, Input};
 use rota_settings::{CertificateAuthority, ConfigDir, Identity, LinkKey, Settings, permissions};
+use rota_types::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tonic::transport::{Certificate, Identity as TlsIdentity, ServerTlsConfig};

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{NodeId, NodeName};
+use rota_engine::report::{DatagramReport, LinkReport};
+use rota_engine::state::ClusterState;
 use rota_membership::{LinkState, LinkStatus, LostReason, PeerLiveness, PeerStatus};
 use rota_membership_net::{NetStatus, SendFailure};
-use rota_node::report::{DatagramReport, LinkReport};
-use rota_node::state::ClusterState;
+use rota_rpc::peer::LinksRequest;
 use rota_status::Status;
-use rota_wire::peer::LinksRequest;
+use rota_types::{NodeId, NodeName};
 
 use crate::peer::connections::PeerConnections;
 use crate::warning::HostWarning;
@@ -143,7 +143,7 @@ fn link_report(
 
 #[cfg(test)]
 mod tests {
-    use rota_node::entry::Member;
+    use rota_engine::entry::Member;
 
     use super::*;
     use crate::fixtures;
@@ -158,7 +158,7 @@ mod tests {
             );
         }
         let failures = [(0, 2), (0, 3), (1, 3)].map(|(link, peer)| SendFailure {
-            link: rota_ids::LinkId(link),
+            link: rota_types::LinkId(link),
             peer: NodeId(peer),
             cause: nix::errno::Errno::ENETUNREACH,
         });

@@ -4,12 +4,12 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
-use rota_ids::{LinkId, NodeName, Text};
+use rota_engine::links::{LinkTrial, NO_LINK, address_on_link};
+use rota_engine::state::ClusterState;
 use rota_membership::{LinkState, PeerLiveness, PeerStatus};
 use rota_membership_net::Handle;
-use rota_node::links::{LinkTrial, NO_LINK, address_on_link};
-use rota_node::state::ClusterState;
 use rota_settings::Settings;
+use rota_types::{LinkId, NodeName, Text};
 
 use crate::peer::server::PeerListener;
 use crate::warning::HostWarning;

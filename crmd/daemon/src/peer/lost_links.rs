@@ -9,12 +9,12 @@ use nix::sys::socket::SockaddrStorage;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::query::node_uuid;
 use rota_cib::{LOST_LINKS_ATTRIBUTE, LostLink};
-use rota_ids::{LinkId, NodeId, Text};
+use rota_engine::ClientRequest;
+use rota_engine::entry::Roster;
+use rota_engine::links::address_on_link;
 use rota_membership::{LinkState, LinkStatus, PeerStatus};
 use rota_membership_net::Handle;
-use rota_node::ClientRequest;
-use rota_node::entry::Roster;
-use rota_node::links::address_on_link;
+use rota_types::{LinkId, NodeId, Text};
 use tokio::sync::Notify;
 
 use crate::inputs::InputSender;

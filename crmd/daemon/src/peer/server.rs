@@ -11,11 +11,11 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use rota_ids::{NodeId, NodeName};
+use rota_engine::links::NO_LINK;
+use rota_engine::state::ClusterState;
 use rota_membership_net::Handle;
-use rota_node::links::NO_LINK;
-use rota_node::state::ClusterState;
-use rota_wire::peer::peer_server::PeerServer;
+use rota_rpc::peer::peer_server::PeerServer;
+use rota_types::{NodeId, NodeName};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use tokio::task::AbortHandle;

@@ -34,7 +34,7 @@ impl PeerTimeouts {
 
 #[cfg(test)]
 mod tests {
-    use rota_node::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
+    use rota_engine::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
     use super::*;
 

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use rota_atomic_file::AtomicFile;
 use rota_host::bundle_replica::PROGRAMS_DIR;
-use rota_version::LOADER_EXTENSION;
+use rota_system::atomic_file::AtomicFile;
+use rota_system::version::LOADER_EXTENSION;
 
 const LAUNCHER: &str = include_str!("bundle-launcher.sh");
 

@@ -11,11 +11,11 @@ use std::sync::{Mutex, PoisonError};
 use anyhow::{Context, Result};
 use rota_cib::remote::Kind;
 use rota_cib::resource::{Bundle, Resource};
+use rota_engine::state::ClusterState;
+use rota_execution::transition::ResourceOp;
 use rota_host::bundle_replica::{HOST_VARIABLE, NAME_VARIABLE, PROGRAMS_DIR, SOCKET, SOCKET_DIR};
-use rota_ids::{NodeId, NodeName};
-use rota_node::state::ClusterState;
 use rota_settings::Settings;
-use rota_transition::ResourceOp;
+use rota_types::{NodeId, NodeName};
 use tokio_stream::wrappers::UnixListenerStream;
 
 use super::bundle_programs::BundlePrograms;

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rota_engine::{CheckTarget, Input};
 use rota_host::network_check;
-use rota_node::{CheckTarget, Input};
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc;
 
@@ -147,7 +147,7 @@ impl CheckBatch {
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::NodeId;
+    use rota_types::NodeId;
 
     use super::*;
 

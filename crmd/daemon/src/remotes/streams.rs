@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
-use rota_ids::NodeId;
-use rota_node::{Input, StreamEvent, StreamId};
-use rota_wire::remote::Frame;
+use rota_engine::{Input, StreamEvent, StreamId};
+use rota_execution::executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
+use rota_rpc::remote::Frame;
+use rota_types::NodeId;
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};

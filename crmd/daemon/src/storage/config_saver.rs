@@ -3,11 +3,11 @@
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::{Duration, Instant};
 
-use rota_ids::Text;
-use rota_node::Node;
-use rota_node::disk::LostLog;
-use rota_node::keys::RotationStep;
-use rota_replica::{LogIndex, Position};
+use rota_engine::Node;
+use rota_engine::disk::LostLog;
+use rota_engine::keys::RotationStep;
+use rota_raft::{LogIndex, Position};
+use rota_types::Text;
 
 use crate::file_queue::FileQueue;
 use crate::storage::saved_configs::SavedConfigurations;

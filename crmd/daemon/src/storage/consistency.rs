@@ -5,8 +5,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::{fs, io, thread};
 
 use anyhow::{Context, Result};
-use rota_node::Input;
-use rota_node::consistency::{COMPARE_EVERY, DigestJob};
+use rota_engine::Input;
+use rota_engine::consistency::{COMPARE_EVERY, DigestJob};
 
 use crate::inputs::{InputSender, LoopInput};
 use crate::storage::store;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use nix::sys::statvfs::statvfs;
 use nix::unistd::geteuid;
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 const MB: u64 = 1 << 20;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, ensure};
-use rota_replica::SalvagedLog;
+use rota_raft::SalvagedLog;
 use rota_settings::ConfigDir;
 
 use crate::storage::saved_configs::SavedConfigurations;
@@ -20,9 +20,9 @@ pub fn run(config: &Path, path: &Path) -> Result<ExitCode> {
         Err(error) if matches!(error.downcast_ref(), Some(rota_store::Error::Damaged(_))) => {
             salvage(&directory, &file)?
         }
-        opened => rota_replica::salvage(opened?.content())?,
+        opened => rota_raft::salvage(opened?.content())?,
     };
-    let state = rota_node::import::replay(&log.snapshot, &log.entries)?;
+    let state = rota_engine::import::replay(&log.snapshot, &log.entries)?;
     let xml = rota_cib::xml::write(&state.cib);
     std::io::stdout().write_all(xml.as_ref()).context("could not print the CIB")?;
     Ok(ExitCode::SUCCESS)
@@ -35,7 +35,7 @@ fn salvage(directory: &ConfigDir, file: &Path) -> Result<SalvagedLog> {
     let hint = format!("saved configurations are in {}", copies.directory().display());
     let store = rota_store::salvage_file(&bytes, directory.store_key()?.map(Into::into).as_ref())
         .with_context(|| format!("could not salvage {name} ({hint})"))?;
-    let log = rota_replica::salvage(&store)?;
+    let log = rota_raft::salvage(&store)?;
     eprintln!(
         "Warning: {name} is damaged. This is its state up to Raft log entry {}, and later changes may be \
          missing; {hint}.",

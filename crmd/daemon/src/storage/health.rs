@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use rota_ids::Text;
+use rota_engine::disk::DiskReport;
 use rota_monitoring::metrics::Counters;
-use rota_node::disk::DiskReport;
 use rota_store::{BackgroundLog, DiskEvent, LoadedLog};
+use rota_types::Text;
 
 use crate::inputs::{InputSender, LoopInput};
 

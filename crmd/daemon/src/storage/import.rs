@@ -1,4 +1,4 @@
-//! The files' part in the import of a store that an earlier release wrote; [`rota_node::import`] has the rest.
+//! The files' part in the import of a store that an earlier release wrote; [`rota_engine::import`] has the rest.
 
 use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -7,10 +7,10 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use rota_engine::import::{self, KnownVersions};
 use rota_host::files;
 use rota_monitoring::{HistoryQuery, HistoryStore};
-use rota_node::import::{self, KnownVersions};
-use rota_replica::LogStore;
+use rota_raft::LogStore;
 use rota_status::history::{HistoryEvent, Record, RecordPosition};
 
 use super::saved_configs::SavedConfigurations;
@@ -31,8 +31,8 @@ pub fn keep_old_store(state_dir: &Path, store: &impl LogStore) -> Result<Option<
     if index == 0 {
         return Ok(None);
     }
-    let log = rota_replica::salvage(store)?;
-    if !import::is_original(&log.snapshot, &log.entries).map_err(rota_node::Error::from)? {
+    let log = rota_raft::salvage(store)?;
+    if !import::is_original(&log.snapshot, &log.entries).map_err(rota_engine::Error::from)? {
         return Ok(None);
     }
     let kept = state_dir.join(KEPT_STORE);

@@ -10,12 +10,12 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
-use rota_ids::Term;
-use rota_node::import;
-use rota_node::report::removed_node_settings;
-use rota_node::state::{ClusterState, RemovedNode};
-use rota_replica::{LogIndex, LogStore as _, Replica, SalvagedLog};
+use rota_engine::import;
+use rota_engine::report::removed_node_settings;
+use rota_engine::state::{ClusterState, RemovedNode};
+use rota_raft::{LogIndex, LogStore as _, Replica, SalvagedLog};
 use rota_settings::{ConfigDir, DaemonLiveness, Member, Settings};
+use rota_types::Term;
 
 use crate::config;
 use crate::peer::exclusion;
@@ -51,7 +51,7 @@ pub fn run(config: &Path, options: RecoverOptions) -> Result<ExitCode> {
     let store = opened?.into_store();
     let salvaged = match store.content().snapshot_meta().index {
         0 => from_saved_configuration(&directory)?,
-        _ => rota_replica::salvage(store.content()).context("could not read the Raft log")?,
+        _ => rota_raft::salvage(store.content()).context("could not read the Raft log")?,
     };
     drop(store);
     let (me, at) = (settings.node_id, now().wall);
@@ -106,7 +106,7 @@ fn from_saved_configuration(directory: &ConfigDir) -> Result<SalvagedLog> {
          Raft log.\n",
         saved.path.display()
     );
-    let end = rota_node::beyond_lost_log(saved.log_position);
+    let end = rota_engine::beyond_lost_log(saved.log_position);
     let state = import::replay(&saved.encoded_state, &[])?.resume_with_members(
         Default::default(),
         end.index.0,
@@ -206,7 +206,7 @@ fn bootstrap_log(
     }
     let store =
         store::open(directory, &Settings { state_dir: staging.clone(), ..settings.clone() })?;
-    let config = rota_replica::Config::new(settings.node_id);
+    let config = rota_raft::Config::new(settings.node_id);
     drop(Replica::bootstrap_after(
         config,
         store.into_store().start(|| {}, |_| {})?,

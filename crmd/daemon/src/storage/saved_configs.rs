@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, ensure};
+use rota_engine::disk::SavedConfiguration;
+use rota_engine::state::ClusterState;
 use rota_host::files;
-use rota_ids::Term;
-use rota_node::disk::SavedConfiguration;
-use rota_node::state::ClusterState;
-use rota_replica::{LogIndex, Position};
+use rota_raft::{LogIndex, Position};
 use rota_settings::ConfigDir;
+use rota_types::Term;
 use sha2::{Digest as _, Sha256};
 
 const COPIES_KEPT: u64 = 10;
@@ -142,7 +142,7 @@ impl SavedConfigurations {
         fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(|entry| {
             let path = entry.path();
             let name = path.file_name()?.to_str()?;
-            let name = Path::new(rota_atomic_file::target_name(name).unwrap_or(name));
+            let name = Path::new(rota_system::atomic_file::target_name(name).unwrap_or(name));
             let number: u32 = name.file_stem()?.to_str()?.strip_prefix("cib-")?.parse().ok()?;
             Some((number.into(), path))
         })

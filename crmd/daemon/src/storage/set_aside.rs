@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use rota_host::files;
-use rota_ids::Text;
+use rota_types::Text;
 
 const PREFIX: &str = "provisional-writes.set-aside-";
 

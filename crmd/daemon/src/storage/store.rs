@@ -5,14 +5,14 @@ use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use rota_ids::{Incarnation, NodeName, Text};
-use rota_node::entry::Member;
-use rota_node::level::LATEST;
-use rota_node::state::ClusterState;
-use rota_replica::Error::{Diverged, Inconsistent};
-use rota_replica::{LogStore, Replica, StoreId};
+use rota_engine::entry::Member;
+use rota_engine::level::LATEST;
+use rota_engine::state::ClusterState;
+use rota_raft::Error::{Diverged, Inconsistent};
+use rota_raft::{LogStore, Replica, StoreId};
 use rota_settings::{ConfigDir, Settings};
 use rota_store::{BackgroundLog, LoadedLog, OpenOutcome};
+use rota_types::{Incarnation, NodeName, Text};
 
 use crate::storage::consistency;
 use rota_host::clock::now;
@@ -57,7 +57,7 @@ pub fn open_replica(
     opened: OpenOutcome<LoadedLog>,
     start: impl FnOnce(LoadedLog) -> Result<BackgroundLog>,
 ) -> Result<Replica> {
-    let config = rota_replica::Config::new(settings.node_id);
+    let config = rota_raft::Config::new(settings.node_id);
     // Keep the marker outside the state directory, so that losing that cannot bootstrap a second cluster.
     let marker = directory.path().join("log-began");
     let had_a_log = marker.exists();
@@ -115,7 +115,7 @@ fn initial_state(settings: &Settings, incarnation: Incarnation) -> Result<Vec<u8
 /// When the store cannot be renamed.
 pub fn set_aside_on_conflict(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
     let cause = match error.downcast_ref() {
-        Some(rota_node::Error::Replica(cause)) => Some(cause),
+        Some(rota_engine::Error::Replica(cause)) => Some(cause),
         _ => error.downcast_ref(),
     };
     let (suffix, problem) = match cause {

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use rota_node::entry::Proposal;
-use rota_node::state::ClusterState;
-use rota_replica::LogStore;
-use rota_replica::record::EntryType;
+use rota_engine::entry::Proposal;
+use rota_engine::state::ClusterState;
+use rota_raft::LogStore;
+use rota_raft::record::EntryType;
 use rota_settings::formats::{CONFIG, Formats, RUN, STATE};
 use rota_settings::{ConfigDir, Settings};
 use rota_store::{LoadedLog, OpenOutcome};
@@ -54,7 +54,7 @@ pub fn is_marked_unreadable(state_dir: &Path) -> bool {
 
 /// Whether the error means that the data was written by a newer release.
 pub fn is_too_new(error: &anyhow::Error) -> bool {
-    use rota_node::Error::{Entry, Level};
+    use rota_engine::Error::{Entry, Level};
     let entry = error.downcast_ref().is_some_and(|e| matches!(e, Entry(_) | Level { .. }));
     let store =
         error.downcast_ref().is_some_and(|e| matches!(e, rota_store::Error::OtherFormat(_)));
@@ -96,7 +96,7 @@ pub fn check_level(state_dir: &Path, supported: u32) -> Result<()> {
     let stored = std::fs::read_to_string(state_dir.join(LEVEL_FILE)).unwrap_or_default();
     match stored.trim().parse() {
         Ok(reached) if reached > supported => {
-            Err(rota_node::Error::Level { reached, own: supported }.into())
+            Err(rota_engine::Error::Level { reached, own: supported }.into())
         }
         _ => Ok(()),
     }
@@ -105,9 +105,9 @@ pub fn check_level(state_dir: &Path, supported: u32) -> Result<()> {
 fn decode_committed(store: &impl LogStore) -> Result<()> {
     let bounds = store.bounds();
     if store.snapshot_meta().index > 0 {
-        let salvaged = rota_replica::salvage(store)?;
+        let salvaged = rota_raft::salvage(store)?;
         if !salvaged.snapshot.is_empty() {
-            ClusterState::decode(&salvaged.snapshot).map_err(rota_node::Error::from)?;
+            ClusterState::decode(&salvaged.snapshot).map_err(rota_engine::Error::from)?;
         }
     }
     for index in bounds.first..=bounds.last.min(store.hard_state().commit) {
@@ -115,7 +115,7 @@ fn decode_committed(store: &impl LogStore) -> Result<()> {
             let is_normal = entry.entry_type == i32::from(EntryType::Normal);
             let is_proposal = is_normal && !entry.data.is_empty();
             if is_proposal {
-                Proposal::decode(&entry.data).map_err(rota_node::Error::from)?;
+                Proposal::decode(&entry.data).map_err(rota_engine::Error::from)?;
             }
         }
     }
@@ -130,8 +130,8 @@ fn unreadable_marker(state_dir: &Path) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
-    use rota_replica::record::{Entry, HardState};
-    use rota_replica::{MemStore, Replica, StoreId};
+    use rota_raft::record::{Entry, HardState};
+    use rota_raft::{MemStore, Replica, StoreId};
 
     use super::*;
 
@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn a_store_of_this_release_is_read_with_its_snapshot() {
         let state = ClusterState::default().encode().unwrap();
-        let config = rota_replica::Config::new(rota_ids::NodeId(1));
+        let config = rota_raft::Config::new(rota_types::NodeId(1));
         let replica = Replica::bootstrap(config, MemStore::new(StoreId(1)), state).unwrap();
         decode_committed(replica.store()).unwrap();
     }

@@ -6,10 +6,10 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use rota_ids::Text;
 use rota_membership::tie_breaker::Record;
 use rota_protocol::quorum_device::{DeviceKey, Exchange, ExchangeResult, QuorumDevice};
 use rota_tiebreaker::Connection;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::mpsc;

@@ -2,12 +2,12 @@
 
 use rota_cib::change::{Change, OperationFilter, TicketAction};
 use rota_cib::date::format_iso8601;
-use rota_ids::{NodeId, Text};
-use rota_node::api_token::ApiTokenChange;
-use rota_node::entry::Entry;
-use rota_node::remotes::RemoteEvent;
-use rota_node::rolling::RollingUpdate;
-use rota_node::state::ClusterState;
+use rota_engine::api_token::ApiTokenChange;
+use rota_engine::entry::Entry;
+use rota_engine::remotes::RemoteEvent;
+use rota_engine::rolling::RollingUpdate;
+use rota_engine::state::ClusterState;
+use rota_types::{NodeId, Text};
 
 use super::HistoryEvent;
 use crate::watcher::{AppliedEntry, AttributeUpdate};

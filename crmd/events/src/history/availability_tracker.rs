@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use rota_cib::Cib;
 use rota_cib::status::{CANCELLED, DONE, NodeState, normalize_degraded_rc};
-use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_policy::services::{Demand, Demands};
+use rota_scheduler::services::{Demand, Demands};
 use rota_status::history::Operation;
+use rota_types::{NodeName, Text, strip_instance_suffix};
 
 /// Tracks the role of each active instance, keyed by resource and then by instance and node.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::zone::Zone;
-use rota_ids::{Text, WallTime, strip_instance_suffix};
-use rota_node::state::ClusterState;
-use rota_policy::Options;
-use rota_policy::services::{Demand, DemandTracker, Demands, is_held_elsewhere, services};
+use rota_engine::state::ClusterState;
+use rota_scheduler::Options;
+use rota_scheduler::services::{Demand, DemandTracker, Demands, is_held_elsewhere, services};
 use rota_status::SchedulerContext;
+use rota_types::{Text, WallTime, strip_instance_suffix};
 
 use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
 use super::{HistoryEvent, Record};
@@ -184,7 +184,7 @@ impl ServiceRecorder {
             ..SchedulerContext::default().into_options(self.zone.clone())
         };
         let services = services(&state.cib, now, &options, &BTreeSet::new());
-        let stuck = rota_policy::plan(&state.cib, now, &options).stuck;
+        let stuck = rota_scheduler::plan(&state.cib, now, &options).stuck;
         let reasons: BTreeMap<&str, &str> = stuck
             .iter()
             .map(|it| (strip_instance_suffix(&it.resource), it.text.as_str()))

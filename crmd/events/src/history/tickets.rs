@@ -6,9 +6,9 @@ use rota_cib::Cib;
 use rota_cib::change::{Change, TicketAction};
 use rota_cib::date::format_iso8601;
 use rota_cib::status::TicketState;
-use rota_ids::Text;
-use rota_node::entry::Entry;
-use rota_node::ticket::{TicketUpdate, resulting_grant};
+use rota_engine::entry::Entry;
+use rota_engine::ticket::{TicketUpdate, resulting_grant};
+use rota_types::Text;
 
 use super::HistoryEvent;
 use super::audit::describe_ticket_action;

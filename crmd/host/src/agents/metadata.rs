@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::Text;
+use rota_execution::transition::digest::AgentParams;
 use rota_runner::metadata::{Metadata, MetadataError};
 use rota_runner::{Agent, Class, Outcome, Request, Runner};
-use rota_transition::digest::AgentParams;
+use rota_types::Text;
 use tokio::task::JoinHandle;
 
 /// How long a finished action waits for its metadata. Dependent actions are delayed as much.

@@ -1,6 +1,5 @@
 //! The hosts, agents, faults and properties around the production code.
 
-use rota_ids::NodeId;
 use rota_instance::Role::{Promoted, Started, Stopped};
 use rota_instance::lifecycle::{Rejection, counts_as_inactive};
 use rota_instance::probe::{Probe, ProbeStep};
@@ -8,6 +7,7 @@ use rota_instance::{
     ActiveLimit, Event, Instance, Instances, Intent, IntentId, Key, Limits, OcfCode, Op, Outcome,
     ProbeCause, Role, RoleSet,
 };
+use rota_types::NodeId;
 use stateright::{Model, Property};
 
 use super::weakened_rules::WeakenedRule;

@@ -1,12 +1,12 @@
 //! Two resources on two hosts, whose services an administrator reassigns while a hostile scheduler acts on them.
 
-use rota_ids::Text;
 use rota_instance::identity::{Access, Claim, Conflict, DefinitionStatus, Service};
 use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{
     ActiveLimit, Event, Instance, Instances, Intent, IntentId, Limits, OcfCode, Op, ProbeCause,
     Role,
 };
+use rota_types::Text;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 use super::cluster::instance_key;

@@ -5,7 +5,7 @@
 
 use rota_fencing::lifecycle::{NodeEvent, NodeRecord, NodeState};
 use rota_fencing::two_node::{LogState, is_own_latest_log, may_take_over};
-use rota_ids::{BootId, Incarnation, StartId, Term, WallTime};
+use rota_types::{BootId, Incarnation, StartId, Term, WallTime};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -6,8 +6,8 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 use rota_cib::change::Change;
 use rota_cib::status::CANCELLED;
+use rota_engine::entry::Entry;
 use rota_events::{AppliedEntry, ClusterEvent};
-use rota_node::entry::Entry;
 
 use super::Labels;
 

@@ -1,9 +1,9 @@
 //! Encodes the gauges and counters.
 
 use prometheus_client::encoding::text::{encode_eof, encode_registry};
-use rota_health::HealthReport;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_status::Status;
+use rota_status::evaluation::HealthReport;
 
 use super::{Counters, gauges};
 

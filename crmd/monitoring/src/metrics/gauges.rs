@@ -8,13 +8,13 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
-use rota_health::{HealthReport, NodeLoss};
-use rota_ids::{NodeName, strip_instance_suffix};
-use rota_node::consistency::ReplicaStatus;
-use rota_node::status_snapshot::StatusSnapshot;
+use rota_engine::consistency::ReplicaStatus;
+use rota_engine::status_snapshot::StatusSnapshot;
+use rota_status::evaluation::{HealthReport, NodeLoss};
 use rota_status::{
     FailureDetection, LinkReport, NodeCondition, NodeReport, ResourceReport, ServiceReport, Status,
 };
+use rota_types::{NodeName, strip_instance_suffix};
 
 use super::Labels;
 

@@ -12,7 +12,7 @@ use axum::http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::routing::{get, post};
-use rota_health::HealthReport;
+use rota_status::evaluation::HealthReport;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value, json};

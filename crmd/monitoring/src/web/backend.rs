@@ -3,7 +3,7 @@
 use std::pin::Pin;
 use std::sync::Arc;
 
-use rota_health::HealthReport;
+use rota_status::evaluation::HealthReport;
 
 use super::{DocumentError, SessionUser};
 use crate::HistoryStore;

@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use rota_health::NodeLoss;
+use rota_status::evaluation::NodeLoss;
 use serde_json::{Value, json};
 
 use super::commands::{CommandRequest, change_names};

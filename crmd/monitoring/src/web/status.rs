@@ -1,8 +1,8 @@
 //! The status document of the web UI.
 
-use rota_ids::NodeName;
 use rota_status::impact::FailureImpact;
 use rota_status::{Health, Severity, Status};
+use rota_types::NodeName;
 use serde::Serialize;
 
 #[derive(Serialize)]

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use rota_fencing::{FenceCause, HistoryEntry};
-use rota_ids::{Incarnation, NodeId, Text, WallTime};
+use rota_types::{Incarnation, NodeId, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::{

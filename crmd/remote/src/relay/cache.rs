@@ -6,7 +6,7 @@ use std::time::Duration;
 use prost::Message;
 use rota_cib::Cib;
 use rota_host::bundle_replica::HOST_VARIABLE;
-use rota_wire::admin::{CibReply, StatusReply};
+use rota_rpc::admin::{CibReply, StatusReply};
 use serde_json::{Map, Value, json};
 use tokio::sync::Notify;
 

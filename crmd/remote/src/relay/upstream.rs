@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use rota_executor::remote::Gateway;
+use rota_execution::executor::remote::Gateway;
+use rota_rpc::admin::admin_client::AdminClient;
 use rota_settings::MONITOR_KEY;
-use rota_wire::admin::admin_client::AdminClient;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::transport::Channel;

@@ -6,8 +6,8 @@ use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, NewValue, apply_attribute};
 use rota_host::clock::now;
 use rota_protocol::refusal::{Refusal, RefusalKind};
+use rota_rpc::admin::{ChangeReply, ChangeRequest};
 use rota_settings::MONITOR_KEY;
-use rota_wire::admin::{ChangeReply, ChangeRequest};
 use tonic::Request;
 use tonic::metadata::MetadataValue;
 

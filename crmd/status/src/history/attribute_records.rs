@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use rota_ids::NodeName;
 use rota_protocol::command::CommandRecord;
+use rota_types::NodeName;
 
 use super::HistoryEvent;
 

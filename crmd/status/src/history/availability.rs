@@ -1,6 +1,6 @@
 //! Computes availability from history records.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use super::record::{HistoryEvent, NodeChange, Record};
 

@@ -8,7 +8,7 @@ use rota_cib::change::{ConfigSection, Edit, Item};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::{REDACTED, is_sensitive};
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 use rota_protocol::cluster_settings::ClusterSetting;
 use rota_protocol::command::{CommandRecord, CommandResult};

@@ -2,8 +2,8 @@
 
 use rota_cib::status::{self, DONE, normalize_degraded_rc};
 use rota_cib::status_names::{rc_text, status_text};
-use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_protocol::entry::Entry;
+use rota_types::{NodeName, Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 /// The result of a resource operation, with Pacemaker's exit and status codes.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::change::{Edit, Item};
 use rota_cib::resource::{AgentClass, Primitive};
 use rota_cib::secret::{REDACTED, is_secret};
-use rota_ids::Text;
+use rota_types::Text;
 
 use super::record::ConfigChange;
 

@@ -8,7 +8,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use rota_cib::change::{Author, Edit};
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use super::operation::Operation;

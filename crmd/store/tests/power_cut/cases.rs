@@ -5,8 +5,8 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use rota_replica::store_contract::{StoreModel, read_model};
-use rota_replica::{LogStore, StoreId};
+use rota_raft::store_contract::{StoreModel, read_model};
+use rota_raft::{LogStore, StoreId};
 use rota_store::{Error, OpenOutcome};
 
 use super::disk::{Change, Disk, Op, OpKind};
@@ -241,7 +241,7 @@ impl<S: LogStore, F: Fn(&Path) -> Result<OpenOutcome<S>, Error>> CrashSimulation
 
 /// A store that opened must also work.
 fn check_writable(store: &mut impl LogStore) -> RecoveryOutcome {
-    let hard = rota_replica::record::HardState { term: 99, vote: 3, commit: 0 };
+    let hard = rota_raft::record::HardState { term: 99, vote: 3, commit: 0 };
     match store.append(&[], Some(hard)).and_then(|()| store.sync()) {
         Ok(()) => RecoveryOutcome::Good,
         Err(error) => RecoveryOutcome::Damaged(format!("opened, but cannot write: {error}")),

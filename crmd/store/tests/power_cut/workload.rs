@@ -5,9 +5,9 @@ use std::io::Write as _;
 use std::ops::Range;
 use std::path::Path;
 
-use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::store_contract::{StoreModel, read_model};
-use rota_replica::{LogStore, MemStore, StoreError, StoreId};
+use rota_raft::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
+use rota_raft::store_contract::{StoreModel, read_model};
+use rota_raft::{LogStore, MemStore, StoreError, StoreId};
 use rota_store::OpenOutcome;
 
 /// Votes, appends, truncations, compactions, a snapshot from elsewhere.

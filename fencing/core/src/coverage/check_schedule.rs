@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, WallTime};
+use rota_types::{NodeName, WallTime};
 
 use super::{CoverageInputs, DeviceCheck};
 use crate::device::DeviceId;

@@ -1,6 +1,6 @@
 //! Configuration errors that device tests cannot reveal, because every device responds.
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 use crate::agents::is_bmc_agent;
 use crate::device::{Device, DeviceId, Targets};

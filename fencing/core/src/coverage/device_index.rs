@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::config_errors::{Address, bmc_address};
 use crate::device::{Device, DeviceId, Targets};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, Text};
+use rota_types::{NodeName, Text};
 
 use super::{CheckFailure, NodeCoverage};
 

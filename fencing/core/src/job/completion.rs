@@ -1,6 +1,6 @@
 //! Ends a job on a confirmation, from a device or from outside, or on withdrawal.
 
-use rota_ids::{Incarnation, Moment, Text};
+use rota_types::{Incarnation, Moment, Text};
 
 use super::{FencingJob, State};
 use crate::device_task::JobContext;

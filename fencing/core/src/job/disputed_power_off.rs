@@ -1,7 +1,7 @@
 //! Handles a target that still sends heartbeats after a device reported it off, which means that the device controls
 //! another host.
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 use super::power_on::best_effort_power_on;
 use super::{FencingJob, State};

@@ -2,7 +2,7 @@
 //!
 //! The fencing is confirmed only when they have succeeded, so a new DC repeats an evacuation that was interrupted.
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 use super::{FencingJob, State};
 use crate::device_task::{DeviceTask, JobContext};

@@ -1,6 +1,6 @@
 //! Read-only views of a job.
 
-use rota_ids::{Moment, Text};
+use rota_types::{Moment, Text};
 
 use super::{FencingJob, State};
 use crate::device::DeviceId;

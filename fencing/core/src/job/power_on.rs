@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{Moment, NodeId, NodeName};
+use rota_types::{Moment, NodeId, NodeName};
 
 use super::{FencingJob, State};
 use crate::device::{Device, DeviceId};

@@ -4,7 +4,7 @@
 //! that has lost contact with the leader. A partitioned or hung host would then survive unnoticed. One stray "on" can
 //! spoil only one of the two passes.
 
-use rota_ids::Moment;
+use rota_types::Moment;
 
 use super::FencingJob;
 use crate::device::{Device, DeviceId};

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use rota_agent_process::metadata::{Metadata, Parameter};
-use rota_ids::duration::parse_timeout;
+use rota_system::process::metadata::{Metadata, Parameter};
+use rota_types::duration::parse_timeout;
 use zeroize::Zeroizing;
 
 use super::crypto::CipherSuite;

@@ -1,6 +1,6 @@
 //! The agent metadata, which is also the list of accepted parameters.
 
-use rota_agent_process::metadata::{Metadata, Parameter};
+use rota_system::process::metadata::{Metadata, Parameter};
 
 use crate::metadata::{ParameterBuilder as _, built_in_actions};
 

@@ -1,7 +1,7 @@
 //! Reads what [`rota_fencing::off_state`] needs to decide whether a Redfish system is off.
 
 use rota_fencing::off_state::{Finding, Reading};
-use rota_ids::Moment;
+use rota_types::Moment;
 use serde_json::Value;
 
 use super::client::Client;

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use hyper::Uri;
-use rota_agent_process::metadata::Metadata;
 use rota_fencing::multi_host::{DYNAMIC_LIST, HOST_CHECK, MULTI_HOST, NODE_NAME};
-use rota_ids::duration::parse_timeout;
+use rota_system::process::metadata::Metadata;
+use rota_types::duration::parse_timeout;
 use zeroize::Zeroizing;
 
 use super::agent_metadata::agent_metadata;

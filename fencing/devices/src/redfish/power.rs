@@ -2,7 +2,7 @@
 
 use rota_fencing::Reply;
 use rota_fencing::off_state::{OffDetector, READING_GAP_MAX};
-use rota_ids::Moment;
+use rota_types::Moment;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 use zeroize::Zeroizing;

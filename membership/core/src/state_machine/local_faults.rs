@@ -1,6 +1,6 @@
 //! Accounts for local causes of silence: scheduling pauses, stalls and network isolation.
 
-use rota_ids::{Moment, NodeId};
+use rota_types::{Moment, NodeId};
 
 use super::Membership;
 use crate::detector::Peer;

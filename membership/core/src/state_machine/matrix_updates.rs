@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{Incarnation, Moment, NodeId};
+use rota_types::{Incarnation, Moment, NodeId};
 
 use super::Membership;
 use crate::detector::Peer;

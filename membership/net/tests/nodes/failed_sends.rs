@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
-use rota_ids::{LinkId, NodeId};
 use rota_membership_net::{Config, Counters, PeerAddresses, SendFailure};
 use rota_test_programs::skip;
+use rota_types::{LinkId, NodeId};
 
 use super::support::{Node, WAIT_TIMEOUT, config, start_node};
 

@@ -3,9 +3,9 @@
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
-use rota_ids::{LinkId, NodeId};
 use rota_membership::Report;
 use rota_membership_net::crypto::Encryptor;
+use rota_types::{LinkId, NodeId};
 
 use super::support::{Node, Relay, address, config, key, make_incarnation, start_node};
 

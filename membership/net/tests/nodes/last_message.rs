@@ -2,8 +2,8 @@
 
 use std::sync::mpsc;
 
-use rota_ids::NodeId;
 use rota_membership_net::{Config, send_last_message, start_with_last_messages};
+use rota_types::NodeId;
 
 use super::support::{Node, WAIT_TIMEOUT, config, key, make_incarnation, start_node};
 

@@ -3,10 +3,10 @@
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
-use rota_ids::{LinkId, NodeId};
 use rota_membership::{JoinKind, LinkState, LostReason, PeerLiveness, Report};
 use rota_membership_net::{Key, Keys};
 use rota_test_programs::skip;
+use rota_types::{LinkId, NodeId};
 
 use super::support::{
     WAIT_TIMEOUT, address, config, key, make_incarnation, peers_of, start_node, start_three_nodes,

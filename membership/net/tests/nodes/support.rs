@@ -4,9 +4,9 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
-use rota_ids::{BootId, Incarnation, NodeId, StartId};
 use rota_membership::{Options, Report, Timing};
 use rota_membership_net::{Config, Handle, Key, Keys, PeerAddresses, start};
+use rota_types::{BootId, Incarnation, NodeId, StartId};
 
 /// The timeout for all waits. Only a failing test reaches it.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(30);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_membership::tie_breaker::Record;
 use rota_protocol::quorum_device::DeviceKey;
-use rota_wire::arbiter::{ExchangeRequest, RegisterRequest, arbiter_client};
+use rota_rpc::arbiter::{ExchangeRequest, RegisterRequest, arbiter_client};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Response, Status};
 

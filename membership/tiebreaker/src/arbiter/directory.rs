@@ -13,9 +13,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use rota_atomic_file::AtomicFile;
-use rota_ids::WallTime;
 use rota_membership::tie_breaker::Record;
+use rota_system::atomic_file::AtomicFile;
+use rota_types::WallTime;
 
 use super::{ArbiterToken, SERVER_NAME};
 use crate::{Error, digest, random_bytes, verified, with_checksum};

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use rota_ids::WallTime;
 use rota_membership::tie_breaker::Record;
-use rota_wire::arbiter::arbiter_server::{self, ArbiterServer};
-use rota_wire::arbiter::{ExchangeReply, ExchangeRequest, RegisterReply, RegisterRequest};
+use rota_rpc::arbiter::arbiter_server::{self, ArbiterServer};
+use rota_rpc::arbiter::{ExchangeReply, ExchangeRequest, RegisterReply, RegisterRequest};
+use rota_types::WallTime;
 use tokio::net::TcpListener;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Identity, Server, ServerTlsConfig};

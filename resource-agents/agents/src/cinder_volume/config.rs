@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 use crate::ocf::{AgentCall, Failure};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_oslo_config::Config;
+use rota_types::oslo_config::Config;
 
 /// The names under which the service reports: `HOST@BACKEND` for each backend, or `HOST`.
 pub fn backend_hosts(config: &Config, this_host: &str) -> Vec<String> {

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use nix::unistd::User;
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 /// The cluster UUID with which Galera marks an undefined state.
 const ZERO_UUID: &str = "00000000-0000-0000-0000-000000000000";

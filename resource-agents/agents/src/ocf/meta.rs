@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rota_ids::xml::Escaping::DoubleQuoted;
+use rota_types::xml::Escaping::DoubleQuoted;
 
 /// An inline DTD for the subset of OCF 1.1 in use. Metadata validators need a DTD, and the one shipped with the
 /// upstream agents covers only OCF 1.0.

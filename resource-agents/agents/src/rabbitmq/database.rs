@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::unistd::User;
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::io;
 use std::net::IpAddr;
 
-use rota_arp::{AddressClaimer, Link};
+use rota_system::arp::{AddressClaimer, Link};
 
 use super::netlink::{self, AssignedAddress, NewAddress, Route};
 use super::settings::Settings;

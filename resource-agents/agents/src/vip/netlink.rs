@@ -14,7 +14,7 @@ use netlink_packet_route::route::{RouteAttribute, RouteFlags, RouteMessage, Rout
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage as Message};
 use nix::errno::Errno;
 use nix::libc;
-use rota_arp::Link;
+use rota_system::arp::Link;
 use socket2::{Domain, Protocol, Socket, Type};
 
 /// The timeout for a netlink reply. The kernel normally answers at once.

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Read as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
-use rota_arp::frame::{echo_request, is_echo_reply};
+use rota_system::arp::frame::{echo_request, is_echo_reply};
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::ocf::Failure;

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::process::Command;
 use std::time::Duration;
 
-use rota_arp::Link;
+use rota_system::arp::Link;
 
 use super::settings::{parse_address, split_list};
 use super::{netlink, ping};

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
-use rota_ids::Text;
+use rota_types::Text;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 use tokio_stream::StreamExt as _;

@@ -4,8 +4,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use rota_engine::level::LATEST;
 use rota_lab::{Cluster, Host, Init, Lab, wait_until};
-use rota_node::level::LATEST;
 
 use super::{
     IMPORTED_RELEASE, Upgrade, UpgradeMethod, assert_no_divergence, build_old_package, daemon_log,

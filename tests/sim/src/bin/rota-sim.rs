@@ -108,7 +108,7 @@ struct Args {
     #[arg(long)]
     drivers: bool,
     /// All hosts run a program of this level.
-    #[arg(long, default_value_t = rota_node::level::LATEST)]
+    #[arg(long, default_value_t = rota_engine::level::LATEST)]
     level: u32,
     /// Remote and guest nodes, with faults of their own.
     #[arg(long, conflicts_with = "rough")]

@@ -1,6 +1,6 @@
 //! How agents fail: in every operation, on one host or on all.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use crate::admin::AdminAction;
 use crate::agents::AgentFault;

@@ -1,6 +1,6 @@
 //! What happens to hosts, their daemons, their stores and their clocks.
 
-use rota_replica::LogStore as _;
+use rota_raft::LogStore as _;
 
 use crate::bmc::BmcBehaviour;
 use crate::chaos::FaultEvent;
@@ -118,7 +118,7 @@ impl World {
     /// Deletes a store while its daemon is down, if all others are intact. The log cannot survive several losses at
     /// once.
     pub(super) fn inject_store_loss(&mut self, host: usize) {
-        let voter_count = rota_node::report::votes::odd_voter_count(self.hosts.len());
+        let voter_count = rota_engine::report::votes::odd_voter_count(self.hosts.len());
         let all_vote = self.leaders().first().is_some_and(|(leader, _)| {
             self.hosts[*leader].daemon.as_ref().is_some_and(|daemon| {
                 let members = daemon.node.members();

@@ -1,6 +1,6 @@
 //! Network faults that drop messages and let heartbeats pass.
 
-use rota_node::message::Message;
+use rota_engine::message::Message;
 
 use crate::chaos::FaultEvent;
 use crate::world::{DropFilter, SimEvent, World, seconds};

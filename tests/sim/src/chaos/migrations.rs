@@ -1,6 +1,6 @@
 //! Faults timed to hit migrations, which random timing would rarely do.
 
-use rota_transition::ResourceOp;
+use rota_execution::transition::ResourceOp;
 
 use crate::admin::AdminAction;
 use crate::agents::AgentFault;

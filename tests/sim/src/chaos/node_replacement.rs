@@ -70,7 +70,11 @@ impl World {
     }
 
     /// A removed host has been admitted again.
-    pub(crate) fn on_node_readmitted(&mut self, host: usize, newcomer: &rota_node::entry::Member) {
+    pub(crate) fn on_node_readmitted(
+        &mut self,
+        host: usize,
+        newcomer: &rota_engine::entry::Member,
+    ) {
         let number = self.next_serial();
         let machine = &mut self.hosts[host];
         machine.id = newcomer.id;

@@ -1,6 +1,6 @@
 //! Administrator actions timed to hit the operations of a promotable resource, which random timing would rarely do.
 
-use rota_transition::ResourceOp;
+use rota_execution::transition::ResourceOp;
 
 use crate::admin::AdminAction;
 use crate::agent_models::AgentModel;

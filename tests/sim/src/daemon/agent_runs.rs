@@ -1,8 +1,8 @@
 //! Starts, cancels and completes agent runs.
 
-use rota_ids::BootId;
-use rota_node::{AgentOutcome, Input, RunId};
-use rota_transition::ResourceOp;
+use rota_engine::{AgentOutcome, Input, RunId};
+use rota_execution::transition::ResourceOp;
+use rota_types::BootId;
 
 use crate::agents::{RunState, StartedRun};
 use crate::clock::MS;
@@ -107,7 +107,7 @@ impl World {
             destination.editions.extend(edition.map(|edition| (resource.clone(), edition)));
             destination.levels.extend(level.map(|level| (resource.clone(), level)));
             destination.unannounced.insert(resource.clone());
-            destination.activated.insert(resource.clone(), rota_node::table::Role::Started);
+            destination.activated.insert(resource.clone(), rota_engine::table::Role::Started);
             destination.active.insert(resource);
             self.check_instances(target);
         }
@@ -129,7 +129,7 @@ impl World {
         &mut self,
         host_index: usize,
         run: RunId,
-    ) -> Option<(rota_ids::Text, usize)> {
+    ) -> Option<(rota_types::Text, usize)> {
         let (resource, target) = self.hosts[host_index].run.services.migration_target(run)?;
         let state = &self.hosts[host_index].run.services.runs.get(&run)?.state;
         let &RunState::Running { since, .. } = state else { return None };

@@ -1,7 +1,7 @@
 //! The host's side of feature levels and divergence detection.
 
-use rota_node::Input;
-use rota_node::consistency::{DigestJob, StateDigest};
+use rota_engine::Input;
+use rota_engine::consistency::{DigestJob, StateDigest};
 
 use crate::clock::MS;
 use crate::world::{SimEvent, World};

@@ -1,11 +1,11 @@
 //! Fence device operations and the simulated BMCs.
 
+use rota_engine::message::FenceDeviceRequest;
+use rota_engine::{AgentOutcome, Input, MonitoredPower, RunId};
+use rota_execution::transition::ResourceOp;
 use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::{Action, AttemptId, Reply};
-use rota_ids::NodeId;
-use rota_node::message::FenceDeviceRequest;
-use rota_node::{AgentOutcome, Input, MonitoredPower, RunId};
-use rota_transition::ResourceOp;
+use rota_types::NodeId;
 
 use crate::bmc::BmcBehaviour;
 use crate::clock::{MS, SECOND, Time};

@@ -1,8 +1,8 @@
 //! Key rotation, link changes and upgrades. A message is dropped unless the receiver accepts the sender's keys.
 
-use rota_node::keys::{KeyRing, KeyRotation, RotationStep};
-use rota_node::links::LinkTrial;
-use rota_node::{HostAcknowledgement, Input, ObserverEvent};
+use rota_engine::keys::{KeyRing, KeyRotation, RotationStep};
+use rota_engine::links::LinkTrial;
+use rota_engine::{HostAcknowledgement, Input, ObserverEvent};
 
 use crate::world::World;
 

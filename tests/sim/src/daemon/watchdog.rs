@@ -1,8 +1,8 @@
 //! The hardware watchdog of each host, which keeps counting while software stalls.
 
-use rota_ids::{BootId, Moment};
-use rota_node::watchdog::{ArmedDevice, DriverKind};
-use rota_node::{HostAcknowledgement, Input};
+use rota_engine::watchdog::{ArmedDevice, DriverKind};
+use rota_engine::{HostAcknowledgement, Input};
+use rota_types::{BootId, Moment};
 
 use crate::clock::{SECOND, Time};
 use crate::injected_bugs::InjectedBug;

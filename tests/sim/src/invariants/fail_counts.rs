@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::Text;
-use rota_node::{AgentOutcome, ExecStatus};
-use rota_transition::ResourceOp;
+use rota_engine::{AgentOutcome, ExecStatus};
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::clock::{SECOND, Time};
 use crate::world::World;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use crate::clock::{SECOND, Time};
 use crate::world::World;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::Text;
-use rota_transition::ResourceOp;
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::clock::{SECOND, Time};
 use crate::host::ENCODED_CLUSTER_NAME;

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::Cib;
 use rota_cib::resource::{Primitive, Resource};
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_node::report::SchedulerContext;
-use rota_node::table::InstanceTable;
-use rota_policy::{Options, plan};
-use rota_transition::{Action, Graph, Task};
+use rota_engine::report::SchedulerContext;
+use rota_engine::table::InstanceTable;
+use rota_execution::transition::{Action, Graph, Task};
+use rota_scheduler::{Options, plan};
+use rota_types::{NodeName, Text, strip_instance_suffix};
 
 use crate::clock::{self, SECOND, Time};
 use crate::resources::ResourceSpec;

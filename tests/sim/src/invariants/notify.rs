@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::Text;
-use rota_node::LogEvent;
-use rota_transition::ResourceOp;
+use rota_engine::LogEvent;
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::agent_models::notify_list;
 use crate::agents::RunState;

@@ -30,7 +30,7 @@ struct OfflinePeriod {
 #[derive(Debug, Default)]
 pub(super) struct PowerOffChecker {
     /// For each host: the boot whose power-off was requested, and whether the cluster knew that boot.
-    target_boots: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
+    target_boots: BTreeMap<usize, (Option<rota_types::BootId>, bool)>,
     /// The hosts with an acknowledged power-off request, and since when.
     acked_at: BTreeMap<usize, Time>,
     /// The host that acknowledged the latest request against each target.

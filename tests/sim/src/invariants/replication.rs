@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::Text;
-use rota_node::AgentOutcome;
-use rota_transition::ResourceOp;
+use rota_engine::AgentOutcome;
+use rota_execution::transition::ResourceOp;
+use rota_types::Text;
 
 use crate::agent_models::AgentModel;
 use crate::clock::{SECOND, Time};

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
+use rota_types::{NodeName, Text, WallTime, strip_instance_suffix};
 
 use crate::agents::RunState;
 use crate::clock::{SECOND, Time};
@@ -62,7 +62,7 @@ impl World {
             for host in (0..self.hosts.len()).filter(is_seen) {
                 let mut active = self.hosts[host].run.services.active.iter();
                 let runs = active
-                    .any(|it| it == resource || rota_ids::strip_instance_suffix(it) == resource);
+                    .any(|it| it == resource || rota_types::strip_instance_suffix(it) == resource);
                 // An unmonitored service may be dead without the cluster knowing.
                 let is_known = self.setup.recovers_on_failure(resource)
                     || !self.has_unrecovered_failure(host, resource);
@@ -92,7 +92,8 @@ impl World {
         if let Some((_, unclean)) = known.as_ref().filter(|(before, _)| *before == key) {
             return unclean.clone();
         }
-        let unclean = rota_policy::unclean_nodes(&daemon.node.state().cib, now, &Zone::default());
+        let unclean =
+            rota_scheduler::unclean_nodes(&daemon.node.state().cib, now, &Zone::default());
         *known = Some((key, unclean.clone()));
         unclean
     }
@@ -100,9 +101,9 @@ impl World {
     /// Where the status shows services running, except for failed, blocked and unmanaged pieces.
     fn reported_locations(&self, dc: usize) -> BTreeMap<Text, BTreeSet<usize>> {
         let Some(daemon) = &self.hosts[dc].daemon else { return BTreeMap::new() };
-        let sight = rota_node::status_snapshot::StatusSnapshot::capture(&daemon.node);
+        let sight = rota_engine::status_snapshot::StatusSnapshot::capture(&daemon.node);
         let now = self.local_now(dc).wall;
-        let report = rota_node::report::full_status(&sight, &self.hosts[dc].name, now);
+        let report = rota_engine::report::full_status(&sight, &self.hosts[dc].name, now);
         let Some(specs) = &self.setup.pieces else { return BTreeMap::new() };
         let mut reported: BTreeMap<Text, BTreeSet<usize>> = BTreeMap::new();
         let mut excluded = BTreeSet::new();

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::NewValue;
-use rota_ids::{Text, strip_instance_suffix};
-use rota_node::RunId;
-use rota_transition::ResourceOp;
+use rota_engine::RunId;
+use rota_execution::transition::ResourceOp;
+use rota_types::{Text, strip_instance_suffix};
 
 use super::{OperatorBug, pick};
 use crate::agent_models::AttributeWrite;

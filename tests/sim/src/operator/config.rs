@@ -1,6 +1,6 @@
 //! The configuration that the operator intends.
 
-use rota_ids::Text;
+use rota_types::Text;
 
 use super::pick;
 use crate::client::host_name;

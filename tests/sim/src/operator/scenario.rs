@@ -1,7 +1,7 @@
 //! Performs one action at a time, and checks that every runnable service runs afterwards.
 
 use rota_cib::change::{Change, Configure, OperationFilter, STALE_MESSAGE_PREFIX, diff};
-use rota_ids::{Text, strip_instance_suffix};
+use rota_types::{Text, strip_instance_suffix};
 
 use super::agent::{Agent, AgentState};
 use super::config::{IntendedConfig, Resource, Shape};

@@ -1,7 +1,7 @@
 //! The configuration of a cluster with remote nodes.
 
 use rota_cib::change::{Change, Configure};
-use rota_executor::remote::Gateway;
+use rota_execution::executor::remote::Gateway;
 
 use super::RemoteHost;
 use super::streams::remote_address;

@@ -1,8 +1,8 @@
 //! What `rota-remoted` does around its state machine.
 
-use rota_executor::remote::{RemoteEffect, RemoteNode};
-use rota_ids::{BootId, Incarnation, StartId};
-use rota_node::{Now, RunId};
+use rota_engine::{Now, RunId};
+use rota_execution::executor::remote::{RemoteEffect, RemoteNode};
+use rota_types::{BootId, Incarnation, StartId};
 
 use super::RemoteEvent;
 use crate::agents::{RunState, StartedRun};

@@ -5,9 +5,9 @@ use rota_cib::change::{
 };
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{Primitive, Resource};
-use rota_ids::Text;
-use rota_node::state::ClusterState;
-use rota_replica::Replica;
+use rota_engine::state::ClusterState;
+use rota_raft::Replica;
+use rota_types::Text;
 
 use crate::clock::{self, MS, SECOND};
 use crate::setup::edits_from_xml;
@@ -195,12 +195,12 @@ impl World {
         let (state, _) = ClusterState::decode(state)?.recover_single_node(id, at);
         let log = crate::disk::SimDisk::new(u64::from(id.0), 2_000 + self.next_serial());
         // The checkers remember the terms and indexes of the lost log.
-        let end = rota_node::beyond_lost_log(rota_replica::Position {
-            term: rota_ids::Term(0),
-            index: rota_replica::LogIndex(0),
+        let end = rota_engine::beyond_lost_log(rota_raft::Position {
+            term: rota_types::Term(0),
+            index: rota_raft::LogIndex(0),
         });
         Replica::bootstrap_after(
-            rota_replica::Config::new(id),
+            rota_raft::Config::new(id),
             log.clone(),
             state.encode()?,
             end.index,

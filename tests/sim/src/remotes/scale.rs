@@ -73,7 +73,7 @@ pub fn run(
     let losses =
         state.into_iter().flat_map(|state| state.remotes()).filter_map(|remote| remote.loss);
     metrics.paused =
-        losses.filter(|loss| loss.response == rota_node::remotes::LossResponse::Pause).count();
+        losses.filter(|loss| loss.response == rota_engine::remotes::LossResponse::Pause).count();
     metrics.fenced = world.remotes.fenced;
     world.violation.map_or(Ok(metrics), |violation| Err(violation.what))
 }

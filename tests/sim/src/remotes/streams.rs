@@ -5,9 +5,9 @@
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr};
 
-use rota_executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
-use rota_ids::{BootId, NodeId};
-use rota_node::{CheckTarget, Input, StreamEvent, StreamId};
+use rota_engine::{CheckTarget, Input, StreamEvent, StreamId};
+use rota_execution::executor::remote::{DownstreamMessage, GatewayNotice, UpstreamMessage};
+use rota_types::{BootId, NodeId};
 
 use super::RemoteEvent;
 use crate::clock::{MS, Time};

@@ -1,7 +1,7 @@
 //! Disks that stall, are full or fail their syncs.
 
-use rota_node::disk::{DiskReport, LostLog, SavedConfiguration};
-use rota_node::{Node, Now, RestoreError};
+use rota_engine::disk::{DiskReport, LostLog, SavedConfiguration};
+use rota_engine::{Node, Now, RestoreError};
 use rota_sim::world::World;
 
 use super::*;
@@ -65,8 +65,9 @@ fn assert_survives_disk_faults(setup: &ClusterSetup) {
                     "{hosts:?}\n{}",
                     crate::common::log_tail(s)
                 );
-                let names_cause =
-                    |it: &(ClientAction, rota_ids::Text)| it.1.contains("can write their Raft log");
+                let names_cause = |it: &(ClientAction, rota_types::Text)| {
+                    it.1.contains("can write their Raft log")
+                };
                 assert_eq!(s.client.refused.iter().any(names_cause), !has_majority);
                 s.repair_disks();
                 s.run_for(2 * SECOND);
@@ -360,7 +361,7 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
             let lost_log = Some(LostLog::new(s.name(host).0, Some(copy)));
             let report = DiskReport { lost_log, ..DiskReport::default() };
             let now = now_on(s, host);
-            s.node(host).handle(now, rota_node::Input::Disk(report)).unwrap();
+            s.node(host).handle(now, rota_engine::Input::Disk(report)).unwrap();
             s.run_for(2 * SECOND);
             assert!(host == N3 || matches!(restore(s, host), Err(RestoreError::Unreachable(_))));
         }

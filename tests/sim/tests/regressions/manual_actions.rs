@@ -1,7 +1,7 @@
 //! Administrators who change services by hand, and the activation of the instance table.
 
-use rota_node::ClientRequest;
-use rota_node::level::{FLOOR, LATEST};
+use rota_engine::ClientRequest;
+use rota_engine::level::{FLOOR, LATEST};
 use rota_sim::rng::Rng;
 
 use super::*;

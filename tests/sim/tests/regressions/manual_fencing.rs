@@ -1,8 +1,8 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
 use rota_cib::change::NewValue;
-use rota_node::entry::FenceCause;
-use rota_node::{ClientRequest, Input};
+use rota_engine::entry::FenceCause;
+use rota_engine::{ClientRequest, Input};
 
 use super::*;
 use crate::common::log_tail;

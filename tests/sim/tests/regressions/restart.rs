@@ -113,7 +113,7 @@ fn a_node_without_runtime_state_probes_after_it_installs_a_snapshot() {
             s.command(ClientAction::Change);
             s.run_for(20 * MS);
         }
-        let bounds = |host: usize| rota_replica::LogStore::bounds(&s.hosts[host].disk.log);
+        let bounds = |host: usize| rota_raft::LogStore::bounds(&s.hosts[host].disk.log);
         require(bounds(N1).first > bounds(N2).last + 1)?;
         s.net.message_faults_mut(N1, N2).cut = false;
         s.run_for(3 * SECOND);

@@ -7,7 +7,7 @@
 use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::panic::Location;
 
-use rota_node::state::ClusterState;
+use rota_engine::state::ClusterState;
 use rota_sim::agents::RunState;
 use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::Time;
@@ -122,8 +122,9 @@ impl Scenario {
 
     /// For a scenario in which a node has to be lost while one of its agents runs.
     pub fn shorten_detection_time(&mut self) {
-        let request =
-            rota_node::ClientRequest::LostAfter(Some(rota_node::timers::Timers::SHORT.detection()));
+        let request = rota_engine::ClientRequest::LostAfter(Some(
+            rota_engine::timers::Timers::SHORT.detection(),
+        ));
         self.send_request(N1, rota_sim::client::ClientAction::Change, request);
         self.run_for(SECOND);
     }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use rota_client::status_view::Instance;
-use rota_policy::status_tree::ResourceStatus;
-use rota_policy::status_tree::text::{DisplayOptions, bullet_line, render_resource};
+use rota_scheduler::status_tree::ResourceStatus;
+use rota_scheduler::status_tree::text::{DisplayOptions, bullet_line, render_resource};
 
 /// The instance counts of one agent.
 #[derive(Default)]

@@ -2,8 +2,8 @@
 
 use rota_cib::resource::Resource;
 use rota_cib::{Config, Text};
-use rota_policy::status_tree::ResourceStatus;
-use rota_policy::status_tree::text::{DisplayOptions, render_instance, render_resource};
+use rota_scheduler::status_tree::ResourceStatus;
+use rota_scheduler::status_tree::text::{DisplayOptions, render_instance, render_resource};
 
 /// The lines of a top-level resource, with its description and those of its primitives.
 pub(super) fn render(config: &Config, status: &ResourceStatus, options: DisplayOptions) -> String {

@@ -3,7 +3,7 @@
 use rota_cib::status::OperationRecord;
 use rota_client::host::clock::ctime;
 use rota_client::status_view::StatusView;
-use rota_policy::status_tree::text::bullet_line;
+use rota_scheduler::status_tree::text::bullet_line;
 
 use super::super::format_iso8601;
 use super::super::history::{

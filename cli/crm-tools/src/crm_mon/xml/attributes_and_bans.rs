@@ -6,7 +6,7 @@ use rota_client::host::clock::ctime;
 use rota_client::status_view::{Node, ResourceStatus, StatusView};
 
 use super::bool_str;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// A node's attributes for display, sorted by name.
 pub fn visible_attributes(view: &StatusView, node: &Node) -> Vec<(Text, Text)> {
@@ -34,7 +34,7 @@ pub fn expected_connectivity(view: &StatusView, node: &Node, attribute: &str) ->
     let mut pings =
         view.instances().filter(|it| is_ping(&it.agent) && it.nodes.contains(&node.name));
     pings.find_map(|instance| {
-        let id = rota_ids::strip_instance_suffix(&instance.id);
+        let id = rota_types::strip_instance_suffix(&instance.id);
         let sets = &view.cib.config.all_primitives().find(|it| it.id == id)?.parameters;
         let parameter = |name| sets.iter().find_map(|set| set.get(name)).map(Text::as_str);
         let hosts = parameter("host_list").unwrap_or_default().split_whitespace().count();

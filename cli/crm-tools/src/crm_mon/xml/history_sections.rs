@@ -5,9 +5,9 @@ use super::super::history::{
     display_id, displayed_operations, fail_count, failed_operations, pending_fence_targets,
     rc_text, status_text,
 };
+use rota_cib::dom::{Element, element};
 use rota_client::host::clock::ctime;
 use rota_client::status_view::StatusView;
-use rota_xml::{Element, element};
 
 /// The number of failures after which a resource leaves a node.
 pub fn migration_threshold(view: &StatusView, resource: &str) -> String {
@@ -157,8 +157,8 @@ pub(super) fn fence_history_element(view: &StatusView) -> Option<Element> {
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::WallTime;
     use rota_status::FencingReport;
+    use rota_types::WallTime;
 
     use super::fence_event_element;
 

@@ -1,13 +1,13 @@
 //! Nodes and resources as XML.
 
 use rota_client::status_view::{Instance, Node, ResourceStatus, StatusView};
-use rota_policy::status_tree::{
+use rota_scheduler::status_tree::{
     Bundle, CloneSet, CollectiveInfo, Group, Health, NodeKind, text::pending_label,
 };
 
 use super::super::{MonitorOptions, text::instances_on_node};
 use super::bool_str;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 pub(super) fn nodes_element(view: &StatusView, display: &MonitorOptions) -> Element {
     let mut nodes = element("nodes", &[]);

@@ -1,8 +1,8 @@
 //! Applies a patch.
 
 use super::VERSION_ATTRIBUTES;
-use rota_xml::Element;
-use rota_xml::XPath;
+use rota_cib::dom::Element;
+use rota_cib::dom::XPath;
 
 /// Why a patch was refused. The document may be partly patched and must be discarded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,7 +1,7 @@
 //! Computes the patch between two documents.
 
 use super::VERSION_ATTRIBUTES;
-use rota_xml::{Element, element};
+use rota_cib::dom::{Element, element};
 
 /// Whether a patch records its source and target versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use rota_cib::{Cib, Config, xml};
 use rota_edit::error::Error;
 
 use crate::commands::cib::version_label;
-use rota_xml::Element;
+use rota_cib::dom::Element;
 
 /// The section names of `pcs` and `cibadmin`.
 const SECTION_NAMES: [&str; 11] = [

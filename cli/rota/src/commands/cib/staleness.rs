@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_cib::dom::Element;
 use rota_cib::node::Node;
 use rota_cib::nvset::{NvSet, is_agents_set};
 use rota_cib::{Cib, Config};
@@ -12,7 +13,6 @@ use rota_edit::desired::is_runtime_attribute;
 use rota_edit::document::schema::config_to_element;
 use rota_edit::error::Error;
 use rota_status::history::ConfigChange;
-use rota_xml::Element;
 
 use super::version_label;
 use crate::commands::history::past_config::{PastConfig, config_at_version};

@@ -73,7 +73,7 @@ pub(super) fn wait_for_daemon_exit(member: &Member) -> bool {
 mod tests {
     use std::net::TcpListener;
 
-    use rota_ids::NodeId;
+    use rota_types::NodeId;
 
     use super::*;
 

@@ -156,13 +156,13 @@ fn print_next_step(config: &Config) {
 /// Leaves out the remote nodes that Pacemaker knew to be offline and clean.
 fn nodes_in_use(source: &Cib, mut remotes: Vec<Text>) -> Vec<Text> {
     let (now, zone) = (rota_client::host::clock::now(), rota_settings::system_zone());
-    let active = rota_policy::instance_statuses(source, now, &zone)
+    let active = rota_scheduler::instance_statuses(source, now, &zone)
         .into_iter()
         .filter(|it| !it.nodes.is_empty());
     // A connection has its node's name.
     let mut used: BTreeSet<Text> =
         active.flat_map(|it| it.nodes.into_iter().map(|node| node.0).chain([it.id])).collect();
-    used.extend(rota_policy::unclean_nodes(source, now, &zone).into_iter().map(|it| it.0));
+    used.extend(rota_scheduler::unclean_nodes(source, now, &zone).into_iter().map(|it| it.0));
     remotes.retain(|name| source.status.nodes.is_empty() || used.contains(name));
     remotes
 }
@@ -180,7 +180,7 @@ fn refusal_reason(
     if !is_done && !cib::is_initial_config(existing) {
         return Some("this cluster has a configuration already; --force replaces all of it".into());
     }
-    let mut running = rota_policy::instance_statuses(
+    let mut running = rota_scheduler::instance_statuses(
         source,
         rota_client::host::clock::now(),
         &rota_settings::system_zone(),
@@ -188,7 +188,9 @@ fn refusal_reason(
     running.retain(|resource| {
         !resource.nodes.is_empty()
             && !resource.agent.starts_with("stonith:")
-            && imported.top_level_resource(rota_ids::strip_instance_suffix(&resource.id)).is_some()
+            && imported
+                .top_level_resource(rota_types::strip_instance_suffix(&resource.id))
+                .is_some()
     });
     for resource in &running {
         if let Some(host) = resource

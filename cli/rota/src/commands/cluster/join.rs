@@ -10,13 +10,13 @@ use rota_client::command;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_ids::NodeId;
+use rota_rpc::join::join_client::JoinClient;
+use rota_rpc::join::{JoinReply, JoinRequest};
 use rota_settings::{
     ANY_MEMBER, CertificateAuthority, DEFAULT_PORT, Identity, JoinToken, LinkKey, Member, Roster,
 };
 use rota_status::votes;
-use rota_wire::join::join_client::JoinClient;
-use rota_wire::join::{JoinReply, JoinRequest};
+use rota_types::NodeId;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 
 use super::destroy::PreviousMembership;

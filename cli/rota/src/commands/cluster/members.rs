@@ -11,8 +11,8 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_protocol::links::NO_LINK;
+use rota_rpc::admin::AgreedReply;
 use rota_settings::{Member, Roster};
-use rota_wire::admin::AgreedReply;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(
@@ -194,7 +194,7 @@ pub fn setup_commands(cluster: &str, roster: &Roster, witnesses: &[String]) -> S
 
 #[cfg(test)]
 mod tests {
-    use rota_ids::NodeId;
+    use rota_types::NodeId;
 
     use super::*;
 

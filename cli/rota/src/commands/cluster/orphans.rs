@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::Path;
 
-use rota_ids::strip_instance_suffix;
 use rota_settings::markers;
+use rota_types::strip_instance_suffix;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// The fields of `rota_node::local::Memory` that are needed here.
+/// The fields of `rota_engine::local::Memory` that are needed here.
 #[derive(Deserialize)]
 struct RuntimeState {
     /// The resources or instances that were started and are not known to have stopped.

@@ -14,10 +14,10 @@ use rota_client::host::config_directory;
 use rota_client::out;
 use rota_edit::args::{Arguments, CommandArgs};
 use rota_edit::error::Error;
-use rota_ids::NodeName;
 use rota_protocol::cluster_settings::ClusterSetting;
 use rota_protocol::request::ClientRequest;
 use rota_status::{NodeCondition, Status, removed_node_settings};
+use rota_types::NodeName;
 
 use super::ssh::{self, SshHost};
 use super::{keys, members, setup, start_stop};

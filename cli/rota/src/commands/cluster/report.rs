@@ -9,7 +9,7 @@ use rota_client::out;
 use rota_client::report::{Files, Period, Report, archive_name};
 use rota_edit::args::CommandArgs;
 use rota_edit::error::{Error, UserError};
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::ssh::{self, HostResult};
 use super::start_stop::local_and_member_names;

@@ -383,7 +383,7 @@ pub(super) fn check_stoppable(report: &Status, targets: &[&str]) -> Result<(), E
             "resource {} runs on {node} and cannot be stopped, because the resource is unmanaged \
              or blocked. Nothing was done; see 'rota resource why {}'",
             resource.id,
-            rota_ids::strip_instance_suffix(&resource.id)
+            rota_types::strip_instance_suffix(&resource.id)
         )));
     }
     match targets.iter().find(is_pending) {

@@ -104,7 +104,7 @@ pub(super) fn run_script(
 ) -> Result<String, String> {
     let result = match host {
         Some(host) => {
-            let script = rota_ids::shell::quote(script);
+            let script = rota_types::shell::quote(script);
             run_with_address_fallback(connect_timeout(), host, &["sh", "-c", &script], input)
         }
         None => capture(Command::new("sh").args(["-c", script]), input),

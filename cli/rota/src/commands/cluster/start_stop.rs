@@ -13,10 +13,10 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_edit::outage_warning;
-use rota_health::{Evaluator, QuorumProblem, Votes};
-use rota_ids::{NodeId, NodeName};
 use rota_settings::{ConfigDir, DaemonLiveness, Member};
+use rota_status::evaluation::{Evaluator, QuorumProblem, Votes};
 use rota_status::{NodeCondition, NodeReport};
+use rota_types::{NodeId, NodeName};
 
 use super::{already_stopped, exit_wait, remote_nodes, shutdown_claim, ssh, unmanaged};
 
@@ -65,7 +65,7 @@ impl TargetHosts {
                 let nodes = || known_nodes.iter().map(String::as_str).chain([local_node]);
                 names
                     .iter()
-                    .map(|name| rota_ids::NodeName::canonical(name, nodes()).to_string())
+                    .map(|name| rota_types::NodeName::canonical(name, nodes()).to_string())
                     .collect()
             }
         };

@@ -1,8 +1,8 @@
 //! Unmanaged resources that keep running when their node leaves.
 
 use rota_client::out;
-use rota_ids::NodeName;
 use rota_status::{NodeCondition, ResourceReport, Status};
+use rota_types::NodeName;
 
 /// Each unmanaged resource on a leaving node, with that node.
 pub(super) fn unmanaged_on_nodes(
@@ -36,7 +36,7 @@ pub(super) fn warn_about_unmanaged(report: &Status, is_leaving: impl Fn(&str) ->
                  cannot leave until the resource stops. Fix the cause, then: rota resource \
                  cleanup {1}",
                 node.name,
-                rota_ids::strip_instance_suffix(id)
+                rota_types::strip_instance_suffix(id)
             );
         }
         let ids: Vec<&str> = on_node.iter().map(|resource| resource.id.as_str()).collect();

@@ -8,7 +8,7 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_protocol::request::ClientRequest;
-use rota_wire::admin::{AgreedReply, NodeLevel};
+use rota_rpc::admin::{AgreedReply, NodeLevel};
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[

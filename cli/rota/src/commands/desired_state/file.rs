@@ -3,13 +3,13 @@
 use std::fmt::Display;
 use std::path::Path;
 
+use rota_cib::dom::Element;
 use rota_cib::{Config, xml};
 use rota_client::host::secrets::substitute_passwords;
 use rota_edit::desired::{ScriptCommand, ScriptError, SourceMap, secret_variable, split_commands};
 use rota_edit::document::schema;
 use rota_edit::error::Error;
 use rota_edit::{REDACTED, is_secret};
-use rota_xml::Element;
 
 use super::variables::Variables;
 

@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::path::Path;
 
-use rota_access::display::{is_sensitive, redact_message};
+use rota_cib::access::display::{is_sensitive, redact_message};
 use rota_client::host::secrets::Secret;
 use rota_edit::REDACTED;
 use rota_edit::error::Error;
-use rota_ids::shell::quote;
-use rota_ids::xml::Escaping;
+use rota_types::shell::quote;
+use rota_types::xml::Escaping;
 
 /// A shorter secret is redacted only in quotes or as a whole value, because it would match by chance.
 const SECRET_BYTES_MIN: usize = 4;

@@ -8,10 +8,10 @@ use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
 use rota_edit::expand_to_primitives;
-use rota_ids::strip_instance_suffix;
 use rota_status::Status;
 use rota_status::history::Record;
 use rota_status::history::availability::{AvailabilityReport, Outage};
+use rota_types::strip_instance_suffix;
 use serde_json::json;
 
 use super::past_members::{PastMembers, Period};

@@ -14,8 +14,8 @@ use rota_edit::args::CommandArgs;
 use rota_edit::document::diff;
 use rota_edit::error::Error;
 use rota_edit::preview_transition;
-use rota_ids::WallTime;
 use rota_status::history::{ConfigChange, HistoryEvent, RecordPosition};
+use rota_types::WallTime;
 
 use super::linked_commits::command_key;
 use super::{parse_entry_number, read_records};

@@ -1,8 +1,8 @@
 //! State descriptions shared by `status` and `monitor`.
 
 use rota_client::output::Colour;
-use rota_ids::NodeName;
 use rota_status::{NodeCondition, NodeReport, ResourceReport, Status, problems};
+use rota_types::NodeName;
 
 /// The cluster's name, quorum and DC.
 pub fn render_headline(report: &Status) -> String {

@@ -2,8 +2,8 @@
 
 use rota_cib::suggest::closest_match;
 use rota_edit::error::Error;
-use rota_ids::strip_instance_suffix;
 use rota_status::{ResourceReport, Status};
+use rota_types::strip_instance_suffix;
 
 use crate::commands::stonith::find_node_name;
 

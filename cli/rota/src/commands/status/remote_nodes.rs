@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use rota_client::output::{Colour, StyledText};
-use rota_ids::{Text, strip_instance_suffix};
 use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, Status};
+use rota_types::{Text, strip_instance_suffix};
 
 use super::describe::{node_colour, resource_colour};
 use super::describe_node;

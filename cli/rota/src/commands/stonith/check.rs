@@ -252,7 +252,7 @@ fn sorted_unique<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
 #[cfg(test)]
 mod tests {
     use rota_fencing::Reply;
-    use rota_ids::WallTime;
+    use rota_types::WallTime;
 
     use super::*;
 

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use nix::unistd::Group;
-use rota_atomic_file::AtomicFile;
 use rota_client::host::files::write_private;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
+use rota_system::atomic_file::AtomicFile;
 use rota_topology::{DeploymentPlan, GeneratedFile, is_generated, migrations};
 
 use super::{SpecFile, masks, render_script};

@@ -3,7 +3,7 @@
 use crate::xml::attribute_names::is_name_char;
 use std::fmt::{Display, Write as _};
 
-use rota_ids::xml::Escaping;
+use rota_types::xml::Escaping;
 
 use super::super::is_forbidden;
 use crate::{Score, Text};

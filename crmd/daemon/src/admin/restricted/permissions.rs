@@ -12,10 +12,10 @@ use rota_cib::options::{self, CLUSTER};
 use rota_cib::remote::{NETWORK_ATTRIBUTE, promoted_replicas};
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::rule::{Condition, Rule};
-use rota_ids::{NodeName, Text, strip_instance_suffix};
-use rota_node::ClientRequest;
-use rota_node::entry::DampenedWrite;
-use rota_node::state::{ClusterState, RemoteNode};
+use rota_engine::ClientRequest;
+use rota_engine::entry::DampenedWrite;
+use rota_engine::state::{ClusterState, RemoteNode};
+use rota_types::{NodeName, Text, strip_instance_suffix};
 
 use super::scope::{bundle_id, redact};
 

@@ -8,8 +8,8 @@ use rota_cib::resource::Resource;
 use rota_cib::secret::{REDACTED, contains_secret};
 use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Cib, Config};
-use rota_ids::{Text, strip_instance_suffix};
-use rota_node::state::{ClusterState, RemoteNode};
+use rota_engine::state::{ClusterState, RemoteNode};
+use rota_types::{Text, strip_instance_suffix};
 
 /// The part of the CIB that the remote node may read: nodes, properties, and the resources run or probed on it.
 /// Secrets are redacted, because agents receive them as parameters.

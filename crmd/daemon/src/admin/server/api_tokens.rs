@@ -1,15 +1,15 @@
 //! Creates, lists and revokes the tokens of the HTTP API.
 
+use rota_engine::ClientRequest;
 use rota_host::clock::now;
-use rota_ids::WallTime;
 use rota_monitoring::web::TokenSecret;
-use rota_node::ClientRequest;
 use rota_protocol::api_token::{ApiToken, ApiTokenChange, NewApiToken};
-use rota_wire::admin::api_tokens_server::ApiTokens;
-use rota_wire::admin::{
+use rota_rpc::admin::api_tokens_server::ApiTokens;
+use rota_rpc::admin::{
     ApiTokenInfo, CreateApiTokenReply, CreateApiTokenRequest, ListApiTokensReply,
     ListApiTokensRequest, RevokeApiTokenReply, RevokeApiTokenRequest,
 };
+use rota_types::WallTime;
 use tonic::{Request, Response, Status};
 
 use super::requests::{Caller, SubmitResult};

@@ -1,10 +1,10 @@
 //! Records administrators' commands in the history and in the daemon log.
 
-use rota_access::RedactedCommand;
-use rota_ids::Text;
-use rota_node::ClientRequest;
+use rota_cib::access::RedactedCommand;
+use rota_engine::ClientRequest;
 use rota_protocol::command::{CommandRecord, CommandReport, CommandResult};
-use rota_wire::admin::ChangeReply;
+use rota_rpc::admin::ChangeReply;
+use rota_types::Text;
 use tonic::Response;
 
 use super::AdminService;

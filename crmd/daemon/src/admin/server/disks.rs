@@ -1,8 +1,8 @@
 //! Answers queries about the disks that hold the Raft logs.
 
-use rota_node::Node;
-use rota_wire::admin::disks_server::Disks;
-use rota_wire::admin::{StalledReply, StalledRequest};
+use rota_engine::Node;
+use rota_rpc::admin::disks_server::Disks;
+use rota_rpc::admin::{StalledReply, StalledRequest};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;

@@ -1,7 +1,7 @@
 //! Answers `rota health`.
 
-use rota_wire::admin::health_server::Health;
-use rota_wire::admin::{HealthReply, HealthRequest};
+use rota_rpc::admin::health_server::Health;
+use rota_rpc::admin::{HealthReply, HealthRequest};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;

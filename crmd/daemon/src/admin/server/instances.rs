@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
+use rota_engine::report::{AgentActivity, agent_activity, are_stopped};
+use rota_engine::status_snapshot::StatusSnapshot;
 use rota_host::clock::now;
-use rota_ids::Text;
-use rota_node::report::{AgentActivity, agent_activity, are_stopped};
-use rota_node::status_snapshot::StatusSnapshot;
-use rota_wire::admin::agent_nodes_reply::{self, Activity};
-use rota_wire::admin::instances_server::Instances;
-use rota_wire::admin::{
+use rota_rpc::admin::agent_nodes_reply::{self, Activity};
+use rota_rpc::admin::instances_server::Instances;
+use rota_rpc::admin::{
     AgentNodesReply, AgentNodesRequest, ChangeReply, ConfirmStoppedRequest, StoppedReply,
     StoppedRequest,
 };
+use rota_types::Text;
 use tonic::{Request, Response, Status};
 
 use super::{AdminService, release_0_4};

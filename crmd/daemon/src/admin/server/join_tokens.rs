@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use rota_engine::ClientRequest;
 use rota_host::clock::now;
-use rota_ids::{NodeName, WallTime};
-use rota_node::ClientRequest;
 use rota_protocol::remote::RemoteEvent;
 use rota_settings::{JoinToken, secret_digest};
+use rota_types::{NodeName, WallTime};
 use tonic::Status;
 
 use super::AdminService;

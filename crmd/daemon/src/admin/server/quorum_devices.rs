@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rota_ids::{NodeId, Text};
-use rota_node::{ClientRequest, Node, Submission};
+use rota_engine::{ClientRequest, Node, Submission};
 use rota_protocol::quorum_device::{
     DeviceHealth, DeviceKey, DeviceStore, NewDeviceStore, QuorumDevice,
 };
+use rota_types::{NodeId, Text};
 use tonic::Status;
 
 use super::AdminService;

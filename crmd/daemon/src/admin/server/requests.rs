@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use rota_cib::change::Change;
 use rota_cib::secret::redact_text;
+use rota_engine::{ClientRequest, Submission};
 use rota_fencing::FenceGoal;
-use rota_ids::NodeName;
-use rota_node::{ClientRequest, Submission};
 use rota_protocol::command::TOOL_KEY;
 use rota_protocol::links::LinkChangeRequest;
 use rota_protocol::rolling::{RollingResult, RollingUpdate};
-use rota_wire::admin::ChangeReply;
+use rota_rpc::admin::ChangeReply;
+use rota_types::NodeName;
 use tonic::{Request, Response, Status};
 
 use super::{AdminService, PENDING_MAX};

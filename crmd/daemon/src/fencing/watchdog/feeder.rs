@@ -8,8 +8,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use rota_host::clock::now;
-use rota_ids::Text;
 use rota_protocol::watchdog::ArmedDevice;
+use rota_types::Text;
 use serde::{Deserialize, Serialize};
 
 use super::device::Device;

@@ -10,11 +10,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use rota_node::level::{FLOOR, LATEST};
+use rota_engine::level::{FLOOR, LATEST};
+use rota_rpc::admin::admin_client::AdminClient;
+use rota_rpc::admin::{AgreedReply, AgreedRequest};
 use rota_settings::reload::{Lock, Locks, REFUSAL_FILE, START_TIMEOUT};
 use rota_settings::{ConfigDir, Settings};
-use rota_wire::admin::admin_client::AdminClient;
-use rota_wire::admin::{AgreedReply, AgreedRequest};
 use tokio::net::UnixStream;
 use tokio::time::{sleep, timeout};
 

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{Duration, Instant};
 
-use rota_ids::LinkId;
+use rota_engine::cluster_settings::LinkMode;
 use rota_membership::LinkState;
-use rota_node::cluster_settings::LinkMode;
-use rota_wire::peer::{Envelope, Serial};
+use rota_rpc::peer::{Envelope, Serial};
+use rota_types::LinkId;
 
 use super::stream::{Connector, PeerStream, StreamRole};
 use crate::peer::client::Route;

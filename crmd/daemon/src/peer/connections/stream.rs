@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use rota_ids::NodeId;
-use rota_node::Input;
+use rota_engine::Input;
+use rota_rpc::peer::Envelope;
+use rota_rpc::peer::peer_client::PeerClient;
 use rota_settings::ConfigDir;
-use rota_wire::peer::Envelope;
-use rota_wire::peer::peer_client::PeerClient;
+use rota_types::NodeId;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;

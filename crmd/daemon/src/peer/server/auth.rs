@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::NodeId;
 use rota_settings::node_of_certificate;
+use rota_types::NodeId;
 use tokio::sync::watch;
 use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::server::TlsConnectInfo;
@@ -60,10 +60,10 @@ mod tests {
     use std::sync::Arc;
     use std::task::{Context, Poll};
 
+    use rota_rpc::peer::Looks;
+    use rota_rpc::peer::peer_client::PeerClient;
+    use rota_rpc::peer::peer_server::PeerServer;
     use rota_settings::{CertificateAuthority, server_name};
-    use rota_wire::peer::Looks;
-    use rota_wire::peer::peer_client::PeerClient;
-    use rota_wire::peer::peer_server::PeerServer;
     use tokio::net::TcpListener;
     use tonic::body::Body as Content;
     use tonic::codegen::{Service, http};

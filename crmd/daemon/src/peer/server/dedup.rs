@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rota_ids::NodeId;
-use rota_wire::peer::Serial;
+use rota_rpc::peer::Serial;
+use rota_types::NodeId;
 use tokio::sync::Mutex;
 
 /// The newest serial number from each peer. Clones share state.

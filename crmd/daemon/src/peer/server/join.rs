@@ -4,13 +4,13 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::NodeName;
+use rota_engine::state::NO_SUCH_TOKEN;
+use rota_engine::{ClientReply, ClientRequest};
 use rota_membership::LINKS_MAX;
-use rota_node::state::NO_SUCH_TOKEN;
-use rota_node::{ClientReply, ClientRequest};
+use rota_rpc::join::join_server::{Join, JoinServer};
+use rota_rpc::join::{JoinReply, JoinRequest, Member};
 use rota_settings::{SECRET_LEN, secret_digest};
-use rota_wire::join::join_server::{Join, JoinServer};
-use rota_wire::join::{JoinReply, JoinRequest, Member};
+use rota_types::NodeName;
 use tokio::sync::Mutex;
 use tonic::{Request, Response, Status};
 
@@ -69,7 +69,7 @@ impl Join for JoinService {
                 Status::invalid_argument("a link address in the join request is not ADDRESS:PORT")
             })?;
         // Validate the certificate request before the token is consumed.
-        let trial = self.keys.for_joining_node(None).2.sign(&request.csr, rota_ids::NodeId(0));
+        let trial = self.keys.for_joining_node(None).2.sign(&request.csr, rota_types::NodeId(0));
         trial.map_err(|_| Status::invalid_argument("malformed certificate request"))?;
 
         let witness = request.witness;
@@ -126,8 +126,8 @@ fn signing_error(error: rota_settings::Error) -> Status {
 mod tests {
     use std::sync::mpsc;
 
-    use rota_ids::NodeId;
     use rota_settings::{CertificateAuthority, ConfigDir, LinkKey};
+    use rota_types::NodeId;
 
     use super::*;
 
@@ -149,7 +149,7 @@ mod tests {
     async fn oversized_join_request_is_rejected() {
         let host = tempfile::tempdir().unwrap();
         let mut new_node =
-            rota_wire::join::join_client::JoinClient::new(join_service(host.path()).into_server());
+            rota_rpc::join::join_client::JoinClient::new(join_service(host.path()).into_server());
         let request = JoinRequest { name: "n".repeat(100_000), ..JoinRequest::default() };
         assert_eq!(new_node.join(request).await.unwrap_err().code(), tonic::Code::OutOfRange);
     }

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rota_ids::NodeId;
-use rota_node::Input;
-use rota_node::message::Message;
-use rota_wire::peer::envelope::Body;
-use rota_wire::peer::peer_server::Peer;
-use rota_wire::peer::{
+use rota_engine::Input;
+use rota_engine::message::Message;
+use rota_rpc::peer::envelope::Body;
+use rota_rpc::peer::peer_server::Peer;
+use rota_rpc::peer::{
     Delivered, Envelope, LinksReply, LinksRequest, Looks, NeighbourReply, NeighbourRequest,
     TryDevicesRequest,
 };
+use rota_types::NodeId;
 use tokio::sync::watch;
 use tokio_stream::StreamExt;
 use tonic::{Request, Response, Status, Streaming};

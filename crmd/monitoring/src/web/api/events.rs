@@ -109,7 +109,7 @@ pub(super) async fn get(call: Call) -> Result<EventPage, RequestError> {
     let events = records.iter().filter_map(|(position, bytes)| {
         let Record { at_ms, what, .. } = Record::decode(bytes)?;
         let kind = EventKind::of(&what);
-        let message = rota_access::display::redact_message(&what.describe_with_author());
+        let message = rota_cib::access::display::redact_message(&what.describe_with_author());
         Some(Event { number: position.to_string(), at_ms, kind, message })
     });
     Ok(EventPage { events: events.collect() })

@@ -1,7 +1,7 @@
 //! `GET /api/v1/status`
 
-use rota_ids::{NodeName, Text};
 use rota_status::{Health, NodeCondition, NodeReport, Status};
+use rota_types::{NodeName, Text};
 use schemars::JsonSchema;
 use serde::Serialize;
 

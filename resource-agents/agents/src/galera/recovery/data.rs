@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 use std::time::UNIX_EPOCH;
 
-use rota_atomic_file::AtomicFile;
+use rota_system::atomic_file::AtomicFile;
 
 use super::state::DataVersion;
 use crate::galera::position::{GRASTATE_FILE, Position};

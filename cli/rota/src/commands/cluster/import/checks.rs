@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use rota_cib::{Cib, Config};
 use rota_client::host::clock::now;
-use rota_health::Evaluator;
-use rota_ids::strip_instance_suffix;
-use rota_policy::InstanceStatus;
+use rota_scheduler::InstanceStatus;
 use rota_status::SchedulerContext;
+use rota_status::evaluation::Evaluator;
+use rota_types::strip_instance_suffix;
 
 use super::hosts::{Fact, Survey};
 use super::{is_in_maintenance, pacemaker};
@@ -97,13 +97,13 @@ pub(super) fn disturbances(mut cib: Cib, context: Option<&SchedulerContext>) -> 
     });
     // The stop and the start of a move share one explanation.
     let texts =
-        actions.map(|action| rota_access::display::redact_message(&action.text).to_string());
+        actions.map(|action| rota_cib::access::display::redact_message(&action.text).to_string());
     BTreeSet::from_iter(texts).into_iter().collect()
 }
 
 /// All instances except fence devices and remote connections, which the manager itself runs.
 pub(super) fn services(cib: &Cib) -> Vec<InstanceStatus> {
-    let mut all = rota_policy::instance_statuses(cib, now(), &rota_settings::system_zone());
+    let mut all = rota_scheduler::instance_statuses(cib, now(), &rota_settings::system_zone());
     all.retain(|it| !it.agent.starts_with("stonith:") && it.agent != "ocf:pacemaker:remote");
     all
 }

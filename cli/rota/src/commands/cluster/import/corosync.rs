@@ -7,7 +7,7 @@ use rota_cib::Config;
 use rota_cib::node::NodeKind;
 use rota_client::host::input;
 use rota_edit::error::Error;
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 use crate::commands::cluster::token_timeout::TokenTimeout;
 

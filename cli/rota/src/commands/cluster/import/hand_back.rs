@@ -17,7 +17,7 @@ use rota_client::out;
 use rota_client::transaction::merge::merge;
 use rota_edit::adapt_pacemaker_config;
 use rota_edit::error::Error;
-use rota_ids::strip_instance_suffix;
+use rota_types::strip_instance_suffix;
 
 use super::hosts::{self, Fact, Host};
 use super::takeover::{Hosts, await_condition};

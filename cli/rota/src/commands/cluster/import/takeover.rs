@@ -10,7 +10,7 @@ use rota_client::client::Client;
 use rota_client::out;
 use rota_edit::args::CommandArgs;
 use rota_edit::error::Error;
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 use super::checks::{self, HostRole};
 use super::corosync::CorosyncConf;

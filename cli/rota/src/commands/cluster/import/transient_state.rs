@@ -7,9 +7,9 @@ use rota_client::client::{Client, OpHistory};
 use rota_client::out;
 use rota_client::status_view::node_id;
 use rota_edit::error::Error;
-use rota_ids::shell::quote;
 use rota_protocol::request::ClientRequest;
 use rota_protocol::ticket::TicketUpdate;
+use rota_types::shell::quote;
 
 /// The tickets, transient node attributes and fail counts in an exported CIB.
 pub struct TransientState<'c> {

@@ -12,7 +12,7 @@ use rota_edit::error::Error;
 use rota_fencing::multi_host::NODE_NAME;
 use rota_fencing::{Device, Targets};
 use rota_fencing_devices::redfish;
-use rota_ids::NodeName;
+use rota_types::NodeName;
 
 use super::references::{HOST_MAP_PARAM, primitives_mut};
 

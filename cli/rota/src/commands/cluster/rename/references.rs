@@ -11,7 +11,7 @@ use rota_cib::rule::{Condition, Rule};
 use rota_cib::{Config, Text};
 use rota_fencing::multi_host::NODE_NAME;
 use rota_fencing_devices::redfish;
-use rota_ids::NodeName;
+use rota_types::NodeName;
 use serde_json::Value;
 
 /// Replaces the unambiguous references to the node.

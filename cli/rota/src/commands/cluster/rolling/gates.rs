@@ -7,9 +7,9 @@ use rota_client::client::{Client, OpHistory};
 use rota_client::out;
 use rota_edit::EditRequest;
 use rota_edit::error::Error;
-use rota_health::{HealthReport, NodeLoss, Votes};
-use rota_ids::{NodeId, Text, strip_instance_suffix};
+use rota_status::evaluation::{HealthReport, NodeLoss, Votes};
 use rota_status::{NodeCondition, NodeReport, Status};
+use rota_types::{NodeId, Text, strip_instance_suffix};
 
 use super::lease::Lease;
 use super::progress::InstanceCounts;

@@ -1,7 +1,7 @@
 //! Runs the operator's command on a host, one run at a time.
 
 use rota_edit::error::Error;
-use rota_ids::shell::quote;
+use rota_types::shell::quote;
 
 use super::super::ssh::HostShell;
 

@@ -11,11 +11,11 @@ use rota_client::client::Client;
 use rota_client::host::clock::now;
 use rota_client::out;
 use rota_edit::error::Error;
-use rota_ids::NodeName;
 use rota_protocol::request::ClientRequest;
 use rota_protocol::rolling::{
     RollingCheckpoint, RollingConflict, RollingJob, RollingResult, RollingUpdate, Runner,
 };
+use rota_types::NodeName;
 
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
 

@@ -6,8 +6,8 @@ use rota_cib::Config;
 use rota_cib::resource::AgentClass;
 use rota_cib::zone::Zone;
 use rota_fencing::config::nodes_relying_on_disabled_devices;
-use rota_ids::WallTime;
 use rota_protocol::level::RELEASE_0_5;
+use rota_types::WallTime;
 
 /// One sentence for each change that an administrator may have to act on, in a cluster at `level`.
 pub fn pending_changes(level: u32, config: &Config, now: WallTime, zone: &Zone) -> Vec<String> {

@@ -1,4 +1,0 @@
-//! Finds secrets in output for people. This covers more than [`crate::redaction`], and nothing restores these values, so
-//! it must not be applied to a CIB that an agent reads or a client writes back.
-
-pub use rota_cib::secret::{is_sensitive, redact_text as redact_message, url_passwords};

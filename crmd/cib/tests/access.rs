@@ -1,0 +1,5 @@
+//! The tests of the module `access`.
+
+mod command_line;
+mod redaction;
+mod roles;

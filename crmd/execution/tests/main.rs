@@ -1,0 +1,6 @@
+//! The integration tests of `rota-execution`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod transition;

@@ -1,0 +1,4 @@
+//! The tests of the module `transition`.
+
+mod carry_over;
+mod executor;
