@@ -219,7 +219,7 @@ fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> 
         return Err(match kind {
             RefusalKind::Stale => Error::Stale(reply.refused),
             RefusalKind::NoQuorum => Error::Alone(reply.refused),
-            RefusalKind::NeedsForce => Error::Doubted(reply.refused),
+            RefusalKind::NeedsForce => Error::NeedsForce(reply.refused),
             RefusalKind::InvalidToken | RefusalKind::Other => Error::Refused(reply.refused),
         });
     }

@@ -156,8 +156,8 @@ fn evaluate_on_full_cib(
             client.cib_and_local_node(OpHistory::Include).map(with_local_node)?
         }
     };
-    let restraint = fetch_fencing_restrictions(client, &cib)?;
-    Ok((evaluate(request, &cib, local_node.as_deref().zip(Some(&restraint)))?, cib))
+    let scheduler_context = fetch_fencing_restrictions(client, &cib)?;
+    Ok((evaluate(request, &cib, local_node.as_deref().zip(Some(&scheduler_context)))?, cib))
 }
 
 /// Evaluates a command on a partial CIB with only the named resources. Returns `None` if the command needs the whole
@@ -186,7 +186,7 @@ fn fetch_fencing_restrictions(client: &mut Client, cib: &Cib) -> Result<Schedule
     let has_left = nodes().any(|node| !node.history.is_empty())
         && nodes().any(|node| node.expected.as_deref() == Some("down"));
     Ok(if has_failed || has_left {
-        client.status()?.restraint
+        client.status()?.scheduler_context
     } else {
         SchedulerContext::default()
     })
@@ -293,14 +293,14 @@ fn evaluate(
     cib: &Cib,
     live: Option<(&str, &SchedulerContext)>,
 ) -> Result<Evaluated, Error> {
-    let (local_node, restraint) = live.unzip();
+    let (local_node, scheduler_context) = live.unzip();
     let agents = HostAgents::default();
     let context = Context {
         cib,
         agents: &agents,
         local_node,
         now: now(),
-        restraint,
+        scheduler_context,
         zone: crate::host::clock::zone(),
         softdog_device: crate::host::watchdogs::selected_softdog,
     };

@@ -20,7 +20,7 @@ pub enum Error {
     Command(#[from] UserError),
     /// The command needs `--force`. Nothing was changed.
     #[error("{0}")]
-    Doubted(String),
+    NeedsForce(String),
     /// Permission was denied. Nothing was changed.
     #[error("{0}")]
     Forbidden(String),
@@ -57,7 +57,7 @@ impl Error {
             Self::Usage(_) => codes::USAGE,
             Self::Command(error) => user_error_code(error),
             Self::Refused(_) => codes::REFUSED,
-            Self::Doubted(_) => codes::DOUBTED,
+            Self::NeedsForce(_) => codes::DOUBTED,
             Self::Forbidden(_) => codes::FORBIDDEN,
             Self::Document(_) => codes::DOCUMENT,
             Self::Stale(_) => codes::STALE,
@@ -80,7 +80,7 @@ const fn user_error_code(error: &UserError) -> ErrorCode {
         UserError::OnlyLive(_) => codes::ONLY_LIVE,
         UserError::NotFound { .. } => codes::NOT_FOUND,
         UserError::Taken(_) => codes::TAKEN,
-        UserError::Doubted(_) => codes::DOUBTED,
+        UserError::NeedsForce(_) => codes::DOUBTED,
         UserError::Refused { .. } => codes::REFUSED,
         UserError::Invalid(_) => codes::INVALID,
     }

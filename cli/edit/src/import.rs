@@ -52,7 +52,7 @@ pub fn adapt(
     let removed = &resource_ids(source) - &resource_ids(&imported);
     let (mut obstacles, remaining) = (Vec::new(), unsupported_features(&imported));
     for found in unsupported_features(source).iter().filter(|found| !remaining.contains(found)) {
-        if let Problem::NotBuilt { what } = &found.problem {
+        if let Problem::Unsupported { what } = &found.problem {
             obstacles.push(format!("left out: '{}': {what} is not supported", found.id));
         }
     }

@@ -148,7 +148,7 @@ pub(super) fn cib_after_command(
     outcome: &Outcome,
     now: WallTime,
 ) -> Result<Cib, UserError> {
-    let rules = if context.restraint.is_some() { Rules::Live } else { Rules::File };
+    let rules = if context.scheduler_context.is_some() { Rules::Live } else { Rules::File };
     let mut after = context.cib.clone();
     for change in outcome.changes_to_commit(context.cib, Author::default()) {
         apply_with(&mut after, &change, now, rules)
@@ -306,7 +306,7 @@ pub(super) fn predict_move(
     }
     if moved == before || moved.is_empty() {
         let members = find::primitive_ids(config, id);
-        let reason = plan.stuck.iter().find(|stuck| members.contains(&stuck.resource));
+        let reason = plan.blocked_reasons.iter().find(|stuck| members.contains(&stuck.resource));
         return MovePrediction::DoesNotMove(
             reason.map(rota_scheduler::explain::StuckResource::to_line),
         );

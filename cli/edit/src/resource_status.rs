@@ -89,7 +89,7 @@ fn show_status(
         instances.iter().all(|instance| instance.role != Role::Stopped && instance.managed);
     let stuck = match all_running || cib.status.nodes.is_empty() {
         true => Vec::new(),
-        false => rota_scheduler::plan(cib, now, &options).stuck,
+        false => rota_scheduler::plan(cib, now, &options).blocked_reasons,
     };
     let mut ancestors: &[Text] = &[];
     for instance in &instances {
@@ -134,6 +134,6 @@ fn status_line(instance: &InstanceStatus, config: &Config, unclean: &BTreeSet<No
     .filter_map(|(applies, mark)| applies.then_some(mark))
     .collect();
     let width = 24usize.saturating_sub(indent);
-    let role = instance.doing.as_deref().unwrap_or(instance.role.as_str());
+    let role = instance.pending_state.as_deref().unwrap_or(instance.role.as_str());
     format!("{:indent$}{:<width$} {:<28} {role}{nodes}{marks}", "", instance.id, instance.agent)
 }

@@ -39,21 +39,21 @@ pub struct Context<'a> {
     /// Returns this host's watchdog device if it is `softdog`. Only an edit that enables watchdogs calls it.
     pub softdog_device: fn() -> Option<PathBuf>,
     /// Scheduler input that is not in the CIB, such as the DC's restrictions on fencing; `None` for a file.
-    pub restraint: Option<&'a SchedulerContext>,
+    pub scheduler_context: Option<&'a SchedulerContext>,
 }
 
 impl Context<'_> {
     /// The evaluator for this CIB. A saved CIB is evaluated at its execution date.
     pub(super) fn evaluator(&self) -> Evaluator<'_> {
         let now = self.cib.header.execution_date.map_or(self.now, WallTime);
-        Evaluator::new(self.restraint, now, self.zone.clone())
+        Evaluator::new(self.scheduler_context, now, self.zone.clone())
     }
 
     /// The scheduler options.
     pub(super) fn scheduler_options(&self) -> Options {
         let zone = self.zone;
-        match self.restraint {
-            Some(restraint) => restraint.clone().into_options(zone.clone()),
+        match self.scheduler_context {
+            Some(scheduler_context) => scheduler_context.clone().into_options(zone.clone()),
             None => Options { explain: true, zone: zone.clone(), ..Options::default() },
         }
     }
@@ -61,7 +61,7 @@ impl Context<'_> {
     /// A CIB as the DC would pass it to the scheduler.
     pub(super) fn scheduler_input<'c>(&self, cib: &'c Cib) -> Cow<'c, Cib> {
         let zone = self.zone;
-        self.restraint
+        self.scheduler_context
             .map_or(Cow::Borrowed(cib), |known| known.scheduler_input(cib, self.now, zone))
     }
 }

@@ -207,7 +207,10 @@ fn is_state(
     // Do not report "stopped" if a departed node may have left the resource running; the CIB does not record that.
     let is_unconfirmed = |one: &Instance| {
         state.eq_ignore_ascii_case("stopped")
-            && session.context.restraint.is_some_and(|it| it.left_running_reason(&one.id).is_some())
+            && session
+                .context
+                .scheduler_context
+                .is_some_and(|it| it.left_running_reason(&one.id).is_some())
     };
     let is_in_state = |one: &Instance| {
         test(one)

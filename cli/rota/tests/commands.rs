@@ -51,7 +51,7 @@ pub fn file_context(cib: &rota_cib::Cib) -> Context<'_> {
         agents,
         local_node: None,
         now,
-        restraint: None,
+        scheduler_context: None,
         zone: &rota_cib::zone::UTC,
         softdog_device: || None,
     }

@@ -124,9 +124,9 @@ fn a_dry_run_says_what_would_change_and_writes_nothing() {
         "-f {cib} topology generate collapsed --spec {path} --apply --force --dry-run --output {}",
         output.display()
     );
-    let said = run_rota(&args.split(' ').collect::<Vec<_>>());
+    let messages = run_rota(&args.split(' ').collect::<Vec<_>>());
     for part in ["would write", "changed: vip-public", "10.3.2.100", "10.3.2.109"] {
-        assert!(said.contains(part), "{part}: {said}");
+        assert!(messages.contains(part), "{part}: {messages}");
     }
     assert!(!output.exists());
     assert_eq!(fs::read_to_string(&cib).unwrap(), before);

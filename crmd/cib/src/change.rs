@@ -154,7 +154,7 @@ pub enum ChangeError {
     Unwritable(crate::xml::UnwritableText),
     /// The change uses an unsupported feature. Forcing does not override this.
     #[error("the change cannot be applied, even with --force: {}", summary(.0))]
-    NotBuilt(Vec<Finding>),
+    Unsupported(Vec<Finding>),
     /// The item to remove does not exist.
     #[error("there is no '{id}' to remove; it may have been removed already")]
     NoSuchItem {

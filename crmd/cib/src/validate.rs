@@ -70,7 +70,8 @@ pub enum Problem {
         expected: Text,
     },
     /// A feature that the schema allows but Rota does not support.
-    NotBuilt {
+    #[serde(rename = "NotBuilt")]
+    Unsupported {
         /// A description of the feature.
         what: Text,
     },
@@ -121,7 +122,7 @@ impl fmt::Display for Problem {
             Self::BadValue { name, value, expected } => {
                 write!(f, "'{value}' is not a valid value for '{name}', give {expected}")
             }
-            Self::NotBuilt { what } => {
+            Self::Unsupported { what } => {
                 write!(f, "{what} is not supported; remove it")
             }
             Self::UnknownOption { name, near: suggestion } => {

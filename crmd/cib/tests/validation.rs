@@ -217,7 +217,7 @@ fn unsupported_features_are_refused_when_new_and_reported_when_existing() {
         for change in [Change::ReplaceConfig(replace), Change::Configure(configure)] {
             let mut cib = Cib::default();
             let refused = apply_live(&mut cib, &change, rota_types::WallTime(0));
-            assert!(matches!(refused, Err(ChangeError::NotBuilt(_))), "{id}: {refused:?}");
+            assert!(matches!(refused, Err(ChangeError::Unsupported(_))), "{id}: {refused:?}");
             assert_eq!(cib, Cib::default());
         }
         // An existing unsupported feature does not block unrelated changes.

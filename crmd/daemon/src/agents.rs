@@ -114,13 +114,13 @@ mod tests {
             dc: NodeId(1),
             expected: Vec::new(),
             lost: Vec::new(),
-            left_behind: BTreeMap::new(),
+            left_running: BTreeMap::new(),
 
-            spared: BTreeSet::new(),
+            fencing_exemptions: BTreeSet::new(),
             needed: BTreeSet::new(),
             now: WallTime(1_700_000_000),
             zone: Default::default(),
-            lately: Default::default(),
+            carried_over: Default::default(),
         };
         let mut found = BTreeMap::new();
         for action in job.run().graph.expect("a good plan").actions {

@@ -38,7 +38,7 @@ pub fn start(
         }))
     };
     let config = Config {
-        me: LocalNode { node: settings.node_id, life: incarnation },
+        me: LocalNode { node: settings.node_id, incarnation },
         runtime,
         environment: config::command_environment(settings),
         version: rota_cib::EMULATED_PACEMAKER_VERSION,

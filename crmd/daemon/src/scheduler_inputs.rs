@@ -102,7 +102,7 @@ impl SchedulerInputStore {
             let cib = xml::read_allowing_duplicate_ids(input.xml.as_bytes()).map_err(|error| internal(&error))?;
             Ok(PlanInputReply {
                 xml: xml::write(&*access.readable_cib(Arc::new(cib))?).into(),
-                restraint: serde_json::to_string(&input.context).map_err(|error| internal(&error))?,
+                scheduler_context: serde_json::to_string(&input.context).map_err(|error| internal(&error))?,
             })
         })
         .await

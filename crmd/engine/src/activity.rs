@@ -51,8 +51,10 @@ impl ActivityReports {
         let build = || sources.build_report(&self.received, cx);
         let Some(report) = self.sender.next_report(cx.now.moment, is_idle, build) else { return };
         for &to in cx.state.view.members.keys().filter(|node| **node != cx.config.me) {
-            cx.outputs
-                .push(Output::Peer { to, message: Message::Doings(Box::new(report.clone())) });
+            cx.outputs.push(Output::Peer {
+                to,
+                message: Message::PendingActions(Box::new(report.clone())),
+            });
         }
     }
 }

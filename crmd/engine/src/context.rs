@@ -28,7 +28,7 @@ pub struct Config {
     /// The node's name.
     pub name: NodeName,
     /// The daemon's incarnation.
-    pub life: Incarnation,
+    pub incarnation: Incarnation,
     /// The runtime state that an earlier daemon of this boot last saved through [`Output::SaveRuntimeState`].
     pub memory: Option<Vec<u8>>,
     /// Identifies the cluster, so that runtime state from another cluster is ignored.
@@ -62,10 +62,10 @@ impl Context {
             zone: Zone::default(),
             host_detection_time: None,
             state: ClusterState::default(),
-            peers: Peers::new(config.me, config.life),
+            peers: Peers::new(config.me, config.incarnation),
             without_tie_breaker: BTreeSet::new(),
             replica,
-            proposals: Proposals::new(config.me, config.life),
+            proposals: Proposals::new(config.me, config.incarnation),
             retries: RetryTimers::default(),
             outputs: Vec::new(),
             config,
@@ -74,7 +74,7 @@ impl Context {
 
     /// The timeouts that follow from the cluster's detection time, or else from this host's.
     pub fn timers(&self) -> Timers {
-        Timers::configured(self.state.lost_after.or(self.host_detection_time))
+        Timers::configured(self.state.detection_time.or(self.host_detection_time))
     }
 
     /// Whether the heartbeats of a Raft majority arrive here.
@@ -86,12 +86,12 @@ impl Context {
 
     /// Whether this incarnation is in the committed membership.
     pub fn is_member(&self) -> bool {
-        self.state.is_member(self.config.me, self.config.life)
+        self.state.is_member(self.config.me, self.config.incarnation)
     }
 
     /// Whether the committed membership has this daemon, or an earlier one of this boot.
     pub fn is_member_in_this_boot(&self) -> bool {
-        let (me, boot) = (self.config.me, self.config.life.boot);
+        let (me, boot) = (self.config.me, self.config.incarnation.boot);
         self.state.view.members.get(&me).is_some_and(|it| it.boot == boot)
             && !self.state.has_boot_ended(me, boot)
     }
@@ -109,7 +109,7 @@ impl Context {
     /// Whether the Raft log records this node's current boot as fenced.
     pub fn is_fenced(&self) -> bool {
         let own = self.state.node_named(&self.config.name);
-        own.is_some_and(|own| self.state.is_fenced(own.id, self.config.life.boot))
+        own.is_some_and(|own| self.state.is_fenced(own.id, self.config.incarnation.boot))
     }
 
     pub fn is_fencing_enabled(&self) -> bool {

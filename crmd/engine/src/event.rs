@@ -27,7 +27,7 @@ pub struct ObservedPowerStatus {
     /// The fence device that was queried.
     pub device: rota_fencing::DeviceId,
     /// Whether the device reports the running node as off, which means that it controls another host.
-    pub misleads: bool,
+    pub controls_wrong_host: bool,
 }
 
 /// What a fence device's start or monitor has found.

@@ -78,14 +78,19 @@ impl Execution {
             None => {}
         }
         // An earlier daemon of this boot may have started anything.
-        let reprobe = (cx.config.life.start.0 > 1).then_some(ProbeCause::Unknown);
+        let reprobe = (cx.config.incarnation.start.0 > 1).then_some(ProbeCause::Unknown);
         (Self::new(PersistentState::default(), reprobe, cx), SavedPowerOns::default())
     }
 
     fn new(memory: PersistentState, reprobe: Option<ProbeCause>, cx: &Context) -> Self {
-        let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
+        let last_run = RunId(u64::from(cx.config.incarnation.start.0) << 32);
         Self {
-            executor: Executor::new(cx.config.name.clone(), cx.config.life, memory, last_run),
+            executor: Executor::new(
+                cx.config.name.clone(),
+                cx.config.incarnation,
+                memory,
+                last_run,
+            ),
             guest_connections: Connections::default(),
             newest_token: FencingToken::default(),
             reprobe,
@@ -190,7 +195,7 @@ impl Execution {
 
     /// Proposes this daemon's registration once the previous daemon's operation results are committed.
     pub fn register(&mut self, cx: &mut Context) {
-        let (node, incarnation) = (cx.config.me, cx.config.life);
+        let (node, incarnation) = (cx.config.me, cx.config.incarnation);
         let table = cx.state.instance_table();
         if table.is_registered(node, incarnation) {
             self.is_unsaved |= self.reprobe.take().is_some();
@@ -337,7 +342,8 @@ impl Execution {
 }
 
 fn permit(conditions: Conditions, cx: &Context) -> ExecutionPermit {
-    let is_registered = cx.state.instance_table().is_registered(cx.config.me, cx.config.life);
+    let is_registered =
+        cx.state.instance_table().is_registered(cx.config.me, cx.config.incarnation);
     if !is_registered || conditions.is_departing || !cx.is_member() {
         ExecutionPermit::Nothing
     } else if conditions.is_alone {

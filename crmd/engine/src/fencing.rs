@@ -162,7 +162,7 @@ impl Fencing {
             Input::StateChanged(change, origin) => self.state_changed(change, origin, cx, deps),
             Input::Joined(target, incarnation) => {
                 devices.node_joined(&target, &cx.state);
-                self.step_jobs(Event::Reborn { target, incarnation }, cx, deps);
+                self.step_jobs(Event::NewIncarnation { target, incarnation }, cx, deps);
             }
             Input::Fenced(target, proof) => {
                 if matches!(proof, Proof::Administrator { .. }) {
@@ -398,12 +398,12 @@ impl Fencing {
                     .chain(&change.lost)
                     .for_each(|(node, _)| self.devices.member_gone(*node));
             }
-            StateChange::FenceAsked(target) => {
+            StateChange::FenceRequested(target) => {
                 if let Some(request) = cx.state.fence_request(target) {
-                    if request.wish == FenceGoal::Off {
+                    if request.goal == FenceGoal::Off {
                         self.devices.keep_off(target);
                     }
-                    if request.wish.needs_off() {
+                    if request.goal.needs_off() {
                         // Trust the target's fence devices again: the administrator may have corrected their wiring.
                         self.two_node.trust_devices_of(target);
                     }

@@ -68,8 +68,8 @@ impl HostSettings {
 
     /// Asks the daemon to save the cluster's feature level, so that an older daemon refuses to start.
     pub fn record_feature_level(&mut self, cx: &mut Context) {
-        if cx.state.reached > self.feature_level {
-            self.feature_level = cx.state.reached;
+        if cx.state.feature_level > self.feature_level {
+            self.feature_level = cx.state.feature_level;
             cx.replica.request_commit_save();
             cx.outputs.push(Output::RecordLevel(self.feature_level));
         }
@@ -89,13 +89,13 @@ impl HostSettings {
                 && (it.number, it.step) == (number, step)
         };
         if cx.state.keys.as_ref().is_some_and(is_awaited) {
-            cx.propose(Entry::KeysFollowed { node, number, step });
+            cx.propose(Entry::KeyStepCompleted { node, number, step });
         }
     }
 
     pub fn link_trial_completed(number: u64, error: Option<Text>, cx: &mut Context) {
         if cx.state.links.as_ref().is_some_and(|it| it.number == number && it.outcome.is_none()) {
-            cx.propose(Entry::LinksTried { node: cx.config.me, number, refused: error });
+            cx.propose(Entry::LinkChangeTested { node: cx.config.me, number, refused: error });
         }
     }
 
@@ -118,7 +118,7 @@ impl HostSettings {
             {
                 self.keys_after_removal.push((node, keys, since));
             } else {
-                cx.propose(Entry::KeysMade(keys));
+                cx.propose(Entry::KeyRotationStarted(keys));
             }
         }
     }

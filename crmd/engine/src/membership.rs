@@ -134,8 +134,9 @@ impl Membership {
         health: &ReplicaHealth,
     ) -> MemberHealth {
         let mut unreachable = cx.peers.members_without_heartbeats(&cx.state);
-        unreachable
-            .extend(cx.state.watchdogs.armed.iter().filter(|(_, it)| it.is_doomed).map(|it| it.0));
+        unreachable.extend(
+            cx.state.watchdogs.armed.iter().filter(|(_, it)| it.is_reset_pending).map(|it| it.0),
+        );
         let catching_up =
             cx.replica.followers().into_iter().filter(|it| it.has.0 == 0 || it.takes_snapshot);
         let slow = self.followers().into_iter().flat_map(FollowerProgress::slow_nodes);

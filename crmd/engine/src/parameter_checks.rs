@@ -56,8 +56,12 @@ impl ParameterChecks {
         for (node, call) in calls.into_iter().filter(|(_, call)| is_validation(call)) {
             let Some(node) = cx.state.node_named(&node).map(|it| it.id) else { continue };
             let (id, task) = (self.next_call_id(cx), RequestedAction::Run(Box::new(call)));
-            let action =
-                ActionRequest { id, token: FencingToken::default(), task, afterwards: None };
+            let action = ActionRequest {
+                id,
+                token: FencingToken::default(),
+                task,
+                post_notifications: None,
+            };
             if let Some(dispatch) = DispatchRequest::parse(node, action, |_| None) {
                 cx.propose(Entry::Validation(Box::new(dispatch)));
                 unanswered.insert(id);
@@ -70,7 +74,12 @@ impl ParameterChecks {
     /// No DC has term 0, and the random boot ID separates the nodes.
     fn next_call_id(&mut self, cx: &Context) -> ActionRequestId {
         self.calls_made += 1;
-        let daemon = cx.config.life.boot.0.wrapping_add(u64::from(cx.config.life.start.0) << 32);
+        let daemon = cx
+            .config
+            .incarnation
+            .boot
+            .0
+            .wrapping_add(u64::from(cx.config.incarnation.start.0) << 32);
         ActionRequestId {
             term: Term(0),
             number: daemon.wrapping_add(self.calls_made) & (u64::MAX >> 1),

@@ -123,7 +123,7 @@ impl Peers {
             Report::PeerAbsent { peer } => {
                 self.statuses.insert(*peer, PeerStatus::Absent);
             }
-            Report::StillTalking(senders) => {
+            Report::FencedPeerAlive(senders) => {
                 senders.keys().for_each(|peer| self.silences.heartbeats_resumed(*peer, now));
                 self.lost_with_heartbeats = senders.clone();
             }
@@ -131,7 +131,7 @@ impl Peers {
             Report::HearingChanged(matrix) => self.reported_matrix = matrix.clone(),
             Report::LinkChanged { .. }
             | Report::BestLinkChanged { .. }
-            | Report::Overslept { .. }
+            | Report::WokeLate { .. }
             | Report::Departed => {}
         }
         if matches!(report, Report::HearingChanged(_)) || self.silences.dead().len() != dead_before
@@ -159,7 +159,7 @@ impl Peers {
         let mut matrix = self.reported_matrix.clone();
         matrix.rows.retain(|node, row| !is_dead(node, &row.incarnation));
         for row in matrix.rows.values_mut() {
-            row.hears.retain(|node, incarnation| !is_dead(node, incarnation));
+            row.reachable_peers.retain(|node, incarnation| !is_dead(node, incarnation));
         }
         self.matrix = matrix;
     }
@@ -195,7 +195,11 @@ impl Peers {
     /// Whether this node and the peer each receive the other's heartbeats.
     pub fn is_mutually_reachable(&self, peer: NodeId) -> bool {
         self.is_reachable(peer)
-            && self.matrix.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.own_id))
+            && self
+                .matrix
+                .rows
+                .get(&peer)
+                .is_some_and(|row| row.reachable_peers.contains_key(&self.own_id))
     }
 
     /// Whether the peer's heartbeats have stopped but the failure detection time has not expired. The peer may be off.
@@ -266,8 +270,9 @@ impl Peers {
 
     /// Whether both this node and a majority of voters have stopped receiving the peer's heartbeats.
     pub fn is_lost_to_majority(&self, peer: NodeId, members: &Members) -> bool {
-        let misses =
-            |row: &ReachabilityRow| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);
+        let misses = |row: &ReachabilityRow| {
+            !row.reachable_peers.contains_key(&peer) && !row.on_probation.contains_key(&peer)
+        };
         let has_lost_peer = |node| node != peer && self.matrix.rows.get(&node).is_some_and(misses);
         self.statuses.get(&peer) == Some(&PeerStatus::Lost)
             && !self.lost_with_heartbeats.contains_key(&peer)

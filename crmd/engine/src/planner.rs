@@ -110,10 +110,10 @@ pub struct SchedulerJob {
     /// Lost nodes, whose shutdown requests are ignored.
     pub lost: Vec<NodeName>,
     /// The unmanaged resources that nodes left running at their shutdown.
-    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    pub left_running: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// Pairs of a resource whose failed stop has already caused a fencing, and a node that is exempt from being fenced
     /// for that resource.
-    pub spared: BTreeSet<(Text, NodeName)>,
+    pub fencing_exemptions: BTreeSet<(Text, NodeName)>,
     /// Members that are needed for quorum, and so are not fenced for resource failures.
     pub needed: BTreeSet<Text>,
     /// The time to plan for.
@@ -121,7 +121,7 @@ pub struct SchedulerJob {
     /// The time zone for rules.
     pub zone: Zone,
     /// The state carried over from earlier scheduler runs.
-    pub lately: SchedulerHistory,
+    pub carried_over: SchedulerHistory,
 }
 
 /// The result of a scheduler run.
@@ -144,7 +144,7 @@ pub struct SchedulerResult {
     /// Why each action was scheduled, and why resources are blocked.
     pub reasons: TransitionReasons,
     /// The state to carry over to the next scheduler run.
-    pub lately: SchedulerHistory,
+    pub carried_over: SchedulerHistory,
     /// Promoted instances that await their first monitor. They were given the best promotion score provisionally, so
     /// the scheduler must run again after that monitor.
     pub settling: BTreeSet<(NodeName, Text)>,
@@ -190,13 +190,13 @@ impl SchedulerJob {
             dc,
             expected: Vec::new(),
             lost: lost.cloned().collect(),
-            left_behind: state.resources_left_running(),
+            left_running: state.resources_left_running(),
 
-            spared: state.fencing_exemptions(),
+            fencing_exemptions: state.fencing_exemptions(),
             needed: BTreeSet::new(),
             now,
             zone,
-            lately: SchedulerHistory {
+            carried_over: SchedulerHistory {
                 instances: state.instances.clone(),
                 deletions: Arc::clone(&state.deletions),
 
@@ -218,9 +218,9 @@ impl SchedulerJob {
             held_promotions,
             displaced,
             ..
-        } = self.lately;
+        } = self.carried_over;
         Self {
-            lately: SchedulerHistory {
+            carried_over: SchedulerHistory {
                 instances,
                 deletions,
 
@@ -236,13 +236,13 @@ impl SchedulerJob {
 
     /// The same job, which also schedules these probes.
     pub(crate) fn with_missing_probes(mut self, probes: BTreeSet<(Text, NodeName)>) -> Self {
-        self.lately.missing_probes = probes;
+        self.carried_over.missing_probes = probes;
         self
     }
 
     /// The same job, which moves these addresses without waiting for their nodes.
     pub(crate) fn with_displaced(mut self, displaced: DisplacedAddresses) -> Self {
-        self.lately.displaced = displaced;
+        self.carried_over.displaced = displaced;
         self
     }
 
@@ -257,7 +257,7 @@ impl SchedulerJob {
             relations: OrderingRelations::default(),
             recheck_every: Some(FAILED_PLANNER_PAUSE),
             reasons: TransitionReasons::default(),
-            lately: SchedulerHistory::default(),
+            carried_over: SchedulerHistory::default(),
             settling: BTreeSet::new(),
         }
     }
@@ -265,7 +265,7 @@ impl SchedulerJob {
     /// The scheduler's input with its execution date set, so that the run can be reproduced.
     pub fn input(&self) -> (Cib, SchedulerContext) {
         let (mut cib, context, ..) = self.projected_input();
-        self.lately.failure_times.correct_future_dates(&mut cib, self.now);
+        self.carried_over.failure_times.correct_future_dates(&mut cib, self.now);
         cib.header.execution_date = Some(self.now.0);
         (cib, context)
     }
@@ -278,21 +278,21 @@ impl SchedulerJob {
     /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
     pub fn run_until(mut self, cancellation: Cancellation) -> SchedulerResult {
         let (mut cib, context, unconfirmed_promotions, definitions) = self.projected_input();
-        self.lately.failure_times =
-            self.lately.failure_times.correct_future_dates(&mut cib, self.now);
-        self.lately.instances = Arc::default();
-        let recovering = self.lately.recovering_instances.clone();
+        self.carried_over.failure_times =
+            self.carried_over.failure_times.correct_future_dates(&mut cib, self.now);
+        self.carried_over.instances = Arc::default();
+        let recovering = self.carried_over.recovering_instances.clone();
         let options =
             &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
         // What moves a displaced address or stops a deleted resource must not be explained as a configuration change.
-        let is_projected = !self.lately.displaced.is_empty()
-            || !std::mem::take(&mut self.lately.deletions).is_empty();
+        let is_projected = !self.carried_over.displaced.is_empty()
+            || !std::mem::take(&mut self.carried_over.deletions).is_empty();
         let config = if is_projected { &self.cib.config } else { &cib.config };
-        self.lately = std::mem::take(&mut self.lately).with_config(config);
+        self.carried_over = std::mem::take(&mut self.carried_over).with_config(config);
         let (mut plan, limits) = self.compute_plan(&cib, options, &definitions);
-        self.lately.configured_limits = Some(Arc::new(limits));
+        self.carried_over.configured_limits = Some(Arc::new(limits));
         let when = (self.now, &self.zone);
-        let unmanaged = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
+        let unmanaged = cib::protect_left_running(&mut cib, &self.left_running, &plan.graph, when);
         if unmanaged.is_some() {
             plan = self.compute_plan(&cib, options, &definitions).0;
         }
@@ -302,10 +302,11 @@ impl SchedulerJob {
         });
         // Clear the router: a remote node runs its own logged requests, whichever member is its gateway.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
-        self.lately.displaced.mark_starts(&mut plan.graph);
-        self.lately.moves = self.lately.moves.updated_for(&plan);
-        self.lately.recovering_instances = std::mem::take(&mut plan.recovers);
-        let blocked = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.to_line())));
+        self.carried_over.displaced.mark_starts(&mut plan.graph);
+        self.carried_over.moves = self.carried_over.moves.updated_for(&plan);
+        self.carried_over.recovering_instances = std::mem::take(&mut plan.recovers);
+        let blocked =
+            plan.blocked_reasons.iter().map(|s| (s.resource.clone(), Text::from(s.to_line())));
         // Report the resources left running on departed nodes, which only this transition unmanages.
         let blocked = blocked.chain(unmanaged.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
@@ -338,7 +339,7 @@ impl SchedulerJob {
             },
             refusal,
             reasons,
-            lately: self.lately,
+            carried_over: self.carried_over,
             settling: unconfirmed_promotions,
         }
     }
@@ -350,9 +351,15 @@ impl SchedulerJob {
         definitions: &Definitions,
     ) -> (Plan, ConfiguredLimits) {
         let plan_with = |options: &Options| {
-            plan_live(self.lately.previous_config.as_deref(), cib, self.now, options, definitions)
+            plan_live(
+                self.carried_over.previous_config.as_deref(),
+                cib,
+                self.now,
+                options,
+                definitions,
+            )
         };
-        let ((plan, limits), moves) = (plan_with(options), &self.lately.moves);
+        let ((plan, limits), moves) = (plan_with(options), &self.carried_over.moves);
         if !moves.are_reverted_by(&plan) && !moves.displaces_unmoved_resource(&plan) {
             return (plan, limits);
         }
@@ -370,7 +377,7 @@ impl SchedulerJob {
         for name in &self.lost {
             cib::clear_shutdown_request(&mut cib, name);
         }
-        for (guest, parent) in &self.lately.lost_guests {
+        for (guest, parent) in &self.carried_over.lost_guests {
             cib::define_guest(&mut cib, guest, parent);
         }
         cib::force_probes(&mut cib);
@@ -383,18 +390,22 @@ impl SchedulerJob {
         expected.sort_by_key(|result| {
             (result.order.is_none(), order(result), result.completion_rank())
         });
-        let (spared, needed, left_behind) =
-            (self.spared.clone(), self.needed.clone(), self.left_behind.clone());
-        let mut context =
-            SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
-        context.held_promotions.clone_from(&self.lately.held_promotions);
-        let table = &self.lately.instances;
+        let (fencing_exemptions, needed, left_running) =
+            (self.fencing_exemptions.clone(), self.needed.clone(), self.left_running.clone());
+        let mut context = SchedulerContext {
+            fencing_exemptions,
+            needed,
+            left_running,
+            ..SchedulerContext::default()
+        };
+        context.held_promotions.clone_from(&self.carried_over.held_promotions);
+        let table = &self.carried_over.instances;
         let (mut observed, unconfirmed_promotions, mut definitions) =
             forecast::write_forecast(&mut cib, table, &expected, self.now);
-        self.lately.displaced.project(&mut cib, &mut observed, &mut definitions);
+        self.carried_over.displaced.project(&mut cib, &mut observed, &mut definitions);
         definitions.retained_orderings =
-            deleted::add_to(&mut cib.config, &self.lately.deletions, table);
-        context.doubted.clone_from(&self.lately.missing_probes);
+            deleted::add_to(&mut cib.config, &self.carried_over.deletions, table);
+        context.probe_due.clone_from(&self.carried_over.missing_probes);
         context.observed = Some(Arc::new(observed));
 
         crate::planner::unreachable::remove_unenrolled_nodes(&mut cib);

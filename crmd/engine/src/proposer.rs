@@ -194,7 +194,7 @@ impl Proposer {
     ) -> bool {
         // Expire fencing requests: one made on an isolated host must not fence a healthy node later.
         let is_expired = |entry: &Entry, since| {
-            matches!(entry, Entry::FenceAsked { .. })
+            matches!(entry, Entry::FenceRequested { .. })
                 && cx.now.moment.since(since) >= FENCE_REQUEST_TIMEOUT
         };
         for request in cx.proposals.withdraw_requests(is_expired) {

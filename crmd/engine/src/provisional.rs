@@ -79,7 +79,7 @@ impl ProvisionalWrites {
                 .into(),
             )),
         }
-        if self.saved.boot != Some(cx.config.life.boot) {
+        if self.saved.boot != Some(cx.config.incarnation.boot) {
             self.saved.writes.retain(|it| !it.writes_transient_attribute());
         }
     }
@@ -268,7 +268,7 @@ impl ProvisionalWrites {
 
     fn save(&mut self, cx: &mut Context) {
         let saved = &mut self.saved;
-        (saved.cluster, saved.boot) = (cx.config.cluster.clone(), Some(cx.config.life.boot));
+        (saved.cluster, saved.boot) = (cx.config.cluster.clone(), Some(cx.config.incarnation.boot));
         self.serial += 1;
         let content = rmp_serde::to_vec_named(saved).unwrap_or_default();
         cx.outputs.push(Output::SaveProvisionalWrites { serial: self.serial, content });

@@ -50,7 +50,7 @@ pub(crate) struct QuorumLoss {
 impl QuorumLoss {
     pub fn new(config: &Config, now: Moment) -> Self {
         // Even unreadable runtime state shows that something was started in this boot.
-        let is_restart = config.memory.is_some() || config.life.start.0 > 1;
+        let is_restart = config.memory.is_some() || config.incarnation.start.0 > 1;
         Self {
             phase: if is_restart { Phase::Waiting(now) } else { Phase::Unarmed },
             reported_missing: None,

@@ -35,7 +35,7 @@ pub(crate) struct ReplicaHealth {
 impl ReplicaHealth {
     pub fn new(config: &Config) -> Self {
         Self {
-            consistency: Consistency::new(config.me, config.life),
+            consistency: Consistency::new(config.me, config.incarnation),
             stall: None,
             sole_stalled: None,
         }

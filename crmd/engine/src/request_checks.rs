@@ -26,7 +26,7 @@ pub(crate) fn check_entry(
     cx: &Context,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
-    if cx.state.reached < entry.level() && entry.level() > FLOOR {
+    if cx.state.feature_level < entry.level() && entry.level() > FLOOR {
         return Err(RequestError::NotFinalized);
     }
     // Fail at once: a stop that waited for this write would time out, and the host would be fenced.

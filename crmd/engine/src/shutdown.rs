@@ -88,7 +88,7 @@ impl Shutdown {
     }
 
     pub fn state_changed(&mut self, change: &StateChange, cx: &Context) {
-        let own = (cx.config.me, cx.config.life);
+        let own = (cx.config.me, cx.config.incarnation);
         match change {
             // Remember a logged shutdown request, so that the node leaves even if quorum is lost first.
             StateChange::Status => {
@@ -159,7 +159,7 @@ impl Shutdown {
     /// resources rely on it being off.
     pub fn exit_if_fenced(&self, awaits_watchdog_reset: bool, cx: &mut Context) {
         const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
-        let (own, ended) = (cx.config.life, cx.state.last_ended_incarnation(cx.config.me));
+        let (own, ended) = (cx.config.incarnation, cx.state.last_ended_incarnation(cx.config.me));
         if self.is_requested
             || !ended.is_some_and(|it| it.boot == own.boot && it.start >= own.start)
         {

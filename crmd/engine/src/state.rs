@@ -113,7 +113,8 @@ pub struct ClusterState {
     pub(crate) deletions: Arc<deletions::Deletions>,
     /// The clone post-notifications that have not been delivered yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unheard: Vec<PostNotifications>,
+    #[serde(rename = "unheard")]
+    pub pending_notifications: Vec<PostNotifications>,
     /// The private attributes, which are not in the CIB.
     #[serde(default)]
     pub private: PrivateAttributes,
@@ -160,7 +161,8 @@ pub struct ClusterState {
     pub links: Option<LinkTrial>,
     /// The cluster-wide failure detection time, if set (see [`crate::protocol::timing`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lost_after: Option<Duration>,
+    #[serde(rename = "lost_after")]
+    pub detection_time: Option<Duration>,
     /// The link priorities (see [`crate::protocol::cluster_settings`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub link_priorities: BTreeMap<rota_types::LinkId, u8>,
@@ -178,7 +180,8 @@ pub struct ClusterState {
     observations: observations::Observations,
     /// The cluster's feature level (see [`crate::protocol::level`]); 0 while a node has no log.
     #[serde(default)]
-    pub reached: u32,
+    #[serde(rename = "reached")]
+    pub feature_level: u32,
     /// The applied proposals of each node's latest incarnation, so that none is applied twice.
     #[serde(rename = "seen")]
     pub(crate) applied_proposals: BTreeMap<NodeId, AppliedProposals>,
@@ -192,9 +195,9 @@ pub struct ClusterState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OperationOutcome {
     /// The operation ended with the expected result.
-    Well,
+    Expected,
     /// The operation failed or had an unexpected result.
-    Unexpectedly,
+    Unexpected,
     /// The operation was cancelled, or never began.
     Cancelled,
 }
@@ -207,7 +210,7 @@ pub enum StateChange {
     /// Attributes, tickets or fail counts changed.
     Status,
     /// A resource may be active where the history does not show it, and needs a probe.
-    Doubt,
+    ProbeDue,
     /// These rows of the instance table changed.
     Instances(Vec<rota_instance::Key>),
     /// An operation ended.
@@ -231,9 +234,9 @@ pub enum StateChange {
         proof: Proof,
     },
     /// A manual fencing request was recorded.
-    FenceAsked(NodeName),
+    FenceRequested(NodeName),
     /// A manual fencing request was withdrawn.
-    FenceTakenBack,
+    FencingCancelled,
     /// Full nodes were added to or removed from the cluster, or their addresses changed.
     Roster,
     /// A configuration named these unknown nodes, which were dropped from it.
@@ -261,7 +264,7 @@ pub struct AppliedEntry {
     /// The answer for the proposer; `None` if the proposal was a duplicate.
     pub answer: Option<ProposalOutcome>,
     /// The state changes that the entry caused.
-    pub news: Vec<StateChange>,
+    pub state_changes: Vec<StateChange>,
 }
 
 impl ClusterState {
@@ -275,7 +278,7 @@ impl ClusterState {
     ) -> Self {
         let cib = Arc::new(crate::cib::initial_cib(&name));
         let mut state =
-            Self { name, cib, highest_id: founder.id.0, reached: level, ..Self::default() };
+            Self { name, cib, highest_id: founder.id.0, feature_level: level, ..Self::default() };
         release_0_4::select_fields(&mut state);
         let view = state.view.next(BTreeMap::from([(founder.id, incarnation)]), &BTreeMap::new());
         // Neither step can be refused in an empty cluster.
@@ -299,7 +302,7 @@ impl ClusterState {
         if !matches!(proposal.entry, Entry::Import(_))
             && !Deduplication::new(self).record_if_new(proposal)
         {
-            return (AppliedEntry { id, answer: None, news: Vec::new() }, None);
+            return (AppliedEntry { id, answer: None, state_changes: Vec::new() }, None);
         }
         let mut state_changes = Vec::new();
         let (answer, error) =
@@ -310,7 +313,7 @@ impl ClusterState {
             };
         rules::operations::write_changed_rows_to_cib(self, proposal.at, &mut state_changes);
         debug_assert!(!self.instances.has_changes());
-        (AppliedEntry { id, answer: Some(answer), news: state_changes }, error)
+        (AppliedEntry { id, answer: Some(answer), state_changes }, error)
     }
 
     /// Applies an attribute write to a copy of the state, for readers that must see it before it is committed.
@@ -346,6 +349,6 @@ impl ClusterState {
 
     /// Whether this is the state of a cluster below the lowest feature level that this release runs.
     pub fn needs_import(&self) -> bool {
-        self.reached < crate::protocol::level::FLOOR && !self.roster.is_empty()
+        self.feature_level < crate::protocol::level::FLOOR && !self.roster.is_empty()
     }
 }

@@ -34,13 +34,13 @@ pub struct StatusSnapshot {
     /// The Raft voters.
     pub voters: BTreeSet<NodeId>,
     /// The reachability matrix: which nodes receive which other nodes' heartbeats.
-    pub hearing: Reachability,
+    pub reachability: Reachability,
     /// Members that have announced their shutdown. Without quorum, they remain in the committed membership.
     pub departed: BTreeSet<NodeId>,
     /// The cluster's pending actions and fencing operations.
-    pub doings: PendingActions,
+    pub pending: PendingActions,
     /// Why resources are stopped or blocked; known only to the DC.
-    pub stuck: BTreeMap<Text, Text>,
+    pub blocked_reasons: BTreeMap<Text, Text>,
     /// The time zone for rules.
     pub zone: Zone,
     /// The release and replica health of each reachable node that reports them.
@@ -92,9 +92,9 @@ impl StatusSnapshot {
             quorum,
             term: node.replica().term(),
             voters: node.members().voters,
-            hearing: node.reachability().clone(),
-            doings: node.pending_actions(),
-            stuck: node.blocked_reasons(),
+            reachability: node.reachability().clone(),
+            pending: node.pending_actions(),
+            blocked_reasons: node.blocked_reasons(),
             zone: node.zone().clone(),
             replicas,
             uncommitted_results,
@@ -131,8 +131,8 @@ impl StatusSnapshot {
         for change in self.uncommitted_losses().chain(self.uncommitted_reboots()) {
             let _ = rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
         }
-        if self.doings.orders.iter().any(|request| request.begun.is_some()) {
-            self.doings.add_pending_records(Arc::make_mut(&mut cib));
+        if self.pending.orders.iter().any(|request| request.pending_record.is_some()) {
+            self.pending.add_pending_records(Arc::make_mut(&mut cib));
         }
         if !self.lost_tickets.is_empty() {
             cib::revoke_tickets(Arc::make_mut(&mut cib), &self.lost_tickets);
@@ -155,7 +155,11 @@ impl StatusSnapshot {
     fn uncommitted_reboots(&self) -> impl Iterator<Item = rota_cib::change::Change> {
         let rebooted = self.state.view.members.iter().filter(|(node, logged)| {
             !self.quorum
-                && self.hearing.rows.get(node).is_some_and(|it| it.incarnation.boot != logged.boot)
+                && self
+                    .reachability
+                    .rows
+                    .get(node)
+                    .is_some_and(|it| it.incarnation.boot != logged.boot)
         });
         rebooted.map(|(node, _)| cib::clear_node_status(*node))
     }
@@ -164,7 +168,9 @@ impl StatusSnapshot {
     /// clients would see an unclean node as online.
     fn uncommitted_losses(&self) -> impl Iterator<Item = rota_cib::change::Change> {
         let is_lost = |node: &&NodeId| {
-            !self.quorum && !self.hearing.rows.contains_key(node) && !self.departed.contains(node)
+            !self.quorum
+                && !self.reachability.rows.contains_key(node)
+                && !self.departed.contains(node)
         };
         let lost = self.state.view.members.keys().filter(is_lost);
         lost.filter_map(|node| {

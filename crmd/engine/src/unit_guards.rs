@@ -22,7 +22,7 @@ impl SentGuards {
         let is_known = |(source, had_node): &(Arc<Management>, bool)| {
             Arc::ptr_eq(source, &state.management) && *had_node == node.is_some()
         };
-        if state.reached < RELEASE_0_5 || self.source.as_ref().is_some_and(is_known) {
+        if state.feature_level < RELEASE_0_5 || self.source.as_ref().is_some_and(is_known) {
             return None;
         }
         self.source = Some((Arc::clone(&state.management), node.is_some()));

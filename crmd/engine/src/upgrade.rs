@@ -21,7 +21,7 @@ pub(crate) fn check_finalize(
     cx: &Context,
     health: &ReplicaHealth,
 ) -> Result<(), RequestError> {
-    if cx.state.reached >= level {
+    if cx.state.feature_level >= level {
         return Ok(());
     }
     if !cx.is_quorate() {
@@ -57,7 +57,7 @@ pub(crate) fn finalize_upgrade(
     let level = health.own_status().level;
     match check_finalize(level, cx, health) {
         Err(error) => cx.refuse(request, error),
-        Ok(()) if cx.state.reached >= level => cx.reply_done(request),
+        Ok(()) if cx.state.feature_level >= level => cx.reply_done(request),
         Ok(()) => cx.propose_request(request, Entry::Finalize { level }, user),
     }
 }
@@ -83,12 +83,13 @@ pub(crate) struct SnapshotLevel {
 
 impl SnapshotLevel {
     pub const fn is_outdated(&self, cx: &Context) -> bool {
-        self.level < cx.state.reached
+        self.level < cx.state.feature_level
     }
 
     /// Records that the store has got a snapshot of the current state.
     pub fn snapshot_stored(&mut self, cx: &Context) {
-        if std::mem::replace(&mut self.level, cx.state.reached) != self.level && self.level > FLOOR
+        if std::mem::replace(&mut self.level, cx.state.feature_level) != self.level
+            && self.level > FLOOR
         {
             self.pending_sync = Some(cx.replica.store().sync_progress().requested);
         }
@@ -112,7 +113,7 @@ impl SnapshotLevel {
         }
         let statuses = health.statuses(cx);
         let is_behind = |node: &NodeId| {
-            statuses.get(node).is_none_or(|it| it.snapshot_level < cx.state.reached)
+            statuses.get(node).is_none_or(|it| it.snapshot_level < cx.state.feature_level)
         };
         let behind =
             cx.state.roster.values().find(|it| is_behind(&it.id)).map(|it| it.name.clone());

@@ -157,10 +157,9 @@ impl Voting {
             self.blocked_since = cx.now.moment;
         }
         self.waiting = self.pair.advance(cx, &deps, &self.tie_breaker);
-        let (is_in_charge, claim) =
-            (self.is_in_charge_alone(cx), self.wait().and_then(|it| it.claim));
-        self.tie_breaker.advance(is_in_charge, claim, cx, deps.health);
-        forks::advance(is_in_charge, &mut self.history_check, cx, deps.health);
+        let (can_lead, claim) = (self.is_in_charge_alone(cx), self.wait().and_then(|it| it.claim));
+        self.tie_breaker.advance(can_lead, claim, cx, deps.health);
+        forks::advance(can_lead, &mut self.history_check, cx, deps.health);
 
         let mut power_queries = self.cold_start.advance(cx, &deps);
         power_queries.extend(self.offline_remotes.advance(cx, &deps));

@@ -104,13 +104,13 @@ impl Watchdog {
             return None;
         }
         self.feed_if_node_is_empty(cx, execution);
-        Some(Lease { boot: cx.config.life.boot, asked: cx.now.moment.elapsed() })
+        Some(Lease { boot: cx.config.incarnation.boot, asked: cx.now.moment.elapsed() })
     }
 
     /// Feeds the watchdog under a lease, by which the leader confirms that this node was still a member after it asked.
     pub fn accept_lease(&mut self, lease: Lease, cx: &mut Context, shutdown: &Shutdown) {
         // During a log replay, the watchdog's recorded state is not known yet.
-        if lease.boot != cx.config.life.boot || !cx.is_member() || shutdown.is_done() {
+        if lease.boot != cx.config.incarnation.boot || !cx.is_member() || shutdown.is_done() {
             return;
         }
         // Never exceed the committed or proposed timeout.
@@ -199,7 +199,7 @@ impl Watchdog {
         let is_lease_late = cx.now.moment.since(self.fed_at) > 2 * lease_duration(shortest);
         self.is_fed_without_lease =
             self.is_fed_without_lease || is_lease_late && is_node_empty(cx, execution);
-        let must_expire = logged.is_some_and(|it| it.is_doomed) || cx.is_fenced();
+        let must_expire = logged.is_some_and(|it| it.is_reset_pending) || cx.is_fenced();
         if self.is_fed_without_lease
             && !must_expire
             && !execution.may_run_a_service()
@@ -212,14 +212,14 @@ impl Watchdog {
     /// Proposes the watchdog's state if the log differs. An incarnation that has not opened the device proposes
     /// nothing, because it could not disarm it.
     fn propose_state(&self, cx: &mut Context, shutdown: &Shutdown) {
-        let (node, boot) = (cx.config.me, cx.config.life.boot);
+        let (node, boot) = (cx.config.me, cx.config.incarnation.boot);
         let Some(device) = &self.device_state else { return };
         let (report, driver) = match (self.wanted_timeout_s(cx, shutdown), device) {
             (None, _) => (WatchdogReport::Off, None),
             // Devices round the timeout, and a longer one must be committed before the device uses it.
             (Some(wanted), Ok(ArmedDevice { timeout_s, driver })) => (
                 WatchdogReport::Armed(wanted.max(*timeout_s)),
-                (cx.state.reached >= RELEASE_0_5).then_some(*driver),
+                (cx.state.feature_level >= RELEASE_0_5).then_some(*driver),
             ),
             (Some(_), Err(reason)) => (WatchdogReport::Unusable(reason.clone()), None),
         };
@@ -258,7 +258,7 @@ fn fences_itself(cx: &Context) -> bool {
 
 /// This boot's watchdog, if the log records it as armed.
 fn logged_watchdog(cx: &Context) -> Option<ArmedWatchdogRecord> {
-    cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.life.boot)
+    cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.incarnation.boot)
 }
 
 /// Whether quorum remains after all pending shutdowns. If not, watchdogs are disarmed while that can be committed.

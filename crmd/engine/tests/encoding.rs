@@ -18,7 +18,7 @@ fn confirmation() -> ConfirmStopped {
 
 #[test]
 fn entries_of_both_encodings_round_trip() {
-    let id = ProposalId { node: NodeId(1), life: incarnation(1), number: 1 };
+    let id = ProposalId { node: NodeId(1), incarnation: incarnation(1), number: 1 };
     let links = vec![([10, 0, 0, 2], 7610).into()];
     let entry = Entry::Admitted { digest: [2; 32], name: "n2".into(), links, witness: false };
     let old = Proposal::new(id, NOW, entry);

@@ -45,7 +45,7 @@ fn set_attribute_change(value: &str) -> Change {
 }
 
 fn encode_proposal(number: u64, change: Change) -> Vec<u8> {
-    let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
+    let id = ProposalId { node: NodeId(2), incarnation: incarnation(2), number };
     let entry = Entry::Change(change);
     Proposal { settled_below: number, ..Proposal::new(id, NOW, entry) }
         .encode()
@@ -89,7 +89,7 @@ fn a_fencing_request_without_a_device_is_refused() {
     cluster.add_second_node();
     let (before, request) = (cluster.last_log_index(), RequestId(7));
     let client_request =
-        ClientRequest::Fence { target: "n2".into(), wish: FenceGoal::Reboot, by: "root".into() };
+        ClientRequest::Fence { target: "n2".into(), goal: FenceGoal::Reboot, by: "root".into() };
     let outputs = cluster.step(Input::Request { id: request, request: client_request.into() });
     let is_refused = |output: &Output| matches!(output, Output::Reply { reply: Err(refusal), .. } if refusal.message.contains("no fence device"));
     assert!(outputs.iter().any(is_refused));

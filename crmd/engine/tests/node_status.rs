@@ -55,9 +55,9 @@ fn a_pending_shutdown_gets_a_warning() {
         warnings.iter().any(|one| one.starts_with("n1 is shutting down"))
     };
     let before = is_reported(&snapshot);
-    let wish = "<transient_attributes id='1'><instance_attributes id='s'>
+    let goal = "<transient_attributes id='1'><instance_attributes id='s'>
         <nvpair id='s1' name='shutdown' value='1700000000'/></instance_attributes></transient_attributes><lrm id";
-    let cib = rota_cib::xml::read(CIB.replace("<lrm id", wish).as_bytes());
+    let cib = rota_cib::xml::read(CIB.replace("<lrm id", goal).as_bytes());
     snapshot.state.cib = Arc::new(cib.expect("a good document"));
     assert_eq!([before, is_reported(&snapshot)], [false, true]);
 }

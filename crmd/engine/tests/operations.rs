@@ -29,7 +29,7 @@ pub fn operation(resource: &str, name: &str, interval: u32, expected_rc: i32) ->
 fn request(op: &ResourceOp, number: u64) -> ActionRequest {
     let (id, task) =
         (ActionRequestId { term: Term(1), number }, RequestedAction::Run(Box::new(op.clone())));
-    ActionRequest { id, token: FencingToken::default(), task, afterwards: None }
+    ActionRequest { id, token: FencingToken::default(), task, post_notifications: None }
 }
 
 /// Requests an operation. Any number of instances may be active, and up to `promoted` of them promoted.
@@ -67,7 +67,7 @@ pub fn report(state: &ClusterState, node: NodeId, op: &ResourceOp, number: u64, 
 pub fn accepts(state: &ClusterState, entry: Entry) -> bool {
     let id = ProposalId {
         node: NodeId(99),
-        life: Incarnation { boot: BootId(1), start: StartId(1) },
+        incarnation: Incarnation { boot: BootId(1), start: StartId(1) },
         number: 1,
     };
     let answer = state.clone().apply(&Proposal::new(id, WallTime(0), entry)).answer;

@@ -20,7 +20,7 @@ use crate::single_node::{NOW, SingleNodeCluster, incarnation};
 
 impl SingleNodeCluster {
     fn propose(&mut self, number: u64, entry: Entry) {
-        let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
+        let id = ProposalId { node: NodeId(2), incarnation: incarnation(2), number };
         let proposal = Proposal { settled_below: number, ..Proposal::new(id, NOW, entry) };
         let (bytes, before) = (proposal.encode().expect("it has bytes"), self.last_log_index());
         self.step(Input::Peer { from: NodeId(2), message: Message::Propose(bytes) });
@@ -34,8 +34,12 @@ impl SingleNodeCluster {
 
     /// A node reports this request as in flight.
     fn report_in_flight(&mut self, from: NodeId, id: ActionRequestId, task: RequestedAction) {
-        let in_flight =
-            vec![ActionRequest { id, token: FencingToken::default(), task, afterwards: None }];
+        let in_flight = vec![ActionRequest {
+            id,
+            token: FencingToken::default(),
+            task,
+            post_notifications: None,
+        }];
         let message = Message::Synced { term: self.node.replica().term(), in_flight };
         self.step(Input::Peer { from, message });
     }
@@ -121,7 +125,7 @@ fn a_request_whose_result_is_rejected_is_no_longer_awaited() {
 
     let result = OperationResult {
         node: "n2".into(),
-        life: Incarnation { start: StartId(2), ..incarnation(2) },
+        incarnation: Incarnation { start: StartId(2), ..incarnation(2) },
         order: Some(id),
         resource: "vip".into(),
         class: "ocf".into(),
@@ -132,7 +136,7 @@ fn a_request_whose_result_is_rejected_is_no_longer_awaited() {
         recorded: true,
         record: OperationRecord::default(),
         listed: None,
-        afterwards: None,
+        post_notifications: None,
     };
     cluster.propose(3, Entry::Result(Box::new(result)));
     assert!(
@@ -221,7 +225,7 @@ impl SingleNodeCluster {
     fn request_fencing(&mut self) -> Option<AttemptId> {
         let request = RequestId(self.now_ms);
         let client_request =
-            ClientRequest::Fence { target: "n2".into(), wish: FenceGoal::Off, by: "root".into() };
+            ClientRequest::Fence { target: "n2".into(), goal: FenceGoal::Off, by: "root".into() };
         self.fence_attempt_after(Input::Request { id: request, request: client_request.into() })
     }
 

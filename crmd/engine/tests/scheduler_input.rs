@@ -33,7 +33,8 @@ fn in_flight_operation(operation: &str, id: ActionRequestId) -> ExpectedResult {
     };
     let effect = ExpectedEffect::Did(Box::new(op.clone()));
     let task = RequestedAction::Run(Box::new(op));
-    let order = ActionRequest { id, token: FencingToken::default(), task, afterwards: None };
+    let order =
+        ActionRequest { id, token: FencingToken::default(), task, post_notifications: None };
     ExpectedResult { node: "n1".into(), what: effect, order: Some(order), is_there: true }
 }
 
@@ -45,13 +46,13 @@ fn scheduler_job(cib: &str, expected: Vec<ExpectedResult>) -> SchedulerJob {
         dc: NodeId(1),
         expected,
         lost: Vec::new(),
-        left_behind: Default::default(),
+        left_running: Default::default(),
 
-        spared: Default::default(),
+        fencing_exemptions: Default::default(),
         needed: std::collections::BTreeSet::new(),
         now: WallTime(1_700_000_000),
         zone: Default::default(),
-        lately: SchedulerHistory::default(),
+        carried_over: SchedulerHistory::default(),
     }
 }
 
@@ -143,7 +144,7 @@ fn a_node_that_left_a_duplicate_running_is_fenced_although_nothing_starts() {
     let fenced = |property: &str| {
         let mut job =
             scheduler_job(&cib.replace("stonith-enabled' value='false", property), Vec::new());
-        job.left_behind.insert("n2".into(), job.cib.status.nodes[0].history.to_vec());
+        job.left_running.insert("n2".into(), job.cib.status.nodes[0].history.to_vec());
         job.run().fences.len()
     };
     assert_eq!(fenced("maintenance-mode' value='true"), 0);
@@ -188,7 +189,7 @@ fn no_instance_is_promoted_while_a_departed_node_may_run_a_primary() {
                 }
             };
         left.operations = (1..).zip(done).map(record).collect();
-        job.left_behind.insert("n2".into(), vec![left]);
+        job.left_running.insert("n2".into(), vec![left]);
         // Otherwise the promotion waits for the fencing of that node.
         job.run().fences.is_empty()
     };

@@ -37,7 +37,7 @@ impl SingleNodeCluster {
         let config = Config {
             me: NodeId(1),
             name: "n1".into(),
-            life: incarnation(1),
+            incarnation: incarnation(1),
             cluster: "lab".into(),
             memory: None,
         };

@@ -99,7 +99,7 @@ pub(crate) fn cluster_wide_events(
             StateChange::View(change) => events.extend(membership_events(change, state, me)),
             StateChange::Remotes(changes) => {
                 events.extend(changes.iter().filter_map(|&(id, change)| {
-                    let is_member = remote_node_change(change)? == NodeChange::Came;
+                    let is_member = remote_node_change(change)? == NodeChange::Joined;
                     Some(ClusterEvent::Node { node: state.name_of(id)?.clone(), id, is_member })
                 }))
             }
@@ -116,7 +116,7 @@ pub(crate) fn cluster_wide_events(
 /// an alert agent does not recover a node whose fencing is withheld.
 pub(crate) const fn remote_node_change(change: RemoteChange) -> Option<NodeChange> {
     match change {
-        RemoteChange::Joined | RemoteChange::Returned => Some(NodeChange::Came),
+        RemoteChange::Joined | RemoteChange::Returned => Some(NodeChange::Joined),
         RemoteChange::Lost(LossResponse::Recover) => Some(NodeChange::Lost),
         RemoteChange::Left | RemoteChange::Stopped => Some(NodeChange::Left),
         _ => None,
@@ -132,7 +132,7 @@ fn membership_events(
         let name = state.name_of(node).filter(|_| node != me.node)?.clone();
         Some(ClusterEvent::Node { node: name, id: node, is_member })
     };
-    if change.joined.contains(&(me.node, me.life)) {
+    if change.joined.contains(&(me.node, me.incarnation)) {
         // A joining node reports all other members.
         return state.view.members.keys().filter_map(|node| node_event(*node, true)).collect();
     }
@@ -150,8 +150,8 @@ fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> Option<C
         }
         Outcome::Proven(Proof::Administrator { .. }) => (Text::from("a human"), None),
         Outcome::Proven(Proof::Watchdog { .. }) => (fencing_entry.target.0.clone(), None),
-        Outcome::TurnedOn if fencing_entry.wish == FenceGoal::On => (nobody(), None),
-        Outcome::OnFailed { why } if fencing_entry.wish == FenceGoal::On => {
+        Outcome::TurnedOn if fencing_entry.goal == FenceGoal::On => (nobody(), None),
+        Outcome::OnFailed { why } if fencing_entry.goal == FenceGoal::On => {
             (nobody(), Some(why.clone()))
         }
         Outcome::Exhausted { why } => (nobody(), Some(why.clone())),
@@ -161,7 +161,7 @@ fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> Option<C
         | Outcome::OnFailed { .. }
         | Outcome::Withdrawn => return None,
     };
-    let action = match fencing_entry.wish {
+    let action = match fencing_entry.goal {
         FenceGoal::Off => "off",
         FenceGoal::Reboot => "reboot",
         FenceGoal::On => "on",

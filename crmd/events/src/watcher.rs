@@ -17,7 +17,7 @@ pub struct LocalNode {
     /// The local node's id.
     pub node: NodeId,
     /// The local node's incarnation. Events from before this incarnation joined are not reported again.
-    pub life: Incarnation,
+    pub incarnation: Incarnation,
 }
 
 /// Transient attributes, by node and name.
@@ -70,7 +70,7 @@ pub struct AppliedEntry {
     /// Whether the entry only repeats the previous fencing failure.
     pub is_repeated: bool,
     /// The changes that the entry made to the cluster state.
-    pub news: Vec<StateChange>,
+    pub state_changes: Vec<StateChange>,
     /// The transient node attributes that the entry changed.
     pub attributes: Vec<AttributeUpdate>,
     /// The cluster events for which this node must send alerts.
@@ -148,7 +148,7 @@ impl LogWatcher {
     /// Reports reachability changes, which no membership entry can record without quorum.
     fn update_unreachable(&mut self, nodes: BTreeSet<NodeId>) -> Vec<ClusterEvent> {
         let before = std::mem::replace(&mut self.unreachable_nodes, nodes);
-        if !self.state.is_member(self.me.node, self.me.life) {
+        if !self.state.is_member(self.me.node, self.me.incarnation) {
             return Vec::new();
         }
         let node_event = |id: &NodeId, is_member| {
@@ -178,18 +178,22 @@ impl LogWatcher {
             entry.fencing_job().is_some_and(|job| self.state.fencing.repeats_last(job));
         let applied = self.state.apply(&proposal);
         self.applied_index = index;
-        let is_live = self.state.is_member(self.me.node, self.me.life);
+        let is_live = self.state.is_member(self.me.node, self.me.incarnation);
         let is_done =
             matches!(applied.answer, Some(ProposalOutcome::Done(_) | ProposalOutcome::Admitted(_)));
-        let attributes = self.attribute_updates(entry, &applied.news);
+        let attributes = self.attribute_updates(entry, &applied.state_changes);
         let mut events = Vec::new();
         if is_live && is_done && !is_repeated {
-            events =
-                cluster_event::cluster_wide_events(entry, &self.state, &applied.news, &self.me);
+            events = cluster_event::cluster_wide_events(
+                entry,
+                &self.state,
+                &applied.state_changes,
+                &self.me,
+            );
             events.retain(|event| !self.was_reported(event));
         }
         if let Some(StateChange::View(change)) =
-            applied.news.iter().find(|n| matches!(n, StateChange::View(_)))
+            applied.state_changes.iter().find(|n| matches!(n, StateChange::View(_)))
         {
             let known = [&change.joined, &change.restarted, &change.lost, &change.left];
             let known: BTreeSet<NodeId> =
@@ -197,17 +201,20 @@ impl LogWatcher {
             self.unreachable_nodes.retain(|node| !known.contains(node));
         }
         // Operation and attribute events are reported only by the incarnation that proposed the entry.
-        if is_done && proposal.id.node == self.me.node && proposal.id.life == self.me.life {
+        if is_done
+            && proposal.id.node == self.me.node
+            && proposal.id.incarnation == self.me.incarnation
+        {
             events.extend(cluster_event::local_events(entry, &attributes));
         }
-        let changes = applied.news;
+        let changes = applied.state_changes;
         AppliedEntry {
             at: index,
             proposal,
             is_live,
             is_done,
             is_repeated,
-            news: changes,
+            state_changes: changes,
             attributes,
             happenings: events,
             before,

@@ -95,7 +95,7 @@ fn fencing_entry(goal: FenceGoal, outcome: Outcome) -> Entry {
     Entry::FencingNote(HistoryEntry {
         target: "n2".into(),
         incarnation: None,
-        wish: goal,
+        goal,
         requested_by: "the cluster".into(),
         why: "lost".into(),
         outcome,

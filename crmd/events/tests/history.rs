@@ -30,7 +30,7 @@ impl HistoryFixture {
     fn for_incarnation(incarnation: Incarnation) -> Self {
         Self {
             cluster: TestCluster::new(),
-            recorder: HistoryRecorder::new(LocalNode { node: NodeId(1), life: incarnation }),
+            recorder: HistoryRecorder::new(LocalNode { node: NodeId(1), incarnation }),
         }
     }
 
@@ -50,7 +50,7 @@ impl HistoryFixture {
             term: rota_types::Term(1),
             number,
             why: "the configuration changed".into(),
-            by_people: true,
+            by_config_change: true,
             actions: vec![("web_stop_0 on n2".into(), Some(reason.into()))],
         };
         let logged = ObserverEvent::Planned { dc: "n1".into(), plan: Box::new(plan) };

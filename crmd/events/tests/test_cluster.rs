@@ -34,7 +34,7 @@ pub struct TestCluster {
 impl TestCluster {
     /// All three are members; nothing runs.
     pub fn new() -> Self {
-        let me = LocalNode { node: NodeId(1), life: first_incarnation(1) };
+        let me = LocalNode { node: NodeId(1), incarnation: first_incarnation(1) };
         let mut cluster = Self {
             watcher: LogWatcher::new(me),
             index: 0,
@@ -56,7 +56,7 @@ impl TestCluster {
             .process(ObserverEvent::Restored { at: LogIndex(1), state: Box::new(state) });
         for node in [2, 3] {
             let digest = [u8::try_from(node).unwrap(); 32];
-            cluster.apply_entry(1, Entry::TokenMade { digest, expires: WallTime(9_999) });
+            cluster.apply_entry(1, Entry::TokenCreated { digest, expires: WallTime(9_999) });
             let name = NodeName::from(format!("n{node}").as_str());
             cluster.apply_entry(
                 1,
@@ -71,7 +71,11 @@ impl TestCluster {
     pub fn apply_entry(&mut self, node: u32, entry: Entry) -> AppliedEntry {
         let number = self.proposal_numbers.entry(node).or_default();
         *number += 1;
-        let id = ProposalId { node: NodeId(node), life: first_incarnation(node), number: *number };
+        let id = ProposalId {
+            node: NodeId(node),
+            incarnation: first_incarnation(node),
+            number: *number,
+        };
         self.index += 1;
         let at = WallTime(i64::try_from(self.index).unwrap());
         let proposal = Box::new(Proposal { settled_below: 0, ..Proposal::new(id, at, entry) });

@@ -110,22 +110,24 @@ fn event_category(event: &HistoryEvent) -> Value {
         }
         HistoryEvent::Planned { .. } => json!({ "is": "plan" }),
         HistoryEvent::Node { node, how: change } => {
-            let category = if matches!(change, NodeChange::Lost | NodeChange::Unheard) {
+            let category = if matches!(change, NodeChange::Lost | NodeChange::Unreachable) {
                 "failure"
             } else {
                 "node"
             };
-            let joined =
-                matches!(change, NodeChange::Came | NodeChange::Restarted | NodeChange::Heard);
+            let joined = matches!(
+                change,
+                NodeChange::Joined | NodeChange::Restarted | NodeChange::Reachable
+            );
             json!({ "is": category, "node": node, "joined": joined })
         }
-        HistoryEvent::Fencing { target, .. } | HistoryEvent::FenceAsked { target, .. } => {
+        HistoryEvent::Fencing { target, .. } | HistoryEvent::FenceRequested { target, .. } => {
             json!({ "is": "fencing", "node": target })
         }
         HistoryEvent::Attribute { .. }
         | HistoryEvent::Timing { .. }
-        | HistoryEvent::Agreed { .. }
-        | HistoryEvent::Altered { .. } => {
+        | HistoryEvent::SettingChanged { .. }
+        | HistoryEvent::Administered { .. } => {
             json!({ "is": "attribute" })
         }
         HistoryEvent::Service { resource, up, wanted: planned, .. } => {

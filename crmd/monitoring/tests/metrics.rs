@@ -40,7 +40,7 @@ const REPORT: &str = r#"{
 fn entry_with_events() -> AppliedEntry {
     let incarnation = Incarnation { boot: BootId(1), start: StartId(1) };
     let entry = Entry::Released { name: "site".into() };
-    let id = ProposalId { node: NodeId(1), life: incarnation, number: 1 };
+    let id = ProposalId { node: NodeId(1), incarnation, number: 1 };
     let operation = Operation {
         node: "n1".into(),
         instance: "vip".into(),
@@ -59,7 +59,7 @@ fn entry_with_events() -> AppliedEntry {
         is_live: true,
         is_done: true,
         is_repeated: false,
-        news: Vec::new(),
+        state_changes: Vec::new(),
         attributes: Vec::new(),
         happenings: vec![
             ClusterEvent::Node { node: "n2".into(), id: NodeId(2), is_member: false },
@@ -92,7 +92,7 @@ fn single_node_snapshot() -> StatusSnapshot {
     let config = rota_engine::Config {
         me,
         name: "n1".into(),
-        life: incarnation,
+        incarnation,
         memory: None,
         cluster: "shop".into(),
     };
@@ -172,7 +172,7 @@ fn nodes_lost_with_quorum_are_counted() {
     let (runtime, dir) = (Runtime::new().unwrap(), tempfile::tempdir().unwrap());
     let counters = Arc::<Counters>::default();
     let config = Config {
-        me: LocalNode { node: NodeId(1), life: incarnation },
+        me: LocalNode { node: NodeId(1), incarnation },
         runtime: runtime.handle().clone(),
         environment: BTreeMap::new(),
         version: "2.1.5",

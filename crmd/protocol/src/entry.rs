@@ -41,7 +41,8 @@ pub struct ProposalId {
     /// The proposer.
     pub node: NodeId,
     /// The proposing node's incarnation.
-    pub life: Incarnation,
+    #[serde(rename = "life")]
+    pub incarnation: Incarnation,
     /// The proposal's sequence number within the proposer's incarnation, starting at 1.
     pub number: u64,
 }
@@ -130,18 +131,22 @@ pub enum Entry {
     /// An entry for the fencing history.
     FencingNote(HistoryEntry),
     /// A manual fencing request.
-    FenceAsked {
+    #[serde(rename = "FenceAsked")]
+    FenceRequested {
         /// The node to fence.
         target: NodeName,
         /// The requested fencing action: off, reboot or on.
-        wish: rota_fencing::FenceGoal,
+        #[serde(rename = "wish")]
+        goal: rota_fencing::FenceGoal,
         /// The user who requested the fencing.
         by: Text,
         /// The target's incarnation as the proposer knew it; none if the target is off.
-        life: Option<Incarnation>,
+        #[serde(rename = "life")]
+        incarnation: Option<Incarnation>,
     },
     /// A manual fencing request is withdrawn.
-    FenceTakenBack {
+    #[serde(rename = "FenceTakenBack")]
+    FencingCancelled {
         /// The target of the cancelled fencing request.
         target: NodeName,
         /// The user who cancelled the request.
@@ -157,7 +162,8 @@ pub enum Entry {
         word: WatchdogReport,
     },
     /// A join token was created.
-    TokenMade {
+    #[serde(rename = "TokenMade")]
+    TokenCreated {
         /// The digest of the join token's secret.
         digest: [u8; 32],
         /// When the join token expires.
@@ -184,9 +190,11 @@ pub enum Entry {
         keys: Option<Box<KeySet>>,
     },
     /// A key rotation begins.
-    KeysMade(Box<KeySet>),
+    #[serde(rename = "KeysMade")]
+    KeyRotationStarted(Box<KeySet>),
     /// A node has completed a step of a key rotation.
-    KeysFollowed {
+    #[serde(rename = "KeysFollowed")]
+    KeyStepCompleted {
         /// The node that completed the step.
         node: NodeId,
         /// The key rotation's number.
@@ -195,9 +203,11 @@ pub enum Entry {
         step: RotationStep,
     },
     /// A link change is requested.
-    LinksWanted(LinkChangeRequest),
+    #[serde(rename = "LinksWanted")]
+    LinkChangeRequested(LinkChangeRequest),
     /// A member has tested a link change.
-    LinksTried {
+    #[serde(rename = "LinksTried")]
+    LinkChangeTested {
         /// The member that ran the test.
         node: NodeId,
         /// The link change's number.
@@ -206,9 +216,11 @@ pub enum Entry {
         refused: Option<Text>,
     },
     /// Sets the failure detection time of all nodes; none selects each host's setting.
-    LostAfter(Option<Duration>),
+    #[serde(rename = "LostAfter")]
+    DetectionTime(Option<Duration>),
     /// Changes a cluster-wide setting.
-    Agreed(ClusterSetting),
+    #[serde(rename = "Agreed")]
+    SettingChanged(ClusterSetting),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
         /// The new feature level.
@@ -357,7 +369,7 @@ impl Entry {
             }
             Self::Admitted { .. }
             | Self::Removed { .. }
-            | Self::Agreed(ClusterSetting::Name(_)) => true,
+            | Self::SettingChanged(ClusterSetting::Name(_)) => true,
             Self::Remote(events) => events
                 .iter()
                 .any(|it| matches!(it, RemoteEvent::Added(_) | RemoteEvent::Removed(_))),
@@ -442,7 +454,7 @@ impl Proposal {
         match &mut self.entry {
             Entry::Result(result) => redate(result),
             Entry::Report(report) => report.result.iter_mut().for_each(redate),
-            Entry::TokenMade { expires, .. } => shift(&mut expires.0),
+            Entry::TokenCreated { expires, .. } => shift(&mut expires.0),
             _ => {}
         }
     }

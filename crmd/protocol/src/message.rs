@@ -74,7 +74,8 @@ pub enum Message {
         question: u64,
     },
     /// From the DC: the actions and fencing operations that are running or waiting.
-    Doings(Box<PendingActions>),
+    #[serde(rename = "Doings")]
+    PendingActions(Box<PendingActions>),
     /// From the DC: the summary of a new transition, for the event history.
     Planned(Box<TransitionSummary>),
     /// To the leader: the sender started with an empty store, and must catch up before it votes.
@@ -170,7 +171,8 @@ pub struct TransitionSummary {
     /// The reason why the transition was calculated.
     pub why: Text,
     /// Whether a configuration change caused the transition.
-    pub by_people: bool,
+    #[serde(rename = "by_people")]
+    pub by_config_change: bool,
     /// The transition's actions with their reasons. A long list is truncated.
     pub actions: Vec<(Text, Option<Text>)>,
 }

@@ -38,7 +38,8 @@ pub struct PendingFencing {
     /// The progress, as text.
     pub phase: Text,
     /// Whether devices have failed, so that an operator may have to act.
-    pub stuck: bool,
+    #[serde(rename = "stuck")]
+    pub is_blocked: bool,
 }
 
 /// An action request in flight.
@@ -49,7 +50,8 @@ pub struct PendingActionRequest {
     /// A description of the action, for display.
     pub what: Text,
     /// The pending operation record to show in the executing node's status, if any.
-    pub begun: Option<Box<PendingOperation>>,
+    #[serde(rename = "begun")]
+    pub pending_record: Option<Box<PendingOperation>>,
 }
 
 /// An operation that has not ended, as Pacemaker records it ("Pacemaker Explained", `record-pending`).
@@ -76,7 +78,7 @@ impl PendingActions {
 
     /// Adds the pending records to a CIB that is for display, not for the scheduler.
     pub fn add_pending_records(&self, cib: &mut Cib) {
-        for operation in self.orders.iter().filter_map(|request| request.begun.as_ref()) {
+        for operation in self.orders.iter().filter_map(|request| request.pending_record.as_ref()) {
             let uuid = query::node_uuid(operation.node);
             let Some(state) = cib.status.nodes.iter_mut().find(|state| state.id == uuid) else {
                 continue;

@@ -19,7 +19,8 @@ pub enum RemoteEvent {
     /// These remote nodes were removed from the configuration and run no resources.
     Removed(Vec<NodeId>),
     /// A join token was made for a node.
-    TokenMade {
+    #[serde(rename = "TokenMade")]
+    TokenCreated {
         /// The node.
         node: NodeId,
         /// The digest of the join token's secret.

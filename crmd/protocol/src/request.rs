@@ -41,12 +41,14 @@ pub enum ClientRequest {
         /// The node to fence.
         target: NodeName,
         /// The requested fence action: off, reboot or on.
-        wish: FenceGoal,
+        #[serde(rename = "wish")]
+        goal: FenceGoal,
         /// The requester, which the daemon fills in.
         by: Text,
     },
     /// Withdraw a fencing request.
-    TakeBack {
+    #[serde(rename = "TakeBack")]
+    CancelFencing {
         /// The node whose fencing request is cancelled.
         target: NodeName,
         /// The requester, which the daemon fills in.
@@ -89,9 +91,11 @@ pub enum ClientRequest {
     /// Change the links between the nodes.
     Links(LinkChangeRequest),
     /// Set the failure detection time of all nodes; none selects each host's setting.
-    LostAfter(Option<Duration>),
+    #[serde(rename = "LostAfter")]
+    DetectionTime(Option<Duration>),
     /// Change a cluster-wide setting.
-    Agree(ClusterSetting),
+    #[serde(rename = "Agree")]
+    ChangeSetting(ClusterSetting),
     /// Make a join token for a remote node, or use one.
     Remote(RemoteEvent),
     /// Raise the cluster to this node's feature level.
@@ -153,10 +157,10 @@ impl ClientRequest {
         Ok(match action {
             "confirm" => Self::Confirm { target, by },
             "unblock" => Self::Unblock(target),
-            "cancel" => Self::TakeBack { target, by },
-            "off" => Self::Fence { target, wish: FenceGoal::Off, by },
-            "on" => Self::Fence { target, wish: FenceGoal::On, by },
-            "" | "reboot" => Self::Fence { target, wish: FenceGoal::Reboot, by },
+            "cancel" => Self::CancelFencing { target, by },
+            "off" => Self::Fence { target, goal: FenceGoal::Off, by },
+            "on" => Self::Fence { target, goal: FenceGoal::On, by },
+            "" | "reboot" => Self::Fence { target, goal: FenceGoal::Reboot, by },
             other => {
                 return Err(format!(
                     "'{other}' is not one of off, reboot, on, cancel, confirm, unblock"
@@ -173,12 +177,12 @@ impl ClientRequest {
             Self::Private { .. }
             | Self::Dampened(_)
             | Self::Fence { .. }
-            | Self::TakeBack { .. }
+            | Self::CancelFencing { .. }
             | Self::Confirm { .. }
             | Self::Remove { keys: None, .. }
             | Self::Links(_)
-            | Self::LostAfter(_)
-            | Self::Agree(_)
+            | Self::DetectionTime(_)
+            | Self::ChangeSetting(_)
             | Self::Finalize
             | Self::Leave
             | Self::ApiToken(ApiTokenChange::Revoke(_))
@@ -211,15 +215,15 @@ impl ClientRequest {
             | Self::Private { .. }
             | Self::Dampened(_)
             | Self::Fence { .. }
-            | Self::TakeBack { .. }
+            | Self::CancelFencing { .. }
             | Self::Confirm { .. }
             | Self::Token { .. }
             | Self::Admit { .. }
             | Self::Remove { .. }
             | Self::Rekey(_)
             | Self::Links(_)
-            | Self::LostAfter(_)
-            | Self::Agree(_)
+            | Self::DetectionTime(_)
+            | Self::ChangeSetting(_)
             | Self::Remote(_)
             | Self::Finalize
             | Self::WaitIdle
@@ -247,7 +251,7 @@ impl ClientRequest {
             Self::Private { .. } => "write a private attribute",
             Self::Dampened(_) => "write a dampened attribute",
             Self::Fence { .. } => "fence a node",
-            Self::TakeBack { .. } => "cancel a fencing request",
+            Self::CancelFencing { .. } => "cancel a fencing request",
             Self::Confirm { .. } => "confirm that a node is off",
             Self::Token { .. } => "register a join token",
             Self::Admit { .. } => "admit a node",
@@ -255,8 +259,8 @@ impl ClientRequest {
             Self::Remove { keys: Some(_), .. } => "remove a node and set the cluster keys",
             Self::Rekey(_) => "set the cluster keys",
             Self::Links(_) => "change a link",
-            Self::LostAfter(_) => "set the failure detection time",
-            Self::Agree(_) => "change a cluster setting",
+            Self::DetectionTime(_) => "set the failure detection time",
+            Self::ChangeSetting(_) => "change a cluster setting",
             Self::Remote(_) => "record an event of a remote node",
             Self::Finalize => "finalize the upgrade",
             Self::WaitIdle => "wait until the cluster is idle",

@@ -102,9 +102,11 @@ pub struct ArmedWatchdogRecord {
     /// The upper bound of the device's timeout, in seconds.
     pub timeout_s: u32,
     /// The ID of the first membership in which the node is denied watchdog leases.
-    pub starves_since: Option<ViewId>,
+    #[serde(rename = "starves_since")]
+    pub leases_denied_since: Option<ViewId>,
     /// Whether watchdog leases are denied permanently. A node that is merely lost may return.
-    pub is_doomed: bool,
+    #[serde(rename = "is_doomed")]
+    pub is_reset_pending: bool,
     /// The kind of the device's driver, which nodes report from feature level 35 on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<DriverKind>,

@@ -430,7 +430,7 @@ impl<S: LogStore> Replica<S> {
 
 fn make_snapshot(index: u64, term: u64, membership: &MemberConfig, payload: Vec<u8>) -> Snapshot {
     let body = record::SnapshotBody {
-        people: membership.records.values().copied().collect(),
+        members: membership.records.values().copied().collect(),
         crc: crc32fast::hash(&payload),
         payload,
     };
@@ -448,5 +448,5 @@ pub(crate) fn decode_snapshot(
     let body = validate::decode_snapshot_body(&snapshot.data)
         .map_err(|why| Error::Inconsistent(format!("snapshot {}: {why}", meta.index)))?;
     let at = Position { term: Term(meta.term), index: LogIndex(meta.index) };
-    Ok((body.people, Effect::Restore { at, snapshot: body.payload }))
+    Ok((body.members, Effect::Restore { at, snapshot: body.payload }))
 }

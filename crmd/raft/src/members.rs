@@ -111,7 +111,7 @@ impl MemberConfig {
     /// Applies new records, and returns the nodes that have a new store.
     pub fn apply_context(&mut self, context: &ChangeContext) -> Vec<u64> {
         let mut joined = Vec::new();
-        for record in &context.people {
+        for record in &context.members {
             let old = self.records.insert(record.node, *record);
             if old.is_none_or(|old| old.store != record.store) {
                 joined.push(record.node);
@@ -194,7 +194,7 @@ pub(crate) fn change_of_voters(
     for node in voters.symmetric_difference(&current) {
         let votes = voters.contains(node);
         builder.push(if votes { ChangeType::AddVoter } else { ChangeType::AddLearner }, *node);
-        builder.context.people.push(MemberRecord { votes, ..*config.records.get(node)? });
+        builder.context.members.push(MemberRecord { votes, ..*config.records.get(node)? });
     }
     builder.into_change()
 }
@@ -245,7 +245,7 @@ impl ConfChangeBuilder {
                 };
                 self.push(change, node);
                 let votes = role == MemberRole::Voter;
-                self.context.people.push(MemberRecord { node, store: store.0, votes });
+                self.context.members.push(MemberRecord { node, store: store.0, votes });
             }
         }
     }

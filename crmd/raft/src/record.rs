@@ -99,7 +99,7 @@ pub struct Snapshot {
 pub struct SnapshotBody {
     /// All current and former members.
     #[prost(message, repeated, tag = "1")]
-    pub people: Vec<MemberRecord>,
+    pub members: Vec<MemberRecord>,
     /// The caller's state.
     #[prost(bytes = "vec", tag = "2")]
     pub payload: Vec<u8>,
@@ -164,7 +164,7 @@ pub struct ConfChange {
 pub struct ChangeContext {
     /// The member records that the configuration change adds or updates.
     #[prost(message, repeated, tag = "1")]
-    pub people: Vec<MemberRecord>,
+    pub members: Vec<MemberRecord>,
 }
 
 /// The kinds of message that travel between replicas. raft's other kinds are local, or are not

@@ -40,7 +40,7 @@ fn random_snapshot(random: &mut Random, last: u64, term: u64, members: &Members)
         votes: true,
     };
     let body = SnapshotBody {
-        people: members.stores.iter().map(member).collect(),
+        members: members.stores.iter().map(member).collect(),
         crc: crc32fast::hash(&payload),
         payload,
     };

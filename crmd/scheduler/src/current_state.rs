@@ -27,7 +27,7 @@ pub struct InstanceStatus {
     /// The nodes on which the resource is active.
     pub nodes: Vec<NodeName>,
     /// The pending state, such as "Starting" or "Stopping".
-    pub doing: Option<Text>,
+    pub pending_state: Option<Text>,
     /// Whether the resource has failed.
     pub failed: bool,
     /// Whether the instance's role is unknown, so that it might be running promoted although `role` is unpromoted.
@@ -86,7 +86,7 @@ pub(crate) fn statuses_of(world: &WorkingSet<'_>) -> Vec<InstanceStatus> {
         parents: Vec::new(),
         role: connection.role(),
         nodes: connection.gateway.iter().cloned().map(NodeName).collect(),
-        doing: None,
+        pending_state: None,
         failed: false,
         role_is_open: false,
         managed: connection.is_managed && !world.props.maintenance,
@@ -176,7 +176,11 @@ fn collect_statuses(
             .iter()
             .map(|&node| NodeName(world.nodes[node].name.clone()))
             .collect(),
-        doing: rsc.pending_task.as_ref().and_then(|(task, _)| pending_label(task)).map(Text::from),
+        pending_state: rsc
+            .pending_task
+            .as_ref()
+            .and_then(|(task, _)| pending_label(task))
+            .map(Text::from),
         failed: rsc.has_failed(),
         role_is_open: rsc.role_is_unknown && rsc.role == Role::Unpromoted,
         managed: rsc.is_managed(),

@@ -59,7 +59,7 @@ pub struct Options {
     pub alone: bool,
     /// Pairs of a resource that has already caused a fencing and a node that is exempt from being fenced for it. A
     /// failed stop on that node blocks the resource, like `on-fail=block`.
-    pub spared: BTreeSet<(Text, NodeName)>,
+    pub fencing_exemptions: BTreeSet<(Text, NodeName)>,
     /// Online nodes that quorum depends on. Failures on them cause no fencing for now: a failed stop blocks the
     /// resource, and other failures are recovered.
     pub needed: BTreeSet<Text>,
@@ -73,7 +73,7 @@ pub struct Options {
     pub awaits_recovery: bool,
     /// Resources that may be active on a node after a migration or loss of history. They are probed there regardless of
     /// `resource-discovery`.
-    pub doubted: BTreeSet<(Text, NodeName)>,
+    pub probe_due: BTreeSet<(Text, NodeName)>,
     /// Primitives that may be promoted only on one node, because it may have data that the other instances lack.
     pub held_promotions: BTreeMap<Text, NodeName>,
     /// Failed promoted instances, with their nodes, that the previous transition was recovering in place. Notifications

@@ -45,7 +45,7 @@ pub struct Plan {
     /// Why each action is scheduled, if explanations were requested. `Action::note` is an index into this list.
     pub explained: Vec<crate::explain::ActionExplanation>,
     /// The stopped, blocked and unmanaged resources with reasons, if explanations were requested.
-    pub stuck: Vec<crate::explain::StuckResource>,
+    pub blocked_reasons: Vec<crate::explain::StuckResource>,
     /// Configuration warnings.
     pub warnings: Vec<String>,
     /// Failed promoted instances being recovered in place, for [`Options::recovering`] of the next run.
@@ -116,14 +116,14 @@ fn plan_from_input<'a>(
         placements: placements(&world),
         scores,
         explained: Vec::new(),
-        stuck: Vec::new(),
+        blocked_reasons: Vec::new(),
         recovers: recovery::in_place_recoveries(&world, &acts),
         warnings: facts.warnings.clone(),
     };
     if options.explain {
         let causes = crate::explain::CauseTracer { world: &world, acts: &acts, previous_config };
         plan.explained = causes.explain_graph(&plan.graph);
-        plan.stuck = causes.stuck_resources();
+        plan.blocked_reasons = causes.stuck_resources();
         if world.lacks_scores.get() {
             return plan_from_input(facts, previous_config, options, ScoreScope::AllNodes);
         }

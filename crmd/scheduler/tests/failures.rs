@@ -59,7 +59,7 @@ fn fenced_nodes(plan: &Plan) -> Vec<String> {
 
 fn stuck_reasons(plan: &Plan) -> String {
     let lines = plan
-        .stuck
+        .blocked_reasons
         .iter()
         .filter(|s| s.resource == "a")
         .map(rota_scheduler::explain::StuckResource::to_line);
@@ -145,18 +145,19 @@ fn failed_stop_of_an_executed_agent_fences_regardless_of_exit_reason() {
 fn resource_that_already_caused_fencing_does_not_fence_another_node() {
     let failed =
         history_after_start(op_record_xml("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire"));
-    let spared = |id: &str| {
-        let spared = BTreeSet::from([(id.into(), "n1".into()), ("a".into(), "n2".into())]);
-        Options { spared, ..Options::default() }
+    let fencing_exemptions = |id: &str| {
+        let fencing_exemptions =
+            BTreeSet::from([(id.into(), "n1".into()), ("a".into(), "n2".into())]);
+        Options { fencing_exemptions, ..Options::default() }
     };
     let plain = cluster(PRIMITIVE, &failed);
-    let plan = plan_with_explanations(&plain, spared("a"));
+    let plan = plan_with_explanations(&plain, fencing_exemptions("a"));
     assert_eq!(fenced_nodes(&plan), [""; 0]);
     let line = stuck_reasons(&plan);
     assert!(line.contains("it has already caused a fencing"), "{line}");
     assert!(line.contains("-> rota resource cleanup a"), "{line}");
     assert_eq!(
-        fenced_nodes(&plan_with_explanations(&plain, spared("b"))),
+        fenced_nodes(&plan_with_explanations(&plain, fencing_exemptions("b"))),
         ["n1"],
         "another one's debt"
     );
@@ -164,7 +165,10 @@ fn resource_that_already_caused_fencing_does_not_fence_another_node() {
     let stop = r#"<operations><op id="s" name="stop" on-fail="fence"/></operations></primitive>"#;
     let explicit = PRIMITIVE.replace("/>", ">") + stop;
     assert_eq!(
-        fenced_nodes(&plan_with_explanations(&cluster(&explicit, &failed), spared("a"))),
+        fenced_nodes(&plan_with_explanations(
+            &cluster(&explicit, &failed),
+            fencing_exemptions("a")
+        )),
         [""; 0]
     );
     let cloned = format!(r#"<clone id="c">{PRIMITIVE}</clone>"#);
@@ -173,7 +177,7 @@ fn resource_that_already_caused_fencing_does_not_fence_another_node() {
         ["n1"]
     );
     assert_eq!(
-        fenced_nodes(&plan_with_explanations(&cluster(&cloned, &failed), spared("a"))),
+        fenced_nodes(&plan_with_explanations(&cluster(&cloned, &failed), fencing_exemptions("a"))),
         [""; 0]
     );
 }

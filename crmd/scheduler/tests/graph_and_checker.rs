@@ -170,7 +170,7 @@ fn checker_reports_a_start_that_violates_anti_colocation() {
     assert_eq!(check(&cib, &graph, false), []);
     move_start(&mut graph, "b", "n1");
     let found = check(&cib, &graph, false);
-    assert!(matches!(found[..], [Finding::WrongCompany { .. }]), "{found:?}");
+    assert!(matches!(found[..], [Finding::ColocationViolated { .. }]), "{found:?}");
     assert!(!found[0].is_fatal());
 }
 

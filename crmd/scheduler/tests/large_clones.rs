@@ -114,6 +114,6 @@ fn node_ranking_for_large_clones_gives_the_same_transition_as_comparing_every_no
         assert_eq!(ranked.placements, compared.placements, "seed {seed}");
         assert_eq!(ranked.summary, compared.summary, "seed {seed}");
         assert_eq!(ranked.explained, compared.explained, "seed {seed}");
-        assert_eq!(ranked.stuck, compared.stuck, "seed {seed}");
+        assert_eq!(ranked.blocked_reasons, compared.blocked_reasons, "seed {seed}");
     }
 }

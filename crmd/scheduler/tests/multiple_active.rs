@@ -103,7 +103,7 @@ fn stop_only_keeps_the_resource_stopped_until_its_failure_is_cleared() {
     assert!(starts("multiple-active=stop_only failure-timeout=30", &failure));
     assert!(starts("multiple-active=stop_start", &failure));
     assert!(starts(meta, ""));
-    let reason = plan_live(meta, [Stopped; 2], &failure).stuck[0].to_line();
+    let reason = plan_live(meta, [Stopped; 2], &failure).blocked_reasons[0].to_line();
     assert!(reason.contains(meta) && reason.contains("rota resource cleanup app"), "{reason}");
 }
 

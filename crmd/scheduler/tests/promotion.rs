@@ -269,8 +269,10 @@ fn blocked_promoted_instance_counts_against_promoted_max_at_any_rank() {
 fn blocked_instance_is_omitted_from_notification_lists() {
     let failed_stop: &[OpResult] = &[("stop", 1, 0)];
     let cib = cluster([("", 1000, REPLICA), ("", -1, failed_stop), ("", 900, REPLICA)]);
-    let options =
-        Options { spared: BTreeSet::from([("db".into(), "n2".into())]), ..Options::default() };
+    let options = Options {
+        fencing_exemptions: BTreeSet::from([("db".into(), "n2".into())]),
+        ..Options::default()
+    };
     let graph = plan(&cib, NOW, &options).graph;
     let promotions = operations(&graph, "promote");
     let [("n1", promotion)] = promotions[..] else { panic!("{promotions:?}") };

@@ -95,5 +95,5 @@ fn is_toml(path: &Path) -> bool {
 }
 
 fn read_error(path: &Path, source: io::Error) -> Error {
-    Error::File { doing: "reading", path: path.to_owned(), source }
+    Error::File { operation: "reading", path: path.to_owned(), source }
 }

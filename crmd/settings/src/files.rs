@@ -16,10 +16,10 @@ use crate::settings::{Roster, Settings};
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file operation failed. Nothing was changed.
-    #[error("{doing} {}", path.display())]
+    #[error("{operation} {}", path.display())]
     File {
         /// The operation that failed, such as "reading".
-        doing: &'static str,
+        operation: &'static str,
         /// The file.
         path: PathBuf,
         /// The I/O error.
@@ -276,7 +276,7 @@ impl ConfigDir {
     fn read_key(&self, name: &str) -> Result<[u8; 32], Error> {
         let path = self.0.join(name);
         let bytes = fs::read(&path).map_err(|source| Error::File {
-            doing: "reading",
+            operation: "reading",
             path: path.clone(),
             source,
         })?;
@@ -295,7 +295,7 @@ impl ConfigDir {
         match fs::read(&path) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(Error::File { doing: "reading", path, source }),
+            Err(source) => Err(Error::File { operation: "reading", path, source }),
         }
     }
 
@@ -339,7 +339,7 @@ impl ConfigDir {
 
     fn create(&self) -> Result<(), Error> {
         fs::create_dir_all(&self.0).map_err(|source| Error::File {
-            doing: "creating",
+            operation: "creating",
             path: self.0.clone(),
             source,
         })
@@ -370,7 +370,7 @@ impl ConfigDir {
     fn read(&self, name: &str) -> Result<String, Error> {
         let path = self.0.join(name);
         crate::text_file::read(&path).map_err(|source| Error::File {
-            doing: "reading",
+            operation: "reading",
             path,
             source,
         })
@@ -399,6 +399,6 @@ impl ConfigDir {
         // Keep any stricter permissions of the existing file.
         let mode = fs::metadata(&path).map_or(mode, |old| mode & old.permissions().mode());
         let written = AtomicFile::new(&path).mode(mode).replace_durably(content);
-        written.map_err(|source| Error::File { doing: "writing", path, source })
+        written.map_err(|source| Error::File { operation: "writing", path, source })
     }
 }

@@ -79,7 +79,7 @@ pub fn restrict_secret_files(
         }
         fs::set_permissions(&path, Permissions::from_mode(mode & 0o777 & !forbidden_bits))
             .map_err(|source| Error::File {
-                doing: "restricting the permissions of",
+                operation: "restricting the permissions of",
                 path: path.clone(),
                 source,
             })?;
@@ -113,7 +113,7 @@ fn create_private_dir(dir: &Path, mode: u32) -> Result<(), Error> {
         restrict_tree(dir)
     };
     attempt().map_err(|source| Error::File {
-        doing: "restricting the permissions of",
+        operation: "restricting the permissions of",
         path: dir.to_owned(),
         source,
     })

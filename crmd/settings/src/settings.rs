@@ -147,7 +147,7 @@ impl Timing {
     }
 
     /// Silence after which a node counts as lost, if set.
-    pub fn lost_after(&self) -> Option<Duration> {
+    pub fn detection_time(&self) -> Option<Duration> {
         self.lost_after_ms.map(Duration::from_millis)
     }
 }

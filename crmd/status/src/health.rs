@@ -68,7 +68,7 @@ impl ResourceReport {
             Health::Failed
         } else if self.active_nodes(nodes).count() < self.nodes.len() {
             Health::Unknown
-        } else if self.doing.is_some() {
+        } else if self.pending_state.is_some() {
             Health::Changing
         } else if self.nodes.is_empty() && self.why.is_some() && !self.disabled {
             Health::Down
@@ -108,7 +108,7 @@ mod tests {
             parents: Vec::new(),
             role: "Started".into(),
             nodes: vec!["n1".into()],
-            doing: None,
+            pending_state: None,
             failed: false,
             managed: true,
             blocked: false,
@@ -128,7 +128,7 @@ mod tests {
                 name: "n1".into(),
                 state,
                 votes: true,
-                life: None,
+                incarnation: None,
                 witness: false,
                 watchdog_s: None,
             }];

@@ -137,7 +137,7 @@ fn affected_services(report: &Status) -> Vec<AffectedService> {
 
 fn advice_for_unclean(report: &Status, unclean: &[&NodeReport]) -> (String, Option<String>) {
     let is_being_fenced = |node: &NodeReport| {
-        report.fencing_now.iter().any(|now| now.target == node.name && !now.stuck)
+        report.fencing_now.iter().any(|now| now.target == node.name && !now.is_blocked)
     };
     let Some(node) = unclean.iter().find(|node| !is_being_fenced(node)) else {
         return (

@@ -15,7 +15,8 @@ pub struct NodeReport {
     /// Whether the node is a Raft voter.
     pub votes: bool,
     /// The node's incarnation (boot ID and daemon start number) in the current membership.
-    pub life: Option<Text>,
+    #[serde(rename = "life")]
+    pub incarnation: Option<Text>,
     /// Whether the node is a witness, which votes but never runs resources.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub witness: bool,

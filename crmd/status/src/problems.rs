@@ -61,7 +61,7 @@ fn resource_problems(report: &Status) -> Vec<StatusProblem> {
             dependents.entry(root).or_default().push(id);
             continue;
         } else {
-            resource_problem(resource, &report.restraint)
+            resource_problem(resource, &report.scheduler_context)
         };
         // Instances of a clone have the same reasons.
         if !problems.contains(&problem) {
@@ -103,7 +103,7 @@ fn lost_node_problems(report: &Status) -> impl Iterator<Item = StatusProblem> {
             "{name} is lost: resources that require fencing wait until it is fenced{phase}"
         ));
         match fencing {
-            Some(now) if !now.stuck => lost,
+            Some(now) if !now.is_blocked => lost,
             _ => lost.with_remedy(format!(
                 "rota stonith confirm {name}   (after verifying that it is off)"
             )),
@@ -168,7 +168,7 @@ mod tests {
             parents: Vec::new(),
             role: "Started".into(),
             nodes: nodes.iter().map(|name| (*name).into()).collect(),
-            doing: None,
+            pending_state: None,
             failed: false,
             managed: true,
             blocked: false,

@@ -57,7 +57,8 @@ pub struct Status {
     pub warnings: Vec<Text>,
     /// All problems, worst first: the warnings, and those derived from the rest of the report.
     #[serde(default)]
-    pub troubles: Vec<problems::StatusProblem>,
+    #[serde(rename = "troubles")]
+    pub problems: Vec<problems::StatusProblem>,
     /// The links between this node and its peers; empty if the heartbeat layer reports none.
     #[serde(default)]
     pub links: Vec<LinkReport>,
@@ -69,7 +70,8 @@ pub struct Status {
     pub keys: KeysReport,
     /// The scheduler's input outside the CIB, such as the nodes that are not fenced for resource failures.
     #[serde(default)]
-    pub restraint: SchedulerContext,
+    #[serde(rename = "restraint")]
+    pub scheduler_context: SchedulerContext,
     /// The cause of each entry of the fencing history.
     #[serde(default, deserialize_with = "default_if_unknown")]
     pub fencing_causes: Vec<Option<FenceCause>>,
@@ -166,11 +168,11 @@ impl Status {
             fencing_now: Vec::new(),
             pending: Vec::new(),
             warnings: Vec::new(),
-            troubles: Vec::new(),
+            problems: Vec::new(),
             links: Vec::new(),
             datagrams: DatagramReport::default(),
             keys: KeysReport::default(),
-            restraint: SchedulerContext::default(),
+            scheduler_context: SchedulerContext::default(),
             fencing_causes: Vec::new(),
             unreported_fencings: BTreeMap::new(),
             tie_breaker: None,

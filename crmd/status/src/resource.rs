@@ -18,7 +18,8 @@ pub struct ResourceReport {
     pub nodes: Vec<NodeName>,
     /// The pending action, such as `Starting`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub doing: Option<Text>,
+    #[serde(rename = "doing")]
+    pub pending_state: Option<Text>,
     /// Whether the instance has failed.
     pub failed: bool,
     /// Whether the cluster manages the instance.

@@ -23,16 +23,19 @@ pub trait SchedulerContextSource {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SchedulerContext {
     /// The (resource, node) pairs for which a failed stop blocks instead of fencing, because the resource has already
-    /// caused another node to be fenced. See [`Options::spared`].
-    pub spared: BTreeSet<(Text, NodeName)>,
+    /// caused another node to be fenced. See [`Options::fencing_exemptions`].
+    #[serde(rename = "spared")]
+    pub fencing_exemptions: BTreeSet<(Text, NodeName)>,
     /// The online nodes that quorum depends on, which are not fenced for failures. See [`Options::needed`].
     pub needed: BTreeSet<Text>,
     /// The unmanaged resources that nodes left running at their shutdown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// The resources that may be active on a node and must be probed there. See [`Options::doubted`].
+    #[serde(rename = "left_behind")]
+    pub left_running: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// The resources that may be active on a node and must be probed there. See [`Options::probe_due`].
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub doubted: BTreeSet<(Text, NodeName)>,
+    #[serde(rename = "doubted")]
+    pub probe_due: BTreeSet<(Text, NodeName)>,
     /// The primitives that may be promoted only on one node. See [`Options::held_promotions`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub held_promotions: BTreeMap<Text, NodeName>,
@@ -54,16 +57,16 @@ impl SchedulerContext {
             (resource == instance || resource == strip_instance_suffix(instance))
                 && nodes.contains(node)
         };
-        self.spared.iter().find(is_match).map(|(_, node)| node)
+        self.fencing_exemptions.iter().find(is_match).map(|(_, node)| node)
     }
 
     /// The CIB that the DC would schedule from, including the resources left running. Without them, `--dry-run` would
     /// show a start where the command causes a fencing.
     pub fn scheduler_input<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
         let mut cib = Cow::Borrowed(cib);
-        if !self.left_behind.is_empty() {
+        if !self.left_running.is_empty() {
             let plan = rota_scheduler::plan(&cib, now, &self.clone().into_options(zone.clone()));
-            protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
+            protect_left_running(cib.to_mut(), &self.left_running, &plan.graph, (now, zone));
         }
         cib
     }
@@ -73,7 +76,7 @@ impl SchedulerContext {
         let is_match = |history: &ResourceHistory| {
             strip_instance_suffix(&history.id) == strip_instance_suffix(resource)
         };
-        let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_match))?;
+        let (node, _) = self.left_running.iter().find(|(_, left)| left.iter().any(is_match))?;
         Some(
             format!("{node} left the cluster without stopping it, so it may still run there")
                 .into(),
@@ -82,13 +85,13 @@ impl SchedulerContext {
 
     /// The DC's scheduler options.
     pub fn into_options(self, zone: Zone) -> Options {
-        let Self { spared, needed, doubted, held_promotions, observed, .. } = self;
+        let Self { fencing_exemptions, needed, probe_due, held_promotions, observed, .. } = self;
         Options {
             explain: true,
             zone,
-            spared,
+            fencing_exemptions,
             needed,
-            doubted,
+            probe_due,
             held_promotions,
             observed,
             semantics: Semantics::Live,

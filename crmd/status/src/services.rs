@@ -75,7 +75,7 @@ impl<'a> InstanceIndex<'a> {
         let is_absent = |name: &&NodeName| absent.iter().any(|it| it.name == **name);
         if let Some(node) = self.of(id).flat_map(|it| &it.nodes).find(is_absent) {
             format!("it was active on {node}, which is unreachable")
-        } else if let Some(action) = self.of(id).find_map(|it| it.doing.as_ref()) {
+        } else if let Some(action) = self.of(id).find_map(|it| it.pending_state.as_ref()) {
             format!("it is {}", action.to_lowercase())
         } else if let Some(root) = &service.waits_for {
             format!("it depends on {}", self.describe_obstacle(root))

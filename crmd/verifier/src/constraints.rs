@@ -301,7 +301,7 @@ fn check_pair(
             }) && !has_opposite_colocation(cib, score, dependent, primary)
         });
         if broken {
-            findings.push(Finding::WrongCompany {
+            findings.push(Finding::ColocationViolated {
                 action: start.id,
                 constraint: coloc.id.clone(),
                 node: Text::from(*node),

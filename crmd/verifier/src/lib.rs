@@ -64,7 +64,7 @@ pub enum Finding {
         node: Text,
     },
     /// A start that violates a mandatory colocation or anti-colocation.
-    WrongCompany {
+    ColocationViolated {
         /// The start action that violates the colocation.
         action: ActionId,
         /// The colocation.
@@ -90,7 +90,7 @@ impl Finding {
             | Self::MayBeActive { action, .. }
             | Self::MayBePromoted { action, .. }
             | Self::StartOnStandby { action, .. }
-            | Self::WrongCompany { action, .. } => Some(*action),
+            | Self::ColocationViolated { action, .. } => Some(*action),
             Self::OrderLost { .. } => None,
         }
     }
@@ -104,9 +104,9 @@ impl Finding {
             | Self::StartOnFenced { .. }
             | Self::MayBeActive { .. }
             | Self::MayBePromoted { .. } => true,
-            Self::StartOnStandby { .. } | Self::WrongCompany { .. } | Self::OrderLost { .. } => {
-                false
-            }
+            Self::StartOnStandby { .. }
+            | Self::ColocationViolated { .. }
+            | Self::OrderLost { .. } => false,
         }
     }
 }
@@ -137,7 +137,7 @@ impl fmt::Display for Finding {
             Self::StartOnStandby { action, node } => {
                 write!(f, "start {action} is scheduled on {node}, which is in standby")
             }
-            Self::WrongCompany { action, constraint, node } => {
+            Self::ColocationViolated { action, constraint, node } => {
                 write!(f, "start {action} on {node} violates colocation {constraint}")
             }
             Self::OrderLost { constraint } => {

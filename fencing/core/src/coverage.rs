@@ -40,10 +40,12 @@ pub struct DeviceCheck {
     /// The connection details: cipher suite and privilege, or certificate.
     pub session: Option<Text>,
     /// Warnings about a device that responds.
-    pub concerns: Vec<Text>,
+    #[serde(rename = "concerns")]
+    pub warnings: Vec<Text>,
     /// The device reports a live node as off, so it controls another host.
     #[serde(default)]
-    pub misleads: bool,
+    #[serde(rename = "misleads")]
+    pub controls_wrong_host: bool,
 }
 
 impl DeviceCheck {
@@ -102,14 +104,16 @@ pub struct NodeCoverage {
     /// The nodes that can each fence the target without help from another node.
     pub by: Vec<NodeName>,
     /// The other nodes that have not tested the devices yet.
-    pub unasked: Vec<NodeName>,
+    #[serde(rename = "unasked")]
+    pub untested_from: Vec<NodeName>,
     /// Whether no single node can fence the target, but several together reach all devices of a level.
     pub together: bool,
     /// The failed tests.
     pub failures: Vec<CheckFailure>,
     /// Configuration errors in the target's fence devices and levels.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub flaws: Vec<Text>,
+    #[serde(rename = "flaws")]
+    pub config_errors: Vec<Text>,
 }
 
 /// A failed device test.
@@ -127,13 +131,15 @@ pub struct CheckFailure {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CoverageReport {
     /// The results of the fence device tests, per testing node, device and target.
-    pub looks: Vec<DeviceCheck>,
+    #[serde(rename = "looks")]
+    pub checks: Vec<DeviceCheck>,
     /// The coverage of each target.
     pub covers: Vec<NodeCoverage>,
     /// A one-sentence summary of the cluster's fencing coverage.
     pub verdict: Text,
     /// The problems, each with its remedy.
-    pub troubles: Vec<Text>,
+    #[serde(rename = "troubles")]
+    pub problems: Vec<Text>,
 }
 
 impl CoverageReport {
@@ -175,9 +181,9 @@ impl CoverageReport {
         let others = inputs.nodes.len().saturating_sub(1);
         Self {
             verdict: messages::summarize_coverage(subject, &covers, others),
-            troubles: covers.iter().filter_map(|cover| cover.describe_problem(others)).collect(),
+            problems: covers.iter().filter_map(|cover| cover.describe_problem(others)).collect(),
             covers,
-            looks: checks,
+            checks,
         }
     }
 
@@ -190,20 +196,20 @@ impl CoverageReport {
         self.covers.retain(|cover| {
             is_node(&cover.target) && (device.is_none() || cover.devices.iter().any(is_device))
         });
-        self.looks.retain(|check| {
+        self.checks.retain(|check| {
             is_device(&check.device) && check.target.as_ref().map_or(node.is_none(), is_node)
         });
         let names: Vec<&str> = self.covers.iter().map(|cover| cover.target.as_str()).collect();
         self.verdict = messages::summarize_coverage(&names.join(", "), &self.covers, others);
-        self.troubles =
+        self.problems =
             self.covers.iter().filter_map(|cover| cover.describe_problem(others)).collect();
         self
     }
 
     /// The number of nodes other than a target, including witnesses.
     pub fn peer_count(&self) -> usize {
-        let named = self.covers.iter().flat_map(|it| it.unasked.iter().chain([&it.target]));
-        let nodes: BTreeSet<_> = named.chain(self.looks.iter().map(|check| &check.node)).collect();
+        let named = self.covers.iter().flat_map(|it| it.untested_from.iter().chain([&it.target]));
+        let nodes: BTreeSet<_> = named.chain(self.checks.iter().map(|check| &check.node)).collect();
         nodes.len().saturating_sub(1)
     }
 
@@ -221,7 +227,7 @@ impl NodeCoverage {
 
     /// Whether any device or level is configured for the target, usable or not.
     pub fn is_configured(&self) -> bool {
-        !self.devices.is_empty() || !self.flaws.is_empty()
+        !self.devices.is_empty() || !self.config_errors.is_empty()
     }
 
     /// The failed tests as one message, which is empty if there are none.
@@ -301,7 +307,7 @@ fn node_coverage(
             devices.push(id.clone());
         }
     }
-    let (mut by, mut unasked, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut by, mut untested_from, mut failures) = (Vec::new(), Vec::new(), Vec::new());
     for node in others() {
         if levels.iter().any(|level| level.iter().all(|id| is_good(node, id))) {
             by.push(node.name.clone());
@@ -309,7 +315,7 @@ fn node_coverage(
             .iter()
             .any(|id| matches!(results.access(node, id, target), DeviceAccess::Unchecked))
         {
-            unasked.push(node.name.clone());
+            untested_from.push(node.name.clone());
         }
         failures.extend(devices.iter().filter_map(|id| match results.access(node, id, target) {
             DeviceAccess::Failed(reply) => Some(CheckFailure {
@@ -322,6 +328,14 @@ fn node_coverage(
     }
     let reached = |id: &DeviceId| others().any(|node| is_good(node, id));
     let together = by.is_empty() && levels.iter().any(|level| level.iter().all(reached));
-    let flaws = config_errors::find_config_errors(inputs, index, target);
-    NodeCoverage { target: target.clone(), devices, by, unasked, together, failures, flaws }
+    let config_errors = config_errors::find_config_errors(inputs, index, target);
+    NodeCoverage {
+        target: target.clone(),
+        devices,
+        by,
+        untested_from,
+        together,
+        failures,
+        config_errors,
+    }
 }

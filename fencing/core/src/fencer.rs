@@ -66,7 +66,7 @@ pub enum Event {
     /// The complete list of online members, which may execute actions.
     Nodes(Vec<Executor>),
     /// The complete set of nodes that are sending heartbeats.
-    Heard {
+    Reachable {
         /// The nodes that send heartbeats in the incarnation that is, or may be, a fencing target. They are not off,
         /// whatever a device reports.
         nodes: BTreeSet<NodeName>,
@@ -94,7 +94,7 @@ pub enum Event {
     Pauses(Option<ExtendedBackoff>),
     /// A node was seen alive, possibly in a new boot. The caller must report only observations newer than the pending
     /// requests.
-    Reborn {
+    NewIncarnation {
         /// The node.
         target: NodeName,
         /// The current incarnation.
@@ -232,7 +232,7 @@ impl Fencer {
             }
             // `wake_jobs` wakes all jobs.
             Event::Woken => {}
-            Event::Heard { nodes, copies } => {
+            Event::Reachable { nodes, copies } => {
                 self.alive_nodes = nodes;
                 if copies != self.relocated_nodes {
                     self.relocated_nodes = copies;
@@ -267,12 +267,12 @@ impl Fencer {
                 self.step_job(&target, now, JobEvent::Waited(proof), effects)
             }
             Event::Pauses(pause) => self.backoff = pause,
-            Event::Reborn { target, incarnation } => {
+            Event::NewIncarnation { target, incarnation } => {
                 // If a fenced incarnation is seen alive, its fencing confirmation was wrong: discard it.
                 self.last_verdicts
                     .retain(|t, v| *t != target || !covers_incarnation(v, incarnation));
                 self.held_off_nodes.remove(&target);
-                self.step_job(&target, now, JobEvent::Reborn(incarnation), effects);
+                self.step_job(&target, now, JobEvent::NewIncarnation(incarnation), effects);
             }
         }
         if self.wrong_targets.check_suspects(now, &self.alive_nodes) {
@@ -291,7 +291,7 @@ impl Fencer {
         effects: &mut Vec<Effect>,
     ) {
         let target = request.target.clone();
-        if request.anew && request.wish.needs_off() {
+        if request.anew && request.goal.needs_off() {
             self.wrong_targets.clear_target(&target);
         }
         let stays_off = self.held_off_nodes.contains(&target);
@@ -316,7 +316,7 @@ impl Fencer {
         self.wrong_targets.confirmed_findings()
     }
 
-    /// Whether the fencer needs [`Event::Heard`] even if it has no job.
+    /// Whether the fencer needs [`Event::Reachable`] even if it has no job.
     pub fn has_pending_checks(&self) -> bool {
         self.wrong_targets.next_check_at().is_some()
     }
@@ -330,14 +330,14 @@ impl Fencer {
     fn existing_verdict(&self, request: &Request) -> Option<&Verdict> {
         let incarnation = request.incarnation?;
         let verdict = self.last_verdicts.get(&request.target)?;
-        (request.wish.needs_off() && !request.anew && covers_incarnation(verdict, incarnation))
+        (request.goal.needs_off() && !request.anew && covers_incarnation(verdict, incarnation))
             .then_some(verdict)
     }
 
     fn record_outcomes(&mut self, effects: &[Effect]) {
         for effect in effects {
             if let Effect::Note(entry) = effect {
-                match (&entry.outcome, entry.wish) {
+                match (&entry.outcome, entry.goal) {
                     (Outcome::Proven(_), FenceGoal::Off) => {
                         self.held_off_nodes.insert(entry.target.clone())
                     }
@@ -376,7 +376,7 @@ impl Fencer {
         effects.push(Effect::Note(HistoryEntry {
             target: target.clone(),
             incarnation,
-            wish: FenceGoal::Off,
+            goal: FenceGoal::Off,
             requested_by: confirmed_by,
             why: "manual confirmation".into(),
             outcome: Outcome::Proven(proof),

@@ -19,7 +19,8 @@ pub struct HistoryEntry {
     /// The target incarnation, if known.
     pub incarnation: Option<Incarnation>,
     /// The requested action.
-    pub wish: FenceGoal,
+    #[serde(rename = "wish")]
+    pub goal: FenceGoal,
     /// The requesters. There are several if requests were merged.
     pub requested_by: Text,
     /// The reason.
@@ -41,7 +42,7 @@ impl HistoryEntry {
         Self {
             target,
             incarnation,
-            wish: goal,
+            goal,
             requested_by,
             why: CANCELLED_REASON.into(),
             outcome: Outcome::Withdrawn,
@@ -114,7 +115,7 @@ impl History {
                 matches!(last.entry.outcome, Outcome::Exhausted { .. })
                     && last.entry.incarnation == entry.incarnation
             }
-            Outcome::TurnedOn if entry.wish == FenceGoal::On => {
+            Outcome::TurnedOn if entry.goal == FenceGoal::On => {
                 last.entry.outcome == Outcome::TurnedOn
             }
             _ => false,

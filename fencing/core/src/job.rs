@@ -40,7 +40,7 @@ pub enum JobEvent {
     /// An administrator confirms that this incarnation, or every one, is off.
     Confirmed(Option<Incarnation>, Text),
     /// The target was seen alive in this incarnation, which may be a new boot.
-    Reborn(Incarnation),
+    NewIncarnation(Incarnation),
     /// The Raft log records that the target's watchdog timeout has elapsed.
     Waited(Proof),
     /// All requests are withdrawn.
@@ -114,7 +114,9 @@ impl FencingJob {
         context: &mut JobContext<'_>,
         effects: &mut Vec<Effect>,
     ) {
-        use JobEvent::{Asked, Changed, Confirmed, Reborn, Replied, Waited, Withdrawn, Woken};
+        use JobEvent::{
+            Asked, Changed, Confirmed, NewIncarnation, Replied, Waited, Withdrawn, Woken,
+        };
         use State::{Delaying, Ended, Exhausted, Trying, TurningOn};
         match (&self.state, event) {
             // Duplicate requests are merged. A new one ends the backoff of an exhausted job.
@@ -162,13 +164,13 @@ impl FencingJob {
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
 
             (Ended, Asked(..) | Replied(..) | Woken | Changed) => {}
-            (Ended, Confirmed(..) | Reborn(..) | Waited(..) | Withdrawn) => {}
+            (Ended, Confirmed(..) | NewIncarnation(..) | Waited(..) | Withdrawn) => {}
 
             // Confirmations and withdrawals are handled alike in every state except `Ended`.
             (_, Confirmed(incarnation, confirmed_by)) => {
                 self.handle_manual_confirmation(incarnation, confirmed_by, now, context, effects)
             }
-            (_, Reborn(seen)) => self.handle_new_boot(seen, now, context, effects),
+            (_, NewIncarnation(seen)) => self.handle_new_boot(seen, now, context, effects),
             (_, Waited(proof)) => self.handle_watchdog_expiry(&proof, now, context, effects),
             (_, Withdrawn) => self.cancel(now, context, effects),
         }

@@ -62,11 +62,13 @@ pub enum PowerState {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ManualFenceRequest {
     /// The requested action: off, reboot or on.
-    pub wish: FenceGoal,
+    #[serde(rename = "wish")]
+    pub goal: FenceGoal,
     /// The user or node that made the request.
     pub by: Text,
     /// The target's incarnation at the time of the request. The request does not apply to a later boot.
-    pub life: Option<Incarnation>,
+    #[serde(rename = "life")]
+    pub incarnation: Option<Incarnation>,
 }
 
 /// A committed fact about one node.
@@ -139,7 +141,7 @@ impl NodeRecord {
     /// Whether the node has joined in a boot that the job did not power off.
     fn has_joined_since(&self, job: &HistoryEntry) -> bool {
         match (self.state, job.incarnation) {
-            (NodeState::Member(_), _) if job.wish == FenceGoal::On => true,
+            (NodeState::Member(_), _) if job.goal == FenceGoal::On => true,
             (NodeState::Member(now) | NodeState::Left(now), Some(old)) => now.boot != old.boot,
             (NodeState::Member(_), None) => true,
             _ => false,
@@ -150,8 +152,8 @@ impl NodeRecord {
         use PowerState::{Booting, HeldOff, On, OnOwed};
         match (self.power, event) {
             (_, NodeEvent::Joined(_)) => On,
-            (HeldOff, NodeEvent::Requested(request)) if request.wish != FenceGoal::Off => On,
-            (power, NodeEvent::Reported(job)) => match (power, &job.outcome, job.wish) {
+            (HeldOff, NodeEvent::Requested(request)) if request.goal != FenceGoal::Off => On,
+            (power, NodeEvent::Reported(job)) => match (power, &job.outcome, job.goal) {
                 // Ignore the result of a reboot that began before the request to stay off.
                 (HeldOff, _, FenceGoal::Reboot) => HeldOff,
                 (_, Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Reboot) => OnOwed,
@@ -162,7 +164,7 @@ impl NodeRecord {
             },
             (power, NodeEvent::Answered(verdict)) if self.ends_request(event) => {
                 let is_member = matches!(self.state, NodeState::Member(_));
-                match (power, &verdict.proof, self.request.as_ref().map(|it| it.wish)) {
+                match (power, &verdict.proof, self.request.as_ref().map(|it| it.goal)) {
                     (_, Proof::PoweredOff { .. }, Some(FenceGoal::Off)) => HeldOff,
                     // The previous DC may just have powered off the new boot.
                     (On | Booting(_), Proof::NewBoot { .. }, Some(FenceGoal::Reboot))
@@ -182,18 +184,18 @@ impl NodeRecord {
         match event {
             NodeEvent::Cancelled => true,
             NodeEvent::Joined(new) => {
-                request.life.is_none_or(|requested| requested.boot != new.boot)
+                request.incarnation.is_none_or(|requested| requested.boot != new.boot)
             }
             // Manual and watchdog confirmations apply to the host in any boot.
             NodeEvent::Answered(verdict) => {
-                let boots = request.life.zip(verdict.incarnation);
-                !(request.wish.needs_off()
+                let boots = request.incarnation.zip(verdict.incarnation);
+                !(request.goal.needs_off()
                     && matches!(verdict.proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
                     && boots.is_some_and(|(requested, ended)| requested.boot != ended.boot))
             }
             // A power-on produces no fencing confirmation, so one attempt completes the request.
             NodeEvent::Reported(job) => {
-                request.wish == FenceGoal::On
+                request.goal == FenceGoal::On
                     && !matches!(job.outcome, Outcome::Proven(_) | Outcome::Exhausted { .. })
             }
             _ => false,

@@ -30,14 +30,14 @@ impl PendingRequests {
     /// Adds a request. Returns `false` for a duplicate.
     pub fn insert(&mut self, request: Request) -> bool {
         let same = |r: &Request| {
-            r.wish == request.wish
+            r.goal == request.goal
                 && r.incarnation == request.incarnation
                 && r.requested_by == request.requested_by
         };
         if self.iter().any(same) {
             return false;
         }
-        self.stay_off = request.wish == FenceGoal::Off || (self.stay_off && !request.anew);
+        self.stay_off = request.goal == FenceGoal::Off || (self.stay_off && !request.anew);
         self.latest_number += 1;
         self.pending.push(NumberedRequest { number: self.latest_number, request });
         true
@@ -61,11 +61,11 @@ impl PendingRequests {
     }
 
     pub fn needs_power_off(&self) -> bool {
-        self.iter().any(|r| r.wish.needs_off())
+        self.iter().any(|r| r.goal.needs_off())
     }
 
     pub fn needs_power_on(&self) -> bool {
-        self.iter().any(|r| r.wish == FenceGoal::On)
+        self.iter().any(|r| r.goal == FenceGoal::On)
     }
 
     /// Suppresses the power-on of a reboot.
@@ -84,7 +84,7 @@ impl PendingRequests {
     pub fn boots_requested_up_to(&self, request_number: u64) -> Vec<Option<BootId>> {
         self.pending
             .iter()
-            .filter(|s| s.number <= request_number && s.request.wish.needs_off())
+            .filter(|s| s.number <= request_number && s.request.goal.needs_off())
             .map(|s| s.request.incarnation.map(|i| i.boot))
             .collect()
     }
@@ -98,7 +98,7 @@ impl PendingRequests {
         let mut remaining = Vec::new();
         for pending in self.pending.drain(..) {
             let incarnation = pending.request.incarnation;
-            if !(pending.request.wish.needs_off() && covers(incarnation)) {
+            if !(pending.request.goal.needs_off() && covers(incarnation)) {
                 remaining.push(pending);
                 continue;
             }
@@ -149,12 +149,12 @@ impl PendingRequests {
         elapsed: Duration,
     ) -> HistoryEntry {
         let last = requests.last();
-        let goal = last.map_or(FenceGoal::Off, |r| r.wish);
+        let goal = last.map_or(FenceGoal::Off, |r| r.goal);
         HistoryEntry {
             target: target.clone(),
             incarnation: last.and_then(|r| r.incarnation),
             // Record the actual action, because "reboot" obliges any leader to power the host on.
-            wish: if self.stay_off && goal == FenceGoal::Reboot { FenceGoal::Off } else { goal },
+            goal: if self.stay_off && goal == FenceGoal::Reboot { FenceGoal::Off } else { goal },
             requested_by: join_unique(requests.iter().map(|r| &r.requested_by)),
             why: join_unique(requests.iter().map(|r| &r.why)),
             outcome,

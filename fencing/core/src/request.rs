@@ -13,7 +13,7 @@ pub struct Request {
     /// The incarnation to fence, or `None` for a node that was never seen. A newer boot is not fenced.
     pub incarnation: Option<Incarnation>,
     /// The requested action.
-    pub wish: FenceGoal,
+    pub goal: FenceGoal,
     /// A delay in addition to the devices' own.
     pub delay: RequestDelay,
     /// Whether to fence again even if the incarnation's fencing was already confirmed. An operator who repeats a

@@ -92,7 +92,8 @@ pub struct LogState {
     /// Whether the node is the only voter according to its own Raft log.
     pub is_sole_voter: bool,
     /// Whether the node is the Raft leader, or may elect itself at any moment.
-    pub is_in_charge: bool,
+    #[serde(rename = "is_in_charge")]
+    pub can_lead: bool,
 }
 
 impl LogState {
@@ -102,6 +103,6 @@ impl LogState {
     /// cannot be newer.
     pub fn supersedes(self, peer: Self, wins_ties: bool) -> bool {
         let is_tie_won = self.last == peer.last && (wins_ties || !peer.is_sole_voter);
-        !peer.is_in_charge && (self.last > peer.last || is_tie_won)
+        !peer.can_lead && (self.last > peer.last || is_tie_won)
     }
 }

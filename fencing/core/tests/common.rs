@@ -34,7 +34,7 @@ pub fn request(target: &str, goal: FenceGoal, boot: u64) -> Request {
     Request {
         target: target.into(),
         incarnation: boot_incarnation(boot),
-        wish: goal,
+        goal,
         delay: RequestDelay::Add(Duration::ZERO),
         anew: false,
         requested_by: "policy".into(),
@@ -113,14 +113,7 @@ pub fn render_effect(effect: &Effect) -> String {
         Effect::Exhausted { target, why, retry_at } => {
             format!("exhausted {target} until {}: {why}", retry_at.elapsed().as_millis())
         }
-        Effect::Note(HistoryEntry {
-            target,
-            incarnation,
-            wish: goal,
-            requested_by,
-            outcome,
-            ..
-        }) => {
+        Effect::Note(HistoryEntry { target, incarnation, goal, requested_by, outcome, .. }) => {
             let outcome = match outcome {
                 Outcome::Proven(_) => "proven".into(),
                 Outcome::TurnedOn => "turned on".into(),

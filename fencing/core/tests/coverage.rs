@@ -16,7 +16,7 @@ const HOUR: i64 = 3600;
 
 fn device_check(node: &str, device: &str, target: &str, reply: Reply) -> DeviceCheck {
     DeviceCheck {
-        misleads: false,
+        controls_wrong_host: false,
         node: node.into(),
         device: device.into(),
         target: Some(target.into()),
@@ -25,7 +25,7 @@ fn device_check(node: &str, device: &str, target: &str, reply: Reply) -> DeviceC
         took_ms: 12,
         round_trip_us: None,
         session: None,
-        concerns: Vec::new(),
+        warnings: Vec::new(),
     }
 }
 
@@ -57,7 +57,7 @@ fn full_coverage_has_a_summary_and_no_problems() {
     let found = coverage_report(&devices, &Topology::new(), &nodes, &checks);
     assert_eq!(found.verdict, "every node can be fenced by 2 others");
     assert!(found.covers_all_targets());
-    assert_eq!(found.troubles, Vec::<&str>::new());
+    assert_eq!(found.problems, Vec::<&str>::new());
 }
 
 #[test]
@@ -71,9 +71,9 @@ fn node_is_uncovered_if_only_it_reaches_its_device() {
     let found = coverage_report(&devices, &Topology::new(), &nodes, &checks);
     assert_eq!(found.verdict, "n2 could not be fenced now");
     assert!(!found.covers_all_targets());
-    assert_eq!(found.troubles.len(), 1);
+    assert_eq!(found.problems.len(), 1);
     let expected = "n2 could not be fenced now: f-n2 from n1, n3: unreachable: no answer.";
-    assert!(found.troubles[0].starts_with(expected), "{}", found.troubles[0]);
+    assert!(found.problems[0].starts_with(expected), "{}", found.problems[0]);
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn single_remaining_executor_is_reported() {
     let found = coverage_report(&devices, &Topology::new(), &nodes, &checks);
     assert_eq!(found.verdict, "every node can be fenced by one other node");
     let expected = "only n2 could fence n1 now: f-n1 from n3: unreachable: no answer.";
-    assert!(found.troubles[0].starts_with(expected), "{}", found.troubles[0]);
+    assert!(found.problems[0].starts_with(expected), "{}", found.problems[0]);
 }
 
 #[test]
@@ -94,14 +94,14 @@ fn missing_device_is_a_problem_and_an_untested_one_is_not() {
     devices.pop();
     let found = coverage_report(&devices, &Topology::new(), &nodes, &checks);
     assert!(
-        found.troubles[0].starts_with("no fence device is configured for n3"),
+        found.problems[0].starts_with("no fence device is configured for n3"),
         "{:?}",
-        found.troubles
+        found.problems
     );
     let (devices, nodes, _) = fully_covered_cluster();
     let found = coverage_report(&devices, &Topology::new(), &nodes, &[]);
     assert_eq!(found.verdict, "not tested yet for n1, n2, n3: run 'rota stonith check'");
-    assert_eq!(found.troubles, Vec::<&str>::new());
+    assert_eq!(found.problems, Vec::<&str>::new());
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn an_unusable_fencing_level_is_reported() {
         let mut topology = Topology::new();
         topology.add("n2".into(), 1, level.into_iter().map(DeviceId::from));
         let found = coverage_report(&devices, &topology, &nodes, &checks);
-        let [trouble] = found.troubles.as_slice() else { panic!("{found:?}") };
+        let [trouble] = found.problems.as_slice() else { panic!("{found:?}") };
         assert!(
             trouble.starts_with("n2 could not be fenced") && trouble.contains(why),
             "{trouble}"
@@ -226,7 +226,7 @@ fn an_unusable_fencing_level_is_reported() {
 
         topology.add("n2".into(), 2, [DeviceId::from("f-n2")]);
         let found = coverage_report(&devices, &topology, &nodes, &checks);
-        assert!(found.covers_all_targets() && found.troubles[0].contains(why), "{found:?}");
+        assert!(found.covers_all_targets() && found.problems[0].contains(why), "{found:?}");
     }
 }
 
@@ -234,23 +234,23 @@ fn an_unusable_fencing_level_is_reported() {
 #[test]
 fn duplicate_bmc_address_is_reported() {
     let (_, nodes, checks) = fully_covered_cluster();
-    let troubles = |agent: &str| {
+    let problems = |agent: &str| {
         let devices =
             [("n1", "10.0.0.1"), ("n2", "10.0.0.1"), ("n3", "10.0.0.3")].map(|(host, ip)| {
                 let params = [("pcmk_host_list", host), ("ip", ip)];
                 Device::from_params(format!("f-{host}").as_str().into(), agent, params).0
             });
-        coverage_report(&devices, &Topology::new(), &nodes, &checks).troubles
+        coverage_report(&devices, &Topology::new(), &nodes, &checks).problems
     };
     for agent in ["fence_rota_ipmi", "fence_ipmilan"] {
-        let found = troubles(agent);
+        let found = problems(agent);
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(
             found[0].starts_with("f-n1 is configured for n1 but has the address of f-n2"),
             "{found:?}"
         );
     }
-    assert_eq!(troubles("fence_apc"), Vec::<&str>::new(), "it has outlets");
+    assert_eq!(problems("fence_apc"), Vec::<&str>::new(), "it has outlets");
 }
 
 #[test]
@@ -277,7 +277,7 @@ fn a_witness_needs_no_device_and_can_fence_others() {
         CoverageReport::with_witnesses(inputs, checks.clone(), &["n3".into()])
     };
     let found = check(&devices[..2], &nodes[..]);
-    assert!(found.covers_all_targets() && found.troubles.is_empty(), "{found:?}");
+    assert!(found.covers_all_targets() && found.problems.is_empty(), "{found:?}");
     assert_eq!(found.verdict, "every node that runs resources can be fenced by 2 others");
     let without_n1 = check(&devices[..2], &nodes[1..]).filter_by(Some("n2"), None);
     assert_eq!(without_n1.verdict, "n2 can be fenced by one other node");

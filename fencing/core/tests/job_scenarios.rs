@@ -325,7 +325,7 @@ fn reboot_of_an_earlier_incarnation_does_not_undo_off() {
     w.submit(request("n3", FenceGoal::Reboot, 7));
     let after = w.reply(2, off_reply());
     assert_eq!(after.len(), 2, "proven and noted, no on: {after:?}");
-    let manual = Request { wish: FenceGoal::Reboot, ..admin };
+    let manual = Request { goal: FenceGoal::Reboot, ..admin };
     w.submit(manual);
     assert_eq!(w.reply(3, off_reply()).last(), Some(&"run 4 on n1: bmc-n3 on n3".to_owned()));
     w.reply(4, Reply::On);
@@ -359,7 +359,7 @@ fn an_incarnation_requested_during_a_power_off_needs_another_power_off() {
 
 fn new_boot_event(boot: u64) -> Event {
     let incarnation = Incarnation { boot: BootId(boot), start: StartId(2) };
-    Event::Reborn { target: "n3".into(), incarnation }
+    Event::NewIncarnation { target: "n3".into(), incarnation }
 }
 
 #[test]
@@ -390,7 +390,7 @@ fn manual_confirmation_completes_the_job() {
     let mut w = three_node_cluster();
     w.submit(request("n3", FenceGoal::Reboot, 7));
     let confirmed =
-        |life| Event::Confirmed { target: "n3".into(), incarnation: life, who: "root".into() };
+        |incarnation| Event::Confirmed { target: "n3".into(), incarnation, who: "root".into() };
     assert_eq!(
         w.send(confirmed(boot_incarnation(7))),
         [
@@ -575,7 +575,7 @@ fn history_is_bounded_and_a_dead_device_does_not_fill_it() {
     let mut entry = HistoryEntry {
         target: "n3".into(),
         incarnation: boot_incarnation(7),
-        wish: FenceGoal::Off,
+        goal: FenceGoal::Off,
         requested_by: "policy".into(),
         why: "lost".into(),
         outcome: Outcome::TurnedOn,
@@ -595,7 +595,7 @@ fn history_is_bounded_and_a_dead_device_does_not_fill_it() {
 
 fn heartbeats_from(names: &[&str]) -> Event {
     let nodes = names.iter().map(|name| (*name).into()).collect();
-    Event::Heard { nodes, copies: Default::default() }
+    Event::Reachable { nodes, copies: Default::default() }
 }
 
 /// The target is fenced for a failed stop, so it is still sending heartbeats.

@@ -78,7 +78,7 @@ const STEPS: [(&str, Step); 12] = [
     }),
     ("seen as new boot", |harness| {
         let incarnation = Incarnation { boot: BootId(9), start: StartId(1) };
-        harness.send(Event::Reborn { target: "n3".into(), incarnation })
+        harness.send(Event::NewIncarnation { target: "n3".into(), incarnation })
     }),
     ("withdrawn", |harness| harness.send(Event::Withdrawn { target: "n3".into() })),
 ];

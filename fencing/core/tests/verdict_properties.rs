@@ -181,7 +181,7 @@ impl PropertyRun {
             }
             TestInput::NewBoot { target, boot } => {
                 self.oracle.observed_boots.insert((node_name(target), boot));
-                Event::Reborn { target: node_name(target), incarnation: incarnation(boot) }
+                Event::NewIncarnation { target: node_name(target), incarnation: incarnation(boot) }
             }
             TestInput::Withdraw { target } => Event::Withdrawn { target: node_name(target) },
         };

@@ -11,7 +11,7 @@ fn liveness_event(nodes: &[&str], relocated: &[&str]) -> Event {
     let names = |names: &[&str]| -> BTreeSet<NodeName> {
         names.iter().map(|name| (*name).into()).collect()
     };
-    Event::Heard { nodes: names(nodes), copies: names(relocated) }
+    Event::Reachable { nodes: names(nodes), copies: names(relocated) }
 }
 
 fn heartbeats_from(nodes: &[&str]) -> Event {

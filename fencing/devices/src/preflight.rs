@@ -24,12 +24,12 @@ pub struct PreflightReport {
     /// The connection details: cipher suite and privilege, or certificate.
     pub session: Option<Text>,
     /// Warnings about a device that responds.
-    pub concerns: Vec<Text>,
+    pub warnings: Vec<Text>,
 }
 
 impl From<Reply> for PreflightReport {
     fn from(reply: Reply) -> Self {
-        Self { reply, round_trip: None, session: None, concerns: Vec::new() }
+        Self { reply, round_trip: None, session: None, warnings: Vec::new() }
     }
 }
 
@@ -91,19 +91,19 @@ impl Registry {
             PreflightReport::from(self.run(call, action, expires_at - Instant::now()).await);
         let is_set = |name: &&str| call.params.get(name).is_some_and(|value| !is_falsy(value));
         if let Some(name) = INSECURE_TLS_PARAMS.iter().find(|name| is_set(name)) {
-            report.concerns.push(format!("the BMC's certificate is not verified ({name})").into());
+            report.warnings.push(format!("the BMC's certificate is not verified ({name})").into());
         }
         if is_set(&MISSING_AS_OFF) {
             let why = format!(
                 "a host that the device does not know counts as off ({MISSING_AS_OFF}): a renamed or moved host would be \
                  recovered while it is running"
             );
-            report.concerns.push(why.into());
+            report.warnings.push(why.into());
         }
         // Recognise IPMI agents by their parameters, because their names vary by vendor.
         let speaks_ipmi = ["cipher", "lanplus"].iter().all(|p| metadata.parameter(p).is_some());
         if speaks_ipmi && ipmi::accepts_cipher_zero(&call.params, expires_at).await {
-            report.concerns.push(CIPHER_ZERO_WARNING.into());
+            report.warnings.push(CIPHER_ZERO_WARNING.into());
         }
         report
     }

@@ -36,7 +36,7 @@ async fn fence(devices: Vec<Device>, topology: Topology, goal: FenceGoal) -> Vec
     let request = Request {
         target: "n3".into(),
         incarnation: None,
-        wish: goal,
+        goal,
         delay: RequestDelay::Skip,
         anew: false,
         requested_by: "test".into(),
@@ -81,7 +81,7 @@ async fn reboot_is_a_confirmed_off_followed_by_on() {
 #[tokio::test]
 async fn a_dead_bmc_leads_to_the_next_level() {
     let (dead, dead_address) = spawn_bmc(Behaviour::default()).await;
-    dead.with_behaviour(|b| b.weather = Box::new(|_, _| PacketFault::Lost));
+    dead.with_behaviour(|b| b.network_faults = Box::new(|_, _| PacketFault::Lost));
     let (_bmc, address) = spawn_bmc(Behaviour::default()).await;
     let mut topology = Topology::new();
     topology.add("n3".into(), 1, ["dead".into()]);
@@ -95,7 +95,8 @@ async fn a_dead_bmc_leads_to_the_next_level() {
 
 #[tokio::test]
 async fn fencing_fails_if_the_bmc_keeps_reporting_power_on() {
-    let (_bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
+    let (_bmc, address) =
+        spawn_bmc(Behaviour { ignores_commands: true, ..Behaviour::default() }).await;
     let mut stuck = device("bmc", &login_params(address));
     stuck.timeouts.off = std::time::Duration::from_secs(1);
     let effects = fence(vec![stuck], Topology::new(), FenceGoal::Off).await;

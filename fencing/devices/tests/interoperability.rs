@@ -58,7 +58,7 @@ async fn the_ipmi_client_interoperates_with_ipmi_sim() {
     // ipmi_sim accepts cipher suite 0.
     let report = rota_fencing_devices::ipmi::preflight(&params_for_port(port), LONG_TIMEOUT).await;
     assert_eq!(report.session.as_deref(), Some("cipher suite 3, operator"));
-    assert!(report.concerns[0].contains("cipher suite 0"), "{report:?}");
+    assert!(report.warnings[0].contains("cipher suite 0"), "{report:?}");
 }
 
 #[tokio::test]

@@ -23,7 +23,9 @@ fn with_network_faults(
     mut fault: impl FnMut(Direction, u8) -> PacketFault + Send + 'static,
 ) -> Behaviour {
     Behaviour {
-        weather: Box::new(move |way, kind| kind.map_or(PacketFault::Pass, |kind| fault(way, kind))),
+        network_faults: Box::new(move |way, kind| {
+            kind.map_or(PacketFault::Pass, |kind| fault(way, kind))
+        }),
         ..Behaviour::default()
     }
 }
@@ -298,7 +300,7 @@ async fn off_needs_two_confirming_status_queries() {
     let (bmc, address) = spawn_bmc(Behaviour { looks_before_off: 3, ..Behaviour::default() }).await;
     let reply = run(&login_params(address), Action::Off).await;
     assert!(expect_verified_off(&reply).contains("2 of 5 status queries"), "{reply}");
-    assert_eq!(bmc.log().looks, 5);
+    assert_eq!(bmc.log().power_queries, 5);
 }
 
 #[tokio::test]
@@ -319,10 +321,11 @@ async fn single_off_reading_does_not_confirm() {
 
 #[tokio::test]
 async fn accepted_off_times_out_if_the_power_stays_on() {
-    let (bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
+    let (bmc, address) =
+        spawn_bmc(Behaviour { ignores_commands: true, ..Behaviour::default() }).await;
     let reply = ipmi::run(&login_params(address), Action::Off, Duration::from_secs(5)).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("stays on")), "{reply}");
-    assert!(bmc.log().looks > 2);
+    assert!(bmc.log().power_queries > 2);
 }
 
 #[tokio::test]
@@ -332,7 +335,7 @@ async fn a_timeout_during_a_status_query_reports_the_last_power_state() {
         responses += u32::from(direction == Direction::Out && kind == COMMAND);
         if responses > 4 { PacketFault::Lost } else { PacketFault::Pass }
     });
-    let (_bmc, address) = spawn_bmc(Behaviour { stuck: true, ..falls_silent }).await;
+    let (_bmc, address) = spawn_bmc(Behaviour { ignores_commands: true, ..falls_silent }).await;
     let reply = ipmi::run(&login_params(address), Action::Off, Duration::from_secs(3)).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("stays on")), "{reply}");
 }
@@ -391,16 +394,17 @@ async fn lost_power_command_is_resent_once_the_bmc_is_idle() {
 
 #[tokio::test]
 async fn lost_session_is_reopened() {
-    let (bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
+    let (bmc, address) =
+        spawn_bmc(Behaviour { ignores_commands: true, ..Behaviour::default() }).await;
     let waiting = tokio::spawn(async move { run(&login_params(address), Action::Off).await });
-    while bmc.log().looks < 3 {
+    while bmc.log().power_queries < 3 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     // Drop all session commands until a second handshake begins.
     bmc.with_behaviour(|b| {
-        b.stuck = false;
+        b.ignores_commands = false;
         let mut reopened = false;
-        b.weather = Box::new(move |_, kind| {
+        b.network_faults = Box::new(move |_, kind| {
             reopened |= kind == Some(0x10);
             if kind == Some(COMMAND) && !reopened { PacketFault::Lost } else { PacketFault::Pass }
         });

@@ -12,8 +12,12 @@ use crate::common::{LONG_TIMEOUT, device_call, expect_verified_off, registry_in,
 
 #[tokio::test]
 async fn a_system_is_not_off_while_its_chassis_has_power() {
-    let (bmc, params) =
-        serve_plain(Behaviour { reports_off: true, stuck: true, ..Behaviour::default() }).await;
+    let (bmc, params) = serve_plain(Behaviour {
+        reports_off: true,
+        ignores_commands: true,
+        ..Behaviour::default()
+    })
+    .await;
     assert_eq!(run(&params, Action::Status).await, Reply::On);
     let reply = run_with_timeout(1_000, &params, Action::Off).await;
     assert!(
@@ -21,7 +25,7 @@ async fn a_system_is_not_off_while_its_chassis_has_power() {
         "{reply}"
     );
 
-    bmc.with_behaviour(|it| it.stuck = false);
+    bmc.with_behaviour(|it| it.ignores_commands = false);
     expect_verified_off(&run(&params, Action::Off).await);
     assert_eq!(run_with_timeout(3_000, &params, Action::Status).await, Reply::Off);
 }
@@ -57,7 +61,7 @@ async fn a_power_off_is_repeated_once_if_the_bmc_was_unreachable_after_it() {
             RequestFault::Answered
         });
         let (_bmc, params) =
-            serve_plain(Behaviour { whims: restarts, ..Behaviour::default() }).await;
+            serve_plain(Behaviour { fault_injector: restarts, ..Behaviour::default() }).await;
         expect_verified_off(&run_with_timeout(60_000, &params, Action::Off).await);
         assert_eq!(resets.lock().unwrap().len(), 2);
     };

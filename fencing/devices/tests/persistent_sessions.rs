@@ -30,7 +30,7 @@ async fn persistent_session_skips_the_login_and_is_replaced_when_lost() {
     refresh_sessions(&device).await;
     let mut is_open = false;
     bmc.with_behaviour(|behaviour| {
-        behaviour.weather = Box::new(move |_, kind| {
+        behaviour.network_faults = Box::new(move |_, kind| {
             is_open |= kind == Some(OPEN_SESSION);
             if is_open { PacketFault::Pass } else { PacketFault::Lost }
         });

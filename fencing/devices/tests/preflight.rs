@@ -13,7 +13,7 @@ async fn check_reports_power_cipher_suite_and_round_trip() {
     assert_eq!(report.reply, Reply::On);
     assert_eq!(report.session.as_deref(), Some("cipher suite 17, operator"));
     assert!(report.round_trip.is_some());
-    assert_eq!(report.concerns, Vec::<&str>::new());
+    assert_eq!(report.warnings, Vec::<&str>::new());
     let log = bmc.log();
     assert_eq!((log.sessions, log.controls), (1, vec![]), "one session, no order");
 }
@@ -24,21 +24,21 @@ async fn check_warns_about_cipher_suite_0() {
     let (_bmc, address) = spawn_bmc(open()).await;
     let report = ipmi::preflight(&login_params(address), LONG_TIMEOUT).await;
     assert_eq!(report.reply, Reply::On);
-    assert!(report.concerns[0].contains("cipher suite 0"), "{:?}", report.concerns);
+    assert!(report.warnings[0].contains("cipher suite 0"), "{:?}", report.warnings);
     // The warning does not depend on a correct password.
     let report =
         ipmi::preflight(&with_params(login_params(address), &[("password", "no")]), LONG_TIMEOUT)
             .await;
     assert_eq!(expect_refused(&report.reply), "wrong password");
-    assert_eq!(report.concerns.len(), 1);
+    assert_eq!(report.warnings.len(), 1);
     // A lost response produces no warning.
-    let weather = Box::new(|way, kind| match (way, kind) {
+    let network_faults = Box::new(|way, kind| match (way, kind) {
         (Direction::Out, Some(0x13)) => PacketFault::Lost,
         _ => PacketFault::Pass,
     });
-    let (_bmc, address) = spawn_bmc(Behaviour { weather, ..open() }).await;
+    let (_bmc, address) = spawn_bmc(Behaviour { network_faults, ..open() }).await;
     let params = with_params(login_params(address), &[("login_timeout", "1")]);
-    assert_eq!(ipmi::preflight(&params, LONG_TIMEOUT).await.concerns.len(), 0, "nothing was shown");
+    assert_eq!(ipmi::preflight(&params, LONG_TIMEOUT).await.warnings.len(), 0, "nothing was shown");
 }
 
 #[tokio::test]
@@ -63,10 +63,10 @@ async fn external_agent_check_queries_status_and_cipher_suite_0() {
     let params = with_params(params, &[("ssl_insecure", "1")]);
     let report = registry.preflight(&device_call("fence_x", params.clone()), LONG_TIMEOUT).await;
     assert_eq!(report.reply, Reply::On);
-    assert_eq!(report.concerns.len(), 2, "{:?}", report.concerns);
+    assert_eq!(report.warnings.len(), 2, "{:?}", report.warnings);
     let params = with_params(params, &[("missing_as_off", "1")]);
     let report = registry.preflight(&device_call("fence_x", params), LONG_TIMEOUT).await;
-    assert!(report.concerns[1].contains("does not know counts as off"), "{:?}", report.concerns);
+    assert!(report.warnings[1].contains("does not know counts as off"), "{:?}", report.warnings);
 }
 
 #[tokio::test]

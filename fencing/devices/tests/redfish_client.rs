@@ -145,13 +145,14 @@ async fn a_timeout_during_a_status_query_reports_the_last_power_state() {
         since_reset += u32::from(since_reset > 0 || method == "POST");
         if since_reset > 2 { RequestFault::Unanswered } else { RequestFault::Answered }
     });
-    let stuck = Behaviour { stuck: true, whims: falls_silent, ..Behaviour::default() };
+    let stuck =
+        Behaviour { ignores_commands: true, fault_injector: falls_silent, ..Behaviour::default() };
     assert_off_times_out(stuck, "accepted ForceOff, the power is on").await;
 }
 
 #[tokio::test]
 async fn stuck_or_busy_bmc_times_out_with_the_cause() {
-    let stuck = Behaviour { stuck: true, ..Behaviour::default() };
+    let stuck = Behaviour { ignores_commands: true, ..Behaviour::default() };
     let slow = Behaviour { looks_on_the_way: 1000, ..Behaviour::default() };
     tokio::join!(
         assert_off_times_out(stuck, "accepted ForceOff, the power is on"),
@@ -263,7 +264,9 @@ async fn a_power_state_that_the_bmc_does_not_know_is_neither_on_nor_off() {
     let system = [("systems_uri", "/redfish/v1/Systems/System.Embedded.1")];
     let params = with_params(idrac.params, &system);
     assert_eq!(run(&params, Action::Status).await, Reply::On);
-    idrac.bmc.with_behaviour(|b| b.whims = with_permanent_fault("GET", UNKNOWN).whims);
+    idrac
+        .bmc
+        .with_behaviour(|b| b.fault_injector = with_permanent_fault("GET", UNKNOWN).fault_injector);
     let reply = run_with_timeout(1000, &params, Action::Status).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("does not know")), "{reply}");
 }
@@ -287,7 +290,7 @@ async fn expired_session_is_reopened() {
     let idrac = serve(Behaviour { looks_on_the_way: 1000, ..Behaviour::default() }).await;
     let (bmc, params) = (idrac.bmc, with_params(idrac.params, &[("auth", "session")]));
     let waiting = tokio::spawn(async move { run(&params, Action::Off).await });
-    wait_until(|| bmc.log().looks >= 3).await;
+    wait_until(|| bmc.log().power_queries >= 3).await;
     bmc.clear_sessions();
     bmc.with_behaviour(|b| b.looks_on_the_way = 0);
     expect_verified_off(&waiting.await.unwrap());
@@ -297,7 +300,7 @@ async fn expired_session_is_reopened() {
 #[tokio::test]
 async fn no_session_is_left_behind() {
     // Covers a refusal, a timeout and a cancellation.
-    let idrac = serve(Behaviour { stuck: true, ..Behaviour::default() }).await;
+    let idrac = serve(Behaviour { ignores_commands: true, ..Behaviour::default() }).await;
     let session = with_params(idrac.params, &[("auth", "session")]);
     let lost = with_params(session.clone(), &[("systems_uri", "/redfish/v1/Systems/other")]);
     expect_refused(&run(&lost, Action::Off).await);
@@ -324,11 +327,11 @@ async fn check_reports_the_certificate_without_changing_power() {
         assert!(session.starts_with("TLS, pinned certificate "), "{session}");
         assert!(report.round_trip.is_some());
         // This BMC has no account service.
-        assert!(matches!(&report.concerns[..], [only] if only.contains("could not verify")));
+        assert!(matches!(&report.warnings[..], [only] if only.contains("could not verify")));
     }
     let insecure = with_params(served.unpinned_params, &[("tls_insecure", "1")]);
     let report = redfish::preflight(&insecure, LONG_TIMEOUT).await;
-    assert!(report.concerns[0].contains("tls_fingerprint="), "{:?}", report.concerns);
+    assert!(report.warnings[0].contains("tls_fingerprint="), "{:?}", report.warnings);
     assert_eq!(run(&served.params, Action::Status).await, Reply::On);
     let graceful_only =
         Behaviour { resets: vec!["On", "GracefulShutdown"], ..Behaviour::default() };

@@ -150,7 +150,7 @@ async fn a_truncated_401_is_not_repeated() {
 #[tokio::test]
 async fn the_check_verifies_the_privilege_or_says_that_it_could_not() {
     let ilo = |granted| json!({"Hpe": {"Privileges": {"VirtualPowerAndResetPriv": granted}}});
-    for (mut account, passes, concerns) in [
+    for (mut account, passes, warnings) in [
         (json!({"RoleId": "Operator"}), true, 0),
         (json!({"RoleId": "ReadOnly"}), false, 0),
         (json!({"RoleId": "ReadOnly", "Oem": ilo(true)}), true, 0),
@@ -162,8 +162,8 @@ async fn the_check_verifies_the_privilege_or_says_that_it_could_not() {
         let (params, requests) = serve(NONE, account.clone()).await;
         let found = redfish::preflight(&params, LONG_TIMEOUT).await;
         assert_eq!(
-            (found.reply == Reply::On, found.concerns.len()),
-            (passes, concerns),
+            (found.reply == Reply::On, found.warnings.len()),
+            (passes, warnings),
             "{account}: {found:?}"
         );
         assert!(requests.lock().unwrap().iter().all(|request| request.starts_with("GET")));

@@ -69,8 +69,8 @@ async fn ca_file_checks_the_host_name_and_a_pin_does_not() {
 async fn plain_http_must_be_enabled_explicitly() {
     let (_bmc, params) = serve_plain(Behaviour::default()).await;
     for other in [("ssl", "0"), ("ssl_insecure", "1")] {
-        let unasked = with_params(params.clone(), &[("plain_http", "0"), other]);
-        let reply = run(&unasked, Action::Status).await;
+        let untested_from = with_params(params.clone(), &[("plain_http", "0"), other]);
+        let reply = run(&untested_from, Action::Status).await;
         assert!(expect_refused(&reply).ends_with("does not speak TLS on this port"), "{reply}");
     }
     assert_eq!(run(&params, Action::Status).await, Reply::On);

@@ -413,8 +413,8 @@ impl Peer {
     /// The peer's entry in the status table.
     pub(crate) fn status(&self, peer: NodeId, now: Moment, options: &Options) -> PeerStatus {
         let standing = match &self.state {
-            PeerState::NeverSeen { .. } => PeerLiveness::Unheard,
-            PeerState::Reachable(_) => PeerLiveness::Heard,
+            PeerState::NeverSeen { .. } => PeerLiveness::NeverSeen,
+            PeerState::Reachable(_) => PeerLiveness::Reachable,
             PeerState::Lost { liveness, reason, stable_since, .. }
                 if now.since(liveness.timeout_start) < options.late_threshold() =>
             {

@@ -92,7 +92,7 @@ pub enum Report {
     },
     /// All peers that are lost or on probation but still send heartbeats, reported on every change. They are certainly
     /// not powered off.
-    StillTalking(BTreeMap<NodeId, Incarnation>),
+    FencedPeerAlive(BTreeMap<NodeId, Incarnation>),
     /// The suspects: peers that have been silent for 0.4 s, but not yet for the detection time. They may be powered off.
     Quiet(BTreeSet<NodeId>),
     /// A peer left gracefully.
@@ -118,7 +118,7 @@ pub enum Report {
         peer: NodeId,
         /// The link whose state changed.
         link: LinkId,
-        /// The link's new state: up ([`LinkState::Heard`]) or down ([`LinkState::Lost`]).
+        /// The link's new state: up ([`LinkState::Up`]) or down ([`LinkState::Lost`]).
         state: LinkState,
     },
     /// The preferred link to a peer has changed. `None` means that no link is usable.
@@ -129,7 +129,7 @@ pub enum Report {
         link: Option<LinkId>,
     },
     /// This thread woke up late. The gap does not count against the peers, but they may have declared this node lost.
-    Overslept {
+    WokeLate {
         /// How late the heartbeat thread woke up.
         by: Duration,
     },

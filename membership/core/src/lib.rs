@@ -9,7 +9,7 @@
 //!   sent within the detection time. A replayed packet therefore never makes a dead peer look alive, and a one-way link
 //!   counts as down on both sides.
 //! * **A healthy peer is lost only after the detection time of silence on all links.** Time during which this node was
-//!   not listening does not count (see [`Report::Overslept`]).
+//!   not listening does not count (see [`Report::WokeLate`]).
 //! * **A lost peer does not flap.** The same incarnation must pass a probation of regular heartbeats before it is
 //!   reported again. A new incarnation is reported at once, unless its host was lost repeatedly.
 //! * **A peer whose main loop makes no progress is lost**, even if its heartbeats arrive.

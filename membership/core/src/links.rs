@@ -16,7 +16,7 @@ pub enum LinkState {
     /// No fresh heartbeat has ever arrived on the link.
     Untried,
     /// The link is up: heartbeats pass in both directions.
-    Heard,
+    Up,
     /// The link has been silent for at least half of its timeout.
     Late,
     /// The link works in one direction only, or has been silent for the detection time (0.4 s if that is longer).
@@ -200,7 +200,7 @@ impl Link {
             {
                 LinkState::Late
             }
-            LinkLiveness::Up { .. } => LinkState::Heard,
+            LinkLiveness::Up { .. } => LinkState::Up,
         }
     }
 
@@ -232,7 +232,7 @@ impl Link {
         match self.state(now, options) {
             LinkState::Untried | LinkState::Lost => None,
             LinkState::Late => Some(lost + 1000),
-            LinkState::Heard => Some(lost),
+            LinkState::Up => Some(lost),
         }
     }
 }

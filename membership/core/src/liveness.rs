@@ -45,8 +45,8 @@ impl Liveness {
             progressed_at: now,
             stall_timer_was_reset: false,
             reachability_version: heartbeat.hears_version,
-            reachable_peers: heartbeat.hears.clone(),
-            probation_peers: heartbeat.wary.clone(),
+            reachable_peers: heartbeat.reachable_peers.clone(),
+            probation_peers: heartbeat.on_probation.clone(),
             is_reexecuting: heartbeat.back_soon,
             is_suspect: false,
             gaps: HeartbeatGaps::new(now),
@@ -70,8 +70,8 @@ impl Liveness {
         let newer = heartbeat.hears_version > self.reachability_version;
         if newer {
             self.reachability_version = heartbeat.hears_version;
-            self.reachable_peers = heartbeat.hears.clone();
-            self.probation_peers = heartbeat.wary.clone();
+            self.reachable_peers = heartbeat.reachable_peers.clone();
+            self.probation_peers = heartbeat.on_probation.clone();
         }
         newer
     }

@@ -20,9 +20,9 @@ pub struct Heartbeat {
     /// The version of the sender's peer lists (`hears` and `wary`), incremented on each change.
     pub hears_version: u64,
     /// The peers that the sender counts as reachable.
-    pub hears: Arc<[(NodeId, Incarnation)]>,
+    pub reachable_peers: Arc<[(NodeId, Incarnation)]>,
     /// The peers that the sender has on probation. Older versions leave it empty.
-    pub wary: Arc<[(NodeId, Incarnation)]>,
+    pub on_probation: Arc<[(NodeId, Incarnation)]>,
     /// The sender is leaving gracefully.
     pub leaving: bool,
     /// The sender's daemon is about to re-execute. Its resources keep running, and the next incarnation follows

@@ -21,17 +21,17 @@ pub struct ReachabilityRow {
     /// The reporting node's incarnation.
     pub incarnation: Incarnation,
     /// The peers that the reporting node counts as reachable.
-    pub hears: BTreeMap<NodeId, Incarnation>,
+    pub reachable_peers: BTreeMap<NodeId, Incarnation>,
     /// The peers that the reporting node reaches, but has on probation after repeated losses. Listing them does not
     /// count against the reporting node.
-    pub wary: BTreeMap<NodeId, Incarnation>,
+    pub on_probation: BTreeMap<NodeId, Incarnation>,
 }
 
 impl ReachabilityRow {
     /// The row of a node that reaches no peer.
     #[must_use]
     pub const fn isolated(incarnation: Incarnation) -> Self {
-        Self { incarnation, hears: BTreeMap::new(), wary: BTreeMap::new() }
+        Self { incarnation, reachable_peers: BTreeMap::new(), on_probation: BTreeMap::new() }
     }
 }
 
@@ -57,7 +57,7 @@ impl Reachability {
         else {
             return false;
         };
-        row.wary.get(&sender) == Some(&sender_row.incarnation)
+        row.on_probation.get(&sender) == Some(&sender_row.incarnation)
     }
 
     fn pairs(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
@@ -69,7 +69,7 @@ impl Reachability {
     pub fn ignoring_probation(&self) -> Self {
         let mut rows = self.rows.clone();
         for row in rows.values_mut() {
-            row.hears.extend(std::mem::take(&mut row.wary));
+            row.reachable_peers.extend(std::mem::take(&mut row.on_probation));
         }
         Self { rows }
     }
@@ -79,7 +79,7 @@ impl Reachability {
         let all = self
             .rows
             .values()
-            .flat_map(|row| row.wary.iter().map(|(n, incarnation)| (*n, *incarnation)));
+            .flat_map(|row| row.on_probation.iter().map(|(n, incarnation)| (*n, *incarnation)));
         all.filter(|(node, incarnation)| {
             self.rows.get(node).is_some_and(|row| row.incarnation == *incarnation)
         })
@@ -90,7 +90,7 @@ impl Reachability {
         else {
             return false;
         };
-        receiver == sender || row.hears.get(&sender) == Some(&sender_row.incarnation)
+        receiver == sender || row.reachable_peers.get(&sender) == Some(&sender_row.incarnation)
     }
 }
 

@@ -29,7 +29,7 @@ pub struct Membership {
     main_loop_iterations: u64,
     /// When the local main loop last made progress.
     progressed_at: Option<Moment>,
-    /// The last value reported in [`Report::StillTalking`].
+    /// The last value reported in [`Report::FencedPeerAlive`].
     lost_but_sending: BTreeMap<NodeId, Incarnation>,
     /// The last value reported in [`Report::Quiet`].
     silent_peers: BTreeSet<NodeId>,
@@ -190,7 +190,7 @@ impl Membership {
         let change = peer.on_heartbeat(now, heartbeat, &self.options);
         let came_up = peer.links.get_mut(&link_id).is_some_and(|link| link.mark_up(now, echo));
         if came_up {
-            let state = LinkState::Heard;
+            let state = LinkState::Up;
             effects.push(Effect::Report(Report::LinkChanged { peer: from, link: link_id, state }));
         }
         let changed = change.is_some();
@@ -331,8 +331,8 @@ impl Membership {
             echoes: [None, None],
             progress: self.main_loop_iterations,
             hears_version: self.reachability_version,
-            hears: self.reachable_peers.clone(),
-            wary: self.probation_peers.clone(),
+            reachable_peers: self.reachable_peers.clone(),
+            on_probation: self.probation_peers.clone(),
             leaving: matches!(self.leave_state, LeaveState::Leaving { .. }),
             back_soon: self.is_reexecuting,
         }

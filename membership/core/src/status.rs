@@ -37,9 +37,9 @@ pub struct PeerStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerLiveness {
     /// Configured, but not seen since this daemon started.
-    Unheard,
+    NeverSeen,
     /// The peer is reachable: its heartbeats arrive.
-    Heard,
+    Reachable,
     /// Lost without a graceful leave.
     Lost(LostReason),
     /// On probation after a loss, with the remaining time.

@@ -67,7 +67,7 @@ fn concurrent_copy_is_never_accepted_as_a_reboot() {
     let both = hosts.status_after_running(&[ORIGINAL, COPY]);
     assert_eq!(
         (both.standing, both.incarnation),
-        (PeerLiveness::Heard, Some(incarnation_of(ORIGINAL)))
+        (PeerLiveness::Reachable, Some(incarnation_of(ORIGINAL)))
     );
 
     let silent = hosts.status_after_running(&[COPY]);
@@ -77,7 +77,7 @@ fn concurrent_copy_is_never_accepted_as_a_reboot() {
     let fenced = hosts.status_after_running(&[COPY, REBOOTED]);
     assert_eq!(
         (fenced.standing, fenced.incarnation),
-        (PeerLiveness::Heard, Some(incarnation_of(REBOOTED)))
+        (PeerLiveness::Reachable, Some(incarnation_of(REBOOTED)))
     );
     assert!(both.has_twin && silent.has_twin && fenced.has_twin);
 }
@@ -89,7 +89,7 @@ fn instant_reboot_is_not_taken_for_a_copy() {
     let next = hosts.status_after_running(&[REBOOTED]);
     assert_eq!(
         (next.standing, next.incarnation),
-        (PeerLiveness::Heard, Some(incarnation_of(REBOOTED)))
+        (PeerLiveness::Reachable, Some(incarnation_of(REBOOTED)))
     );
 }
 

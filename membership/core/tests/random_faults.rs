@@ -44,13 +44,13 @@ fn random_fault(rng: &mut Rng) -> String {
 
 /// Whether the node was killed or left and was not started again.
 fn is_down(node: u64, commands: &[String]) -> bool {
-    let concerns = |verbs: &[&str], command: &str| {
+    let applies_to = |verbs: &[&str], command: &str| {
         verbs.iter().any(|verb| command == format!("{verb} {node}"))
     };
     let newest_first = commands.iter().rev();
     newest_first
         .map(|command| {
-            (concerns(&["kill", "leave"], command), concerns(&["start", "boot"], command))
+            (applies_to(&["kill", "leave"], command), applies_to(&["start", "boot"], command))
         })
         .find(|(down, up)| *down || *up)
         .is_some_and(|(down, _)| down)

@@ -18,10 +18,14 @@ fn matrix_with_cuts(nodes: u32, cuts: &BTreeSet<(u32, u32)>) -> Reachability {
     let row = |local_id: u32| {
         let reachable =
             (1..=nodes).filter(|&other| other != local_id && !cuts.contains(&(local_id, other)));
-        let hears = reachable.map(|other| (NodeId(other), incarnation_of(other))).collect();
+        let reachable_peers =
+            reachable.map(|other| (NodeId(other), incarnation_of(other))).collect();
         (
             NodeId(local_id),
-            ReachabilityRow { hears, ..ReachabilityRow::isolated(incarnation_of(local_id)) },
+            ReachabilityRow {
+                reachable_peers,
+                ..ReachabilityRow::isolated(incarnation_of(local_id))
+            },
         )
     };
     Reachability { rows: (1..=nodes).map(row).collect() }
@@ -148,7 +152,7 @@ fn one_way_link_counts_as_disconnected() {
 fn reaching_an_old_incarnation_counts_as_disconnected() {
     let mut reachability = matrix_with_cuts(3, &BTreeSet::new());
     let row = reachability.rows.get_mut(&NodeId(2)).unwrap();
-    row.hears.insert(NodeId(3), Incarnation { start: StartId(0), ..incarnation_of(3) });
+    row.reachable_peers.insert(NodeId(3), Incarnation { start: StartId(0), ..incarnation_of(3) });
     let group =
         select_members(&reachability, &node_set(1..=3), &node_set(1..=3), NodeId(1)).unwrap();
     assert_eq!(member_ids(&group), [1, 2]);
@@ -212,8 +216,9 @@ fn matrix_with_probation(
     let mut all = matrix_with_cuts(3, &BTreeSet::new());
     if let Some(row) = all.rows.get_mut(&NodeId(observer)) {
         for &other in on_probation {
-            let incarnation = row.hears.remove(&NodeId(other)).expect("it hears everybody");
-            row.wary.insert(NodeId(other), incarnation);
+            let incarnation =
+                row.reachable_peers.remove(&NodeId(other)).expect("it hears everybody");
+            row.on_probation.insert(NodeId(other), incarnation);
         }
     }
     let before = |node: u32| Incarnation { boot: BootId(7), ..incarnation_of(node) };

@@ -353,12 +353,12 @@ fn render_report(report: &Report) -> String {
         Report::LinkChanged { peer, link, state } => format!("link {link} to {peer} {state:?}"),
         Report::BestLinkChanged { peer, link: Some(link) } => format!("uses link {link} to {peer}"),
         Report::BestLinkChanged { peer, link: None } => format!("has no link to {peer}"),
-        Report::Overslept { by } => {
+        Report::WokeLate { by } => {
             format!("overslept by {:?}", Duration::from_millis(by.as_millis() as u64))
         }
         Report::Departed => "departed".into(),
         Report::Quiet(peers) => format!("quiet: {peers:?}"),
-        Report::StillTalking(peers) => {
+        Report::FencedPeerAlive(peers) => {
             let names: Vec<String> = peers.keys().map(|peer| format!("n{peer}")).collect();
             format!("still talking: {}", names.join(" "))
         }
@@ -367,9 +367,10 @@ fn render_report(report: &Report) -> String {
 
 fn render_matrix(reachability: &Reachability) -> String {
     let row = |(id, row): (&NodeId, &rota_membership::ReachabilityRow)| {
-        let heard: Vec<String> = row.hears.keys().map(ToString::to_string).collect();
-        let wary: String = row.wary.keys().map(|node| format!("({node})")).collect();
-        format!("{id}>{}{wary}", heard.join(","))
+        let heard: Vec<String> = row.reachable_peers.keys().map(ToString::to_string).collect();
+        let on_probation: String =
+            row.on_probation.keys().map(|node| format!("({node})")).collect();
+        format!("{id}>{}{on_probation}", heard.join(","))
     };
     reachability.rows.iter().map(row).collect::<Vec<_>>().join(" ")
 }

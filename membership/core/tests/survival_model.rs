@@ -36,7 +36,7 @@ struct Node {
     standing: Standing,
     logged: Logged,
     is_sole_voter: bool,
-    is_in_charge: bool,
+    can_lead: bool,
     has_fenced_peer: bool,
     can_reach_bmc: bool,
     is_removed: bool,
@@ -108,7 +108,7 @@ impl SurvivalModel {
             None => Claim::Open,
         };
         let finding = match (state.is_connected(), own.can_reach_bmc) {
-            (true, _) if own.log >= peer.log && !peer.is_in_charge => Finding::OlderLog,
+            (true, _) if own.log >= peer.log && !peer.can_lead => Finding::OlderLog,
             (true, _) => Finding::NewerLog,
             (false, true) => [Finding::Off, Finding::On][usize::from(peer.is_on)],
             (false, false) => Finding::PowerUnknown,
@@ -149,7 +149,7 @@ impl SurvivalModel {
     }
 
     fn power_off(&self, node: &mut Node) {
-        (node.is_on, node.is_in_charge, node.has_fenced_peer, node.is_stalled) =
+        (node.is_on, node.can_lead, node.has_fenced_peer, node.is_stalled) =
             (false, false, false, false);
         node.waited = Waited::Briefly;
         if !self.has(Weakening::StandingSurvivesReboot) {
@@ -159,7 +159,7 @@ impl SurvivalModel {
 
     fn crash(&self, state: &mut State, index: usize) {
         let node = &mut state.nodes[index];
-        (node.is_in_charge, node.has_fenced_peer, node.waited) = (false, false, Waited::Briefly);
+        (node.can_lead, node.has_fenced_peer, node.waited) = (false, false, Waited::Briefly);
         if node.logged == Logged::Member {
             node.logged = Logged::MemberInThisBoot;
         }
@@ -172,7 +172,7 @@ impl SurvivalModel {
     fn act(&self, state: &mut State, index: usize) {
         let decision = self.decide(state, index);
         let [own, peer] = state.nodes.get_disjoint_mut([index, 1 - index]).unwrap();
-        own.is_in_charge = matches!(decision, Decision::Continue { .. });
+        own.can_lead = matches!(decision, Decision::Continue { .. });
         match decision {
             Decision::VoteTogether => {}
             Decision::Continue { .. } => {
@@ -228,7 +228,7 @@ impl SurvivalModel {
         };
         state.is_connected()
             || !Self::sound_members(state).any(|it| can_continue(&it))
-            || self.settle(*state).nodes.iter().any(|it| it.is_in_charge)
+            || self.settle(*state).nodes.iter().any(|it| it.can_lead)
     }
 
     /// Until a turn has passed, a node that cannot fence does not take the claim from one that can.
@@ -242,8 +242,7 @@ impl SurvivalModel {
             && Self::sound_members(state).count() == 2
             && state.nodes.iter().all(is_fresh)
             && state.nodes.iter().any(|it| it.can_reach_bmc);
-        !is_contest
-            || self.settle(*state).nodes.iter().any(|it| it.is_in_charge && it.can_reach_bmc)
+        !is_contest || self.settle(*state).nodes.iter().any(|it| it.can_lead && it.can_reach_bmc)
     }
 }
 
@@ -257,7 +256,7 @@ impl Model for SurvivalModel {
             standing: Standing::Member,
             logged: Logged::Member,
             is_sole_voter: false,
-            is_in_charge: false,
+            can_lead: false,
             has_fenced_peer: false,
             can_reach_bmc: true,
             is_removed: false,
@@ -295,7 +294,7 @@ impl Model for SurvivalModel {
             Step::Act => self.act(&mut state, index),
             Step::Wait if own.waited == Waited::Briefly => own.waited = Waited::Delay,
             Step::Wait => own.waited = Waited::Turn,
-            Step::Commit if !own.is_in_charge || own.is_stalled || state.committed == 2 => {
+            Step::Commit if !own.can_lead || own.is_stalled || state.committed == 2 => {
                 return None;
             }
             Step::Commit => (own.log, state.committed) = (state.committed + 1, state.committed + 1),
@@ -303,19 +302,19 @@ impl Model for SurvivalModel {
             Step::Heal => {
                 (state.is_split, own.can_reach_bmc, own.is_stalled) = (false, true, false)
             }
-            Step::Rejoin if !is_connected || own.log < peer.log || peer.is_in_charge => {
+            Step::Rejoin if !is_connected || own.log < peer.log || peer.can_lead => {
                 return None;
             }
             Step::Rejoin => {
                 (peer.log, state.floor, state.claim) = (own.log, own.log, None);
                 for node in &mut state.nodes {
-                    (node.is_sole_voter, node.is_in_charge, node.has_fenced_peer) =
+                    (node.is_sole_voter, node.can_lead, node.has_fenced_peer) =
                         (false, false, false);
                     (node.logged, node.waited) = (Logged::Member, Waited::Briefly);
                     node.standing.observe(node.logged, node.is_sole_voter);
                 }
             }
-            Step::RemovePeer if !own.is_in_charge || peer.is_on => return None,
+            Step::RemovePeer if !own.can_lead || peer.is_on => return None,
             // The tie-breaker is removed first, so its record no longer protects the cluster.
             Step::RemovePeer => (peer.is_removed, state.claim, state.floor) = (true, None, 0),
             Step::Split => state.is_split = true,
@@ -335,7 +334,7 @@ impl Model for SurvivalModel {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::<Self>::always(SAFETY, |model, state| {
-                let alone = || state.nodes.iter().filter(|it| it.is_in_charge);
+                let alone = || state.nodes.iter().filter(|it| it.can_lead);
                 !alone().any(|it| it.is_removed)
                     && (model.kind == Kind::Unfenced
                         || alone().count() <= 1 && alone().all(|it| it.log == state.committed))
@@ -368,7 +367,7 @@ impl Model for SurvivalModel {
                 },
             ),
             Property::<Self>::sometimes("the nodes are in charge in turn", |_, state| {
-                state.floor > 0 && state.nodes[1].is_in_charge
+                state.floor > 0 && state.nodes[1].can_lead
             }),
         ]
     }

@@ -22,11 +22,11 @@ struct HeartbeatProto {
     #[prost(uint64, tag = "4")]
     hears_version: u64,
     #[prost(message, repeated, tag = "5")]
-    hears: Vec<PeerProto>,
+    reachable_peers: Vec<PeerProto>,
     #[prost(bool, tag = "6")]
     leaving: bool,
     #[prost(message, repeated, tag = "7")]
-    wary: Vec<PeerProto>,
+    on_probation: Vec<PeerProto>,
     #[prost(bool, tag = "8")]
     back_soon: bool,
 }
@@ -67,8 +67,8 @@ pub(crate) fn encode_heartbeat(heartbeat: &Heartbeat, out: &mut Vec<u8>) {
         echoes: heartbeat.echoes.iter().flatten().map(EchoProto::from).collect(),
         progress: heartbeat.progress,
         hears_version: heartbeat.hears_version,
-        hears: heartbeat.hears.iter().map(peer).collect(),
-        wary: heartbeat.wary.iter().map(peer).collect(),
+        reachable_peers: heartbeat.reachable_peers.iter().map(peer).collect(),
+        on_probation: heartbeat.on_probation.iter().map(peer).collect(),
         leaving: heartbeat.leaving,
         back_soon: heartbeat.back_soon,
     };
@@ -82,7 +82,7 @@ pub(crate) fn decode_heartbeat(
     plaintext: &[u8],
 ) -> Result<Heartbeat, RejectReason> {
     let bytes = HeartbeatProto::decode(plaintext).map_err(|_| RejectReason::Content)?;
-    if bytes.hears.len() > NODES_MAX || bytes.wary.len() > NODES_MAX {
+    if bytes.reachable_peers.len() > NODES_MAX || bytes.on_probation.len() > NODES_MAX {
         return Err(RejectReason::Content);
     }
     let mut echoes = bytes.echoes.into_iter().map(EchoProto::to_echo);
@@ -93,8 +93,8 @@ pub(crate) fn decode_heartbeat(
         echoes: [echoes.next(), echoes.next()],
         progress: bytes.progress,
         hears_version: bytes.hears_version,
-        hears: bytes.hears.iter().map(peer).collect(),
-        wary: bytes.wary.iter().map(peer).collect(),
+        reachable_peers: bytes.reachable_peers.iter().map(peer).collect(),
+        on_probation: bytes.on_probation.iter().map(peer).collect(),
         leaving: bytes.leaving,
         back_soon: bytes.back_soon,
     })
@@ -150,30 +150,29 @@ mod tests {
     }
 
     fn arb_heartbeat() -> impl Strategy<Value = Heartbeat> {
-        let hears =
+        let reachable_peers =
             proptest::collection::vec((any::<u32>().prop_map(NodeId), arb_incarnation()), 0..64);
-        let wary =
+        let on_probation =
             proptest::collection::vec((any::<u32>().prop_map(NodeId), arb_incarnation()), 0..64);
         let numbers = any::<(u64, u64, u64, bool, bool)>();
-        (arb_incarnation(), arb_echo(), arb_echo(), hears, wary, numbers).prop_map(
-            |(incarnation, first, second, hears, wary, numbers)| {
+        (arb_incarnation(), arb_echo(), arb_echo(), reachable_peers, on_probation, numbers)
+            .prop_map(|(incarnation, first, second, reachable_peers, on_probation, numbers)| {
                 let (seq, progress, hears_version, leaving, back_soon) = numbers;
                 // A lone second echo is read as the first: their order means nothing.
                 let echoes = if first.is_none() { [second, None] } else { [first, second] };
-                let (hears, wary) = (hears.into(), wary.into());
+                let (reachable_peers, on_probation) = (reachable_peers.into(), on_probation.into());
                 Heartbeat {
                     incarnation,
                     seq,
                     echoes,
                     progress,
                     hears_version,
-                    hears,
-                    wary,
+                    reachable_peers,
+                    on_probation,
                     leaving,
                     back_soon,
                 }
-            },
-        )
+            })
     }
 
     proptest! {
@@ -201,15 +200,16 @@ mod tests {
         // Use the largest ids that a long-lived cluster could reach. No peer is in both lists, so there are 63 entries
         // in total.
         let peer = |n| (NodeId(2_000_000 + n), make_incarnation(u64::MAX, 1_000_000));
-        let (hears, wary) = ((0..33_u32).map(peer).collect(), (33..63_u32).map(peer).collect());
+        let (reachable_peers, on_probation) =
+            ((0..33_u32).map(peer).collect(), (33..63_u32).map(peer).collect());
         let heartbeat = Heartbeat {
             incarnation: make_incarnation(u64::MAX, 1_000_000),
             seq: 1 << 40,
             echoes: [Some(echo), Some(echo)],
             progress: 1 << 50,
             hears_version: 1 << 30,
-            hears,
-            wary,
+            reachable_peers,
+            on_probation,
             leaving: true,
             back_soon: true,
         };

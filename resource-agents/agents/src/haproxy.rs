@@ -225,7 +225,7 @@ fn run_haproxy(command: &mut Command, timeout: Duration) -> Result<(), Failure> 
     if result.status.success() {
         return Ok(());
     }
-    Err(Failure::generic(extract_alerts(&result.said)))
+    Err(Failure::generic(extract_alerts(&result.output)))
 }
 
 /// Extracts the messages from lines like `[ALERT] (4711) : config : parsing [file:3] : unknown keyword 'bnd'`.

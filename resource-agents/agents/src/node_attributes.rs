@@ -30,9 +30,9 @@ pub fn query_all_nodes(attribute: &str) -> Result<BTreeMap<String, String>, Fail
     tool.env_remove("OCF_RESKEY_CRM_meta_on_node");
     let result = run(tool.args(["-n", attribute, "-Q", "-A"]), TOOL_TIMEOUT)?;
     match result.status.code() {
-        Some(0) => Ok(parse_attrd_output(&result.said)),
+        Some(0) => Ok(parse_attrd_output(&result.output)),
         Some(code) if NO_SUCH_ATTRIBUTE_CODES.contains(&code) => Ok(BTreeMap::new()),
-        _ => Err(Failure::generic(format!("attrd_updater: {}", last_line(&result.said)))),
+        _ => Err(Failure::generic(format!("attrd_updater: {}", last_line(&result.output)))),
     }
 }
 

@@ -97,12 +97,12 @@ fn unit_state(unit: &str, timeout: Duration) -> ServiceState {
     let mut query = Command::new("systemctl");
     query.args(["show", "--property=ActiveState", "--value", "--", unit]);
     match run(&mut query, timeout) {
-        Ok(result) if result.status.success() => match last_line(&result.said) {
+        Ok(result) if result.status.success() => match last_line(&result.output) {
             "active" | "reloading" | "refreshing" => ServiceState::Running,
             _ => ServiceState::NotRunning(format!("the unit {unit} is not active")),
         },
         Ok(result) => {
-            ServiceState::Unknown(Failure::generic(format!("systemctl: {}", result.said)))
+            ServiceState::Unknown(Failure::generic(format!("systemctl: {}", result.output)))
         }
         Err(failure) => unanswered("systemctl", failure),
     }
@@ -113,7 +113,7 @@ fn container_state(engine: &str, container: &str, timeout: Duration) -> ServiceS
     query.args(["container", "inspect", "--format={{.State.Status}}", "--", container]);
     match run(&mut query, timeout) {
         // The engine may add warnings.
-        Ok(result) if result.said.lines().any(|line| line == "running") => ServiceState::Running,
+        Ok(result) if result.output.lines().any(|line| line == "running") => ServiceState::Running,
         Ok(_) => ServiceState::NotRunning(format!("the container {container} is not running")),
         Err(failure) => unanswered(engine, failure),
     }

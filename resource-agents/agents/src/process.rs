@@ -32,7 +32,7 @@ const OPEN_FILES: u64 = 65_536;
 /// # Errors
 /// If the program cannot be run, exceeds `timeout` or fails. A failure includes its last line of output.
 pub fn run_checked(command: &mut Command, timeout: Duration) -> Result<String, Failure> {
-    let ProgramOutput { status, said: output } = run(command, timeout)?;
+    let ProgramOutput { status, output } = run(command, timeout)?;
     if status.success() {
         return Ok(output);
     }

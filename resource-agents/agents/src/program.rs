@@ -27,7 +27,7 @@ pub struct ProgramOutput {
     /// The exit status.
     pub status: ExitStatus,
     /// The combined standard output and standard error.
-    pub said: String,
+    pub output: String,
 }
 
 /// Runs a program to completion. Background children that keep its output open do not delay the result.
@@ -73,7 +73,7 @@ pub fn run(command: &mut Command, timeout: Duration) -> Result<ProgramOutput, Fa
     let length = output.seek(SeekFrom::End(0)).map_err(to_failure)?;
     output.seek(SeekFrom::Start(length.saturating_sub(OUTPUT_BYTES_MAX))).map_err(to_failure)?;
     output.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes).map_err(to_failure)?;
-    Ok(ProgramOutput { status, said: String::from_utf8_lossy(&bytes).trim().to_owned() })
+    Ok(ProgramOutput { status, output: String::from_utf8_lossy(&bytes).trim().to_owned() })
 }
 
 /// Starts a background task (see [`crate::ocf::Agent::background`]) that outlives this call, with `input` as its

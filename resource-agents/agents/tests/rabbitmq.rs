@@ -206,9 +206,9 @@ fn long_recovery_does_not_fail_the_monitor() {
     host.write_members("");
     let state_file = host.path("run/rota-rabbitmq-mq");
     fs::write(&state_file, "boots").unwrap();
-    let begun = SystemTime::now() - Duration::from_secs(1200);
+    let started_at = SystemTime::now() - Duration::from_secs(1200);
     let state_file = fs::File::options().write(true).open(state_file);
-    state_file.and_then(|state_file| state_file.set_modified(begun)).unwrap();
+    state_file.and_then(|state_file| state_file.set_modified(started_at)).unwrap();
     let (code, stderr) = host.call("monitor", "1");
     assert_eq!(code, 190, "{stderr}");
 }

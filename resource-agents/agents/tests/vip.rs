@@ -125,7 +125,7 @@ fn arp_reply_on_behalf_of_a_dead_host_does_not_fail_the_start() {
     });
     nix::sys::socket::bind(socket.as_raw_fd(), &endpoint).unwrap();
     let dead = [2, 0, 0, 0, 0, 9];
-    let begun = std::thread::spawn(move || {
+    let started = std::thread::spawn(move || {
         let mut frame = [0; 42];
         // Wait for the broadcast request for the address.
         while frame[..6] != [0xff; 6] || frame[38..] != [10, 0, 0, 100] {
@@ -141,7 +141,7 @@ fn arp_reply_on_behalf_of_a_dead_host_does_not_fail_the_start() {
         }
     });
     assert_eq!(run_vip(&host, "start", &[("ip", V4)]), SUCCESS);
-    begun.join().unwrap();
+    started.join().unwrap();
 }
 
 #[test]

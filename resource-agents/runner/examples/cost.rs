@@ -65,7 +65,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         let config = Config { ocf_root: dir.join("ocf"), keeper, journal, ..Config::default() };
         let (runner, _) = Runner::open(config)?;
         for agent in ["ocf:test:true", "ocf:pacemaker:Dummy"] {
-            let (begun, cpu) = (Instant::now(), cpu_micros());
+            let (started_at, cpu) = (Instant::now(), cpu_micros());
             for op in 0..runs {
                 let outcome = runner.run(request(op, agent, &state)?).await;
                 if outcome.status != rota_runner::Status::Done {
@@ -73,7 +73,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
                 }
                 runner.mark_reported(OpId(op));
             }
-            let wall = begun.elapsed().as_micros() / u128::from(runs);
+            let wall = started_at.elapsed().as_micros() / u128::from(runs);
             let cpu = (cpu_micros() - cpu) / i64::try_from(runs)?;
             println!("{how:15} {agent:20} wall {wall:5} us  cpu {cpu:5} us");
         }

@@ -38,7 +38,8 @@ pub struct StartRecord {
     /// The operation's timeout.
     pub timeout: Duration,
     /// The start time on the monotonic clock, which all processes share.
-    pub begun: Duration,
+    #[serde(rename = "begun")]
+    pub started_at: Duration,
     /// The wall-clock start time.
     pub started: WallTime,
 }
@@ -47,7 +48,8 @@ pub struct StartRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// The record that was written when the operation started.
-    pub begun: StartRecord,
+    #[serde(rename = "begun")]
+    pub started_at: StartRecord,
     /// The outcome, if known.
     pub outcome: Option<Outcome>,
 }
@@ -170,9 +172,9 @@ impl Journal {
         let path = self.dir.join("journal");
         let mut bytes = Vec::new();
         for entry in self.unreported.values() {
-            bytes.extend(encode(&Record::Started(entry.begun.clone()))?);
+            bytes.extend(encode(&Record::Started(entry.started_at.clone()))?);
             if let Some(outcome) = &entry.outcome {
-                bytes.extend(encode(&Record::Finished(entry.begun.op, outcome.clone()))?);
+                bytes.extend(encode(&Record::Finished(entry.started_at.op, outcome.clone()))?);
             }
         }
         AtomicFile::new(&path).mode(0o600).replace(&bytes)?;
@@ -186,7 +188,7 @@ impl Journal {
 fn apply_record(unreported: &mut BTreeMap<OpId, Entry>, record: Record) {
     match record {
         Record::Started(start) => {
-            unreported.insert(start.op, Entry { begun: start, outcome: None });
+            unreported.insert(start.op, Entry { started_at: start, outcome: None });
         }
         Record::Finished(op, outcome) => {
             if let Some(entry) = unreported.get_mut(&op) {
@@ -246,7 +248,7 @@ mod tests {
             agent: None,
             action: Action::Start,
             timeout: Duration::from_secs(20),
-            begun: Duration::from_millis(1500),
+            started_at: Duration::from_millis(1500),
             started: WallTime(1_700_000_000),
         }
     }
@@ -256,7 +258,7 @@ mod tests {
     }
 
     fn entry_summary(journal: &Journal) -> Vec<(u64, bool)> {
-        journal.entries().map(|e| (e.begun.op.0, e.outcome.is_some())).collect()
+        journal.entries().map(|e| (e.started_at.op.0, e.outcome.is_some())).collect()
     }
 
     #[test]
@@ -274,7 +276,7 @@ mod tests {
         let journal = Journal::open(dir.path()).unwrap();
         assert_eq!(entry_summary(&journal), [(2, true), (3, false)]);
         let two = journal.entries().next().unwrap();
-        assert_eq!(two.begun, start_record(2));
+        assert_eq!(two.started_at, start_record(2));
         assert_eq!(
             two.outcome,
             Some(outcome_with_reason("not told")).map(|mut o| {

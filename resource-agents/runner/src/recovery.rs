@@ -102,7 +102,7 @@ impl InFlightOperation {
 
     /// Waits for the agent for the rest of its timeout. Also returns the resource's lock.
     pub(crate) async fn wait_for_exit(mut self) -> (StartRecord, ProcessResult, ResourceLock) {
-        let deadline = self.start_record.begun + self.start_record.timeout;
+        let deadline = self.start_record.started_at + self.start_record.timeout;
         let left = deadline.saturating_sub(monotonic_now());
         let ended = pin!(poll_for_exit(self.keeper_pid, &self.result_file));
         let deadline = Instant::now() + left;
@@ -114,12 +114,15 @@ impl InFlightOperation {
             self.resource_lock.cancel_signal(),
         )
         .await;
-        let stuck = surviving_group(&end, self.keeper_pid).await;
+        let unkillable_group = surviving_group(&end, self.keeper_pid).await;
         let (stdout, stderr) = self.streams.finish();
-        let ran = monotonic_now().saturating_sub(self.start_record.begun);
+        let ran = monotonic_now().saturating_sub(self.start_record.started_at);
         (
             self.start_record,
-            redact_output(&self.secrets, ProcessResult { end, stdout, stderr, ran, stuck }),
+            redact_output(
+                &self.secrets,
+                ProcessResult { end, stdout, stderr, ran, unkillable_group },
+            ),
             self.resource_lock,
         )
     }

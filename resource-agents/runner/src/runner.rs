@@ -205,7 +205,11 @@ impl Runner {
     /// Waits for an agent that an earlier daemon began, within what is left of its timeout.
     pub async fn adopt(&self, in_flight: InFlightOperation) -> Outcome {
         let (start, process, lock) = in_flight.wait_for_exit().await;
-        self.0.stuck_agents.record_if_activating(&start.resource, start.action, process.stuck);
+        self.0.stuck_agents.record_if_activating(
+            &start.resource,
+            start.action,
+            process.unkillable_group,
+        );
         let outcome = build_outcome(start.started, process, |code| {
             to_ocf_code(start.class, start.action, code)
         });
@@ -261,11 +265,11 @@ impl Runner {
         };
         let outcome = match plan {
             ExecutionMethod::SystemdUnit => {
-                let stuck = &self.0.stuck_agents;
-                let context = (&self.0.systemd, stuck);
+                let stuck_agents = &self.0.stuck_agents;
+                let context = (&self.0.systemd, stuck_agents);
                 let outcome = systemd::run(config, request, lock.cancel_signal(), context).await;
-                stuck.wait_until_exited(request, &outcome, started_at).await;
-                stuck.fail_if_stuck(&request.resource, request.action, outcome)
+                stuck_agents.wait_until_exited(request, &outcome, started_at).await;
+                stuck_agents.fail_if_stuck(&request.resource, request.action, outcome)
             }
             ExecutionMethod::Ocf(invocation) | ExecutionMethod::Lsb(invocation) => {
                 systemd::watch_observed_unit(config, request, &self.0.systemd);
@@ -328,7 +332,11 @@ impl Runner {
             process.end = exit_from_result_file(result, process.end);
         }
         let class = request.agent.class();
-        self.0.stuck_agents.record_if_activating(&request.resource, request.action, process.stuck);
+        self.0.stuck_agents.record_if_activating(
+            &request.resource,
+            request.action,
+            process.unkillable_group,
+        );
         let outcome =
             build_outcome(started, process, |code| to_ocf_code(class, request.action, code));
         let outcome = command::with_default_exit_reason(request.is_probe(), outcome);
@@ -347,7 +355,7 @@ impl Runner {
                 agent: Some(request.agent.clone()),
                 action: request.action,
                 timeout: request.timeout,
-                begun: monotonic_now(),
+                started_at: monotonic_now(),
                 started: wall_now(),
             })
         })
@@ -404,16 +412,20 @@ fn to_ocf_code(class: Class, action: Action, code: i32) -> i32 {
 }
 
 /// Classifies journal entries as finished, finished while the daemon was down, still running, or lost.
-fn recover(journal: &Journal, queues: &ResourceQueues, stuck: &StuckAgents) -> RecoveredOperations {
+fn recover(
+    journal: &Journal,
+    queues: &ResourceQueues,
+    stuck_agents: &StuckAgents,
+) -> RecoveredOperations {
     let mut recovered = RecoveredOperations::default();
     let unfinished: Vec<PathBuf> = journal
         .entries()
         .filter(|entry| entry.outcome.is_none())
-        .map(|entry| journal.result_path(entry.begun.op))
+        .map(|entry| journal.result_path(entry.started_at.op))
         .collect();
     let running = find_keepers(&unfinished);
     for entry in journal.entries() {
-        let start = &entry.begun;
+        let start = &entry.started_at;
         let keeper = running.get(&journal.result_path(start.op));
         if let (None, Some(keeper)) = (&entry.outcome, keeper)
             && let Some(in_flight) = InFlightOperation::new(journal, start, *keeper, queues)
@@ -430,7 +442,7 @@ fn recover(journal: &Journal, queues: &ResourceQueues, stuck: &StuckAgents) -> R
             outcome: entry
                 .outcome
                 .clone()
-                .unwrap_or_else(|| outcome_from_result_file(journal, start, stuck)),
+                .unwrap_or_else(|| outcome_from_result_file(journal, start, stuck_agents)),
         });
     }
     recovered
@@ -439,14 +451,14 @@ fn recover(journal: &Journal, queues: &ResourceQueues, stuck: &StuckAgents) -> R
 fn outcome_from_result_file(
     journal: &Journal,
     start: &StartRecord,
-    stuck: &StuckAgents,
+    stuck_agents: &StuckAgents,
 ) -> Outcome {
     let result = journal.result_path(start.op);
     let end = read_result(&result).unwrap_or_else(|| {
         // Kill an agent that has outlived its keeper (its parent process), or it would continue unsupervised.
         if let Some(group) = read_group(&result).filter(|group| child::is_agent_group(*group)) {
             child::signal_group(group, Signal::SIGKILL);
-            stuck.record_if_activating(&start.resource, start.action, Some(group));
+            stuck_agents.record_if_activating(&start.resource, start.action, Some(group));
         }
         child::ExitKind::Lost
     });
@@ -455,9 +467,9 @@ fn outcome_from_result_file(
         stdout: String::new(),
         stderr: String::new(),
         ran: std::time::Duration::ZERO,
-        stuck: None,
+        unkillable_group: None,
     };
     let outcome =
         build_outcome(start.started, process, |code| to_ocf_code(start.class, start.action, code));
-    stuck.fail_if_stuck(&start.resource, start.action, outcome)
+    stuck_agents.fail_if_stuck(&start.resource, start.action, outcome)
 }

@@ -147,9 +147,9 @@ mod tests {
             Some(group),
         );
         // The record survives a daemon restart.
-        let stuck = StuckAgents::open(Some(dir.path()));
+        let stuck_agents = StuckAgents::open(Some(dir.path()));
         let ended = |code| Outcome::new(code, Status::Done, String::new());
-        let judge = |action, code| stuck.fail_if_stuck(&"data".into(), action, ended(code));
+        let judge = |action, code| stuck_agents.fail_if_stuck(&"data".into(), action, ended(code));
         let stop_outcome = judge(Action::Stop, OcfCode::Success);
         assert_eq!(stop_outcome.ocf_code(), OcfCode::Error);
         assert!(

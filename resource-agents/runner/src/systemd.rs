@@ -129,7 +129,7 @@ pub(crate) async fn run(
     config: &Config,
     request: &Request,
     cancel: &Notify,
-    (host, stuck): (&SystemdHost, &StuckAgents),
+    (host, stuck_agents): (&SystemdHost, &StuckAgents),
 ) -> Outcome {
     let job = match request.action {
         Action::Start => Some("start"),
@@ -162,7 +162,7 @@ pub(crate) async fn run(
         Action::Stop => {
             // A dependency must not start the unit again as soon as it has stopped.
             set_permits(config, &unit, &[(Permit::Starting, false), (Permit::Running, false)]);
-            stop::stop_unit(&call, host.signals(), stuck, &unit).await
+            stop::stop_unit(&call, host.signals(), stuck_agents, &unit).await
         }
         _ => run_with_permits(&call, host, job, &unit).await,
     };

@@ -78,7 +78,7 @@ impl UnjournaledAgent {
     }
 
     /// Holds the lock until the agent exits. Its start time is unknown, so it gets its full timeout again.
-    pub(crate) async fn wait_for_exit(self, lock: ResourceLock, stuck: &StuckAgents) {
+    pub(crate) async fn wait_for_exit(self, lock: ResourceLock, stuck_agents: &StuckAgents) {
         let Self { keeper_pid, result_file, resource, timeout } = self;
         tracing::warn!(%resource, keeper = %keeper_pid, "a resource agent that was started before the daemon restarted is still running; new operations on the \
          resource wait until that agent exits or times out");
@@ -99,7 +99,7 @@ impl UnjournaledAgent {
         )
         .await;
         if let Some(group) = surviving_group(&end, keeper_pid).await {
-            stuck.record_group(&resource, group);
+            stuck_agents.record_group(&resource, group);
         }
     }
 }

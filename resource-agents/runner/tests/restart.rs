@@ -141,11 +141,11 @@ async fn agent_finishes_normally_without_a_daemon() {
 #[tokio::test]
 async fn an_agent_adopted_after_a_daemon_restart_times_out_and_is_killed() {
     let fixture = orphaned_with_timeout(Duration::from_millis(1500));
-    let begun = Instant::now();
+    let started_at = Instant::now();
     let (runner, mut recovered) = restart(&fixture);
     let outcome = runner.adopt(recovered.in_flight.pop().unwrap()).await;
     assert_eq!(outcome.status, Status::TimedOut);
-    assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
+    assert!(started_at.elapsed() < Duration::from_secs(5), "{:?}", started_at.elapsed());
     eventually("the agent is gone", || !is_alive(&fixture.read("agent")));
 }
 

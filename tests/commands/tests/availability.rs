@@ -43,7 +43,7 @@ impl History {
         world.observed = Some(Vec::new());
         let host = &world.hosts[READER];
         let daemon = host.daemon.as_ref().expect("the daemon runs");
-        let me = LocalNode { node: host.id, life: daemon.life };
+        let me = LocalNode { node: host.id, incarnation: daemon.incarnation };
         let (watcher, recorder) = (LogWatcher::new(me), HistoryRecorder::new(me));
         let mut history = Self { watcher, recorder, records: Vec::new() };
         let (at, state) = (daemon.node.replica().applied_index(), daemon.node.state().clone());
@@ -195,7 +195,7 @@ impl Run {
         let since_ms = wall_ms(self.site.world.now);
         let downtimes = self.watch();
         let Site { world, resources, .. } = &mut self.site;
-        world.hosts.iter_mut().for_each(|host| host.run.services.tricks.clear());
+        world.hosts.iter_mut().for_each(|host| host.run.services.one_time_faults.clear());
         for (index, (resource, mut real)) in resources.iter().zip(downtimes).enumerate() {
             let is_up = !providers(world, resource).is_empty();
             if self.new.remove(&index) && is_up || self.disabled.contains(&index) {

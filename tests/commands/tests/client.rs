@@ -56,19 +56,19 @@ impl View {
         (cib.header.have_quorum, cib.header.execution_date) = (Some(snapshot.quorum), Some(now.0));
         cib.header.dc_uuid = snapshot.leader.map(|id| id.to_string().into());
         let mut status = rota_engine::report::full_status(&snapshot, &world.name(host), now);
-        status.troubles = status.problems(&snapshot.zone);
+        status.problems = status.problems(&snapshot.zone);
         Some(Self { cib, status, now })
     }
 
     pub fn context(&self) -> Context<'_> {
-        let (local_node, restraint) =
-            (Some(self.status.via.as_str()), Some(&self.status.restraint));
+        let (local_node, scheduler_context) =
+            (Some(self.status.via.as_str()), Some(&self.status.scheduler_context));
         Context {
             cib: &self.cib,
             agents: &SimulatedAgents,
             local_node,
             now: self.now,
-            restraint,
+            scheduler_context,
             zone: &rota_cib::zone::UTC,
             softdog_device: || None,
         }

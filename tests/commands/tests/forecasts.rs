@@ -285,8 +285,9 @@ impl Run {
     /// Returns whether a start has failed.
     fn repair_starts(&mut self, index: usize) -> bool {
         let hosts = self.site.world.hosts.iter_mut();
-        let unused =
-            hosts.map(|host| std::mem::take(&mut host.run.services.tricks).len()).sum::<usize>();
+        let unused = hosts
+            .map(|host| std::mem::take(&mut host.run.services.one_time_faults).len())
+            .sum::<usize>();
         self.justify(index, STOPS_PER_COMMAND);
         unused < self.site.world.hosts.len()
     }
@@ -406,7 +407,7 @@ impl Run {
         let votes =
             Votes { nodes: &view.status.nodes, stalled: &BTreeSet::new(), tie_breaker: None };
         let problem = votes.after_shutdown(|name| name == node);
-        let forecast = Evaluator::new(Some(&view.status.restraint), view.now, UTC.clone())
+        let forecast = Evaluator::new(Some(&view.status.scheduler_context), view.now, UTC.clone())
             .shutdown(&view.cib, &[&node]);
         let is_dc = self.site.world.leaders().iter().any(|(leader, _)| *leader == host);
         self.site.world.log(format!("* rota cluster stop {node}: {problem:?}"));
@@ -474,7 +475,7 @@ impl Run {
         self.justify_host(host);
         self.justify_quorum_loss(loss.quorum_problem.is_some());
         self.site.world.record_cause(Cause::HostFailure(host));
-        self.site.world.hosts[host].card =
+        self.site.world.hosts[host].bmc =
             if has_bmc { BmcBehaviour::Good } else { BmcBehaviour::Dead };
         self.site.world.power_off(host);
         self.site.world.run_for(45 * SECOND);
@@ -496,7 +497,7 @@ impl Run {
             );
         }
         self.justify_all();
-        self.site.world.hosts[host].card = BmcBehaviour::Good;
+        self.site.world.hosts[host].bmc = BmcBehaviour::Good;
         self.site.world.power_on(host, SECOND);
         self.await_return();
     }
@@ -507,9 +508,9 @@ impl Run {
             self.site.world.name(host),
         );
         let command = format!("stonith confirm {target}");
-        if !format!("{:?}", status.troubles).contains(&command) {
+        if !format!("{:?}", status.problems).contains(&command) {
             return self
-                .fail(format!("the status does not advise '{command}': {:?}", status.troubles));
+                .fail(format!("the status does not advise '{command}': {:?}", status.problems));
         }
         let at = self.site.world.index_by_name(&status.via).expect("the status names its node");
         self.site.world.send_request(
@@ -527,5 +528,6 @@ fn forecast(view: &View, outcome: &Outcome) -> Forecast {
     for change in outcome.changes_to_commit(&view.cib, Author::default()) {
         apply_with(&mut after, &change, view.now, Rules::Live).unwrap();
     }
-    Evaluator::new(Some(&view.status.restraint), view.now, UTC.clone()).change(&view.cib, after)
+    Evaluator::new(Some(&view.status.scheduler_context), view.now, UTC.clone())
+        .change(&view.cib, after)
 }

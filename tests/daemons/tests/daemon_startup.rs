@@ -117,7 +117,7 @@ fn reload_checks_the_feature_level_of_the_new_program() {
 #[test]
 fn sigterm_just_after_a_reload_shuts_down_gracefully() {
     let Some(host) = Cluster::configured() else { return };
-    let (program, begun) = (host.path("rotad"), host.path("begun"));
+    let (program, started) = (host.path("rotad"), host.path("begun"));
     std::fs::copy(&host.rotad, &program).unwrap();
     let mut daemon = Daemon(host.daemon_command(&program).stdout(Stdio::null()).spawn().unwrap());
     let deadline = Instant::now() + Duration::from_secs(30);
@@ -126,13 +126,13 @@ fn sigterm_just_after_a_reload_shuts_down_gracefully() {
     // Simulates slow loading. bash is used because sh unblocks inherited signals.
     let slow = format!(
         "#!/bin/bash\ncase \"$*\" in *check*) ;; *) echo > {}; sleep 0.5 ;; esac\nexec {} \"$@\"\n",
-        begun.display(),
+        started.display(),
         host.rotad.display()
     );
     write_program(&program, &slow);
     let pid = Pid::from_raw(daemon.0.id().try_into().unwrap());
     kill(pid, Signal::SIGHUP).unwrap();
-    while !begun.exists() {
+    while !started.exists() {
         assert!(Instant::now() < deadline, "it does not take over");
         std::thread::sleep(Duration::from_millis(10));
     }

@@ -67,7 +67,7 @@ pub fn assert_replays_exactly(name: &str, digest: &str) {
         assert_eq!(shown.header.version, expected.header.version, "{node}");
         assert_eq!(shown.config, expected.config, "{node}");
         assert_eq!(shown.status, expected.status, "{node}");
-        assert_eq!(state.reached, FLOOR);
+        assert_eq!(state.feature_level, FLOOR);
         assert!(state.encode().unwrap() == reference.encode().unwrap(), "{node} differs from n4");
     }
     assert_eq!(digest_of(reference), digest);
@@ -97,7 +97,7 @@ pub fn assert_starts_with_its_remote_node(name: &str) {
     for node in NODES {
         let snapshot = rota_raft::salvage(&cluster.store(node)).unwrap().snapshot;
         assert_eq!(
-            ClusterState::decode(&snapshot).unwrap().reached,
+            ClusterState::decode(&snapshot).unwrap().feature_level,
             LATEST,
             "{node} needs no old rule"
         );

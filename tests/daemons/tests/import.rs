@@ -35,7 +35,7 @@ fn owned_data(state: &ClusterState) -> [(&'static str, String); 12] {
     let held_off =
         state.all_nodes().filter(|it| state.power_state(&it.name) == PowerState::HeldOff);
     let settings =
-        (state.lost_after, state.link_mode, &state.link_priorities, state.quorum_device());
+        (state.detection_time, state.link_mode, &state.link_priorities, state.quorum_device());
     [
         ("configuration", rota_cib::xml::write_config(&state.cib.config)),
         ("version", format!("{}.{}", version.admin_epoch, version.epoch)),

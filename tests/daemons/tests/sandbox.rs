@@ -162,8 +162,8 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     sandbox.run_ok(&["crash", &host]);
     assert_eq!(sandbox.service_reply(), before);
 
-    let told = sandbox.run_ok(&["kill", &host]);
-    assert!(told.contains(&format!("{host} is off: ")), "no proof is told: {told}");
+    let output = sandbox.run_ok(&["kill", &host]);
+    assert!(output.contains(&format!("{host} is off: ")), "no proof is told: {output}");
     let after = sandbox.service_reply();
     assert!(!after.starts_with(&host), "{host} is off, but {after}");
 
@@ -173,20 +173,20 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
 
     // Manual fencing reports its confirmation, even though the host is on again.
     let requester = after.split_whitespace().next().unwrap();
-    let told = sandbox.run_ok(&["exec", requester, "stonith", "fence", &host]);
-    assert!(told.contains(&format!("{host}: fenced: ")), "{told}");
+    let output = sandbox.run_ok(&["exec", requester, "stonith", "fence", &host]);
+    assert!(output.contains(&format!("{host}: fenced: ")), "{output}");
     sandbox.wait_all_online();
     sandbox.run_ok(&["exec", requester, "stonith", "fence", &host, "--off"]);
-    let told = sandbox.run_ok(&["exec", requester, "compat", "stonith_admin", "-H", &host]);
-    assert!(told.contains(&format!("was able to turn off node {host}")), "{told}");
+    let output = sandbox.run_ok(&["exec", requester, "compat", "stonith_admin", "-H", &host]);
+    assert!(output.contains(&format!("was able to turn off node {host}")), "{output}");
     sandbox.run_ok(&["power", &host, "on"]);
     sandbox.wait_all_online();
 
     // Repeating a cut is harmless. A host that has not rejoined is not fenced again.
     sandbox.run_ok(&["cut", &host]);
     sandbox.run_ok(&["cut", &host]);
-    let told = sandbox.run_ok(&["kill", &host]);
-    assert!(told.contains("is not fenced"), "{told}");
+    let output = sandbox.run_ok(&["kill", &host]);
+    assert!(output.contains("is not fenced"), "{output}");
     sandbox.run_ok(&["power", &host, "on"]);
     sandbox.run_ok(&["mend"]);
     sandbox.wait_all_online();

@@ -143,12 +143,12 @@ impl<'a> Cluster<'a> {
         let mut line = vec![self.bin_dir.join("rota").display().to_string()];
         line.extend_from_slice(args);
         let output = host.exec(&line)?;
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
+        let printed = String::from_utf8_lossy(&output.stdout).into_owned();
         if !output.status.success() {
             let errors = String::from_utf8_lossy(&output.stderr);
-            bail!("{}: {line:?}: {}\n{said}{errors}", host.name(), output.status);
+            bail!("{}: {line:?}: {}\n{printed}{errors}", host.name(), output.status);
         }
-        Ok(said)
+        Ok(printed)
     }
 
     /// Like [`Cluster::run_rota`], with whitespace-separated arguments.

@@ -31,11 +31,11 @@ pub fn send_invalid_datagrams(
     let attacker = UdpSocket::bind("0.0.0.0:0")?;
     let mut rng = Rng(seed);
     let keys = Keys { current: Key::new([8; 32]), older: Vec::new() };
-    let life = Incarnation { boot: BootId(seed), start: StartId(1) };
-    let mut wrong_key = Encryptor::new(NodeId(2), life, [9; 12], &keys);
+    let incarnation = Incarnation { boot: BootId(seed), start: StartId(1) };
+    let mut wrong_key = Encryptor::new(NodeId(2), incarnation, [9; 12], &keys);
     let mut recorded: Vec<Vec<u8>> = Vec::new();
-    let begun = Instant::now();
-    while recorded.is_empty() && begun.elapsed() < Duration::from_secs(5) {
+    let started_at = Instant::now();
+    while recorded.is_empty() && started_at.elapsed() < Duration::from_secs(5) {
         std::thread::sleep(Duration::from_millis(20));
         capture.record(&mut recorded, &mut rng);
     }
@@ -49,7 +49,7 @@ pub fn send_invalid_datagrams(
             // A target that is switched off answers with an error to the next datagram.
             let _ = attacker.send_to(&invalid_datagram(n, copy, &mut rng, &mut wrong_key), target);
         }
-        let due = begun + time * (n + 1) / count;
+        let due = started_at + time * (n + 1) / count;
         std::thread::sleep(due.saturating_duration_since(Instant::now()));
     }
     Ok(count)

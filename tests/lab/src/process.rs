@@ -70,14 +70,14 @@ pub fn wait_until(
     timeout: Duration,
     mut condition: impl FnMut() -> Result<bool>,
 ) -> Result<Duration> {
-    let begun = Instant::now();
+    let started_at = Instant::now();
     while !condition()? {
-        if begun.elapsed() > timeout {
+        if started_at.elapsed() > timeout {
             bail!("not within {timeout:?}: {description}");
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    Ok(begun.elapsed())
+    Ok(started_at.elapsed())
 }
 
 /// Where the build put its programs: the directory above the test's own.

@@ -38,14 +38,14 @@ fn packet_loss_on_one_link_is_tolerated() {
         return;
     }
     let lab = Lab::start(3).unwrap();
-    let mut begun = false;
+    let mut started = false;
     // The address itself is on the lossy network: only membership is of interest here.
     assert_tolerated(&lab, DISTURBANCE_DURATION, |_| {
-        if !begun {
+        if !started {
             for host in lab.hosts() {
                 lab.set_packet_loss(host, Link::Ring0, 20).unwrap();
             }
-            begun = true;
+            started = true;
         }
         wait(Duration::from_millis(100));
     });
@@ -71,9 +71,9 @@ fn cpu_load_is_tolerated() {
         return;
     }
     let lab = Lab::start(3).unwrap();
-    let mut begun = false;
+    let mut started = false;
     assert_tolerated(&lab, Duration::from_secs(2), |_| {
-        if !begun {
+        if !started {
             let line = format!(
                 "for i in 1 2 3 4; do timeout {} sh -c 'while :; do :; done' >/dev/null 2>&1 & done",
                 DISTURBANCE_DURATION.as_secs()
@@ -81,7 +81,7 @@ fn cpu_load_is_tolerated() {
             for host in lab.hosts() {
                 host.sh(&line).unwrap();
             }
-            begun = true;
+            started = true;
         }
         wait(Duration::from_millis(100));
     });

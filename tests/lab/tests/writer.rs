@@ -20,10 +20,10 @@ pub fn with_concurrent_writer(
         let writer = scope.spawn(move || {
             let (mut count, mut slowest) = (0, Duration::ZERO);
             while stopped.try_recv() == Err(std::sync::mpsc::TryRecvError::Empty) {
-                let begun = Instant::now();
+                let started_at = Instant::now();
                 let line = format!("property set --force written={count}");
                 cluster.run_rota(host, &split_args(&line)).expect("no write fails");
-                slowest = slowest.max(begun.elapsed());
+                slowest = slowest.max(started_at.elapsed());
                 count += 1;
             }
             (count, slowest)

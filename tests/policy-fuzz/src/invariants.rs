@@ -25,7 +25,7 @@ pub enum InvariantViolation {
     /// Two plans for the same state differ.
     Undetermined,
     /// The transitions do not converge. Holds the last actions.
-    Restless(Vec<String>),
+    DoesNotConverge(Vec<String>),
 }
 
 impl InvariantViolation {
@@ -44,7 +44,7 @@ impl InvariantViolation {
                 format!("refused {}", words.unwrap_or_default())
             }
             Self::Undetermined => "undetermined".into(),
-            Self::Restless(lines) => {
+            Self::DoesNotConverge(lines) => {
                 let what: std::collections::BTreeSet<&str> =
                     lines.iter().filter_map(|line| line.split_whitespace().nth(3)).collect();
                 format!("restless {what:?}")
@@ -120,7 +120,7 @@ fn run_to_convergence(text: &str) -> Result<Outcome, InvariantViolation> {
         last = next.graph;
         outcome.rounds += 1;
         if outcome.rounds > TRANSITIONS_MAX {
-            return Err(InvariantViolation::Restless(real));
+            return Err(InvariantViolation::DoesNotConverge(real));
         }
     }
 }

@@ -35,7 +35,7 @@ fn differences_from_crm_simulate_are_the_known_ones() {
         skip::missing(&format!("{PROGRAM} is not installed"));
         return;
     }
-    let mut news = Vec::new();
+    let mut findings = Vec::new();
     for seed in 1..=SEEDS {
         let text = random_cib(seed).to_xml();
         let ours =
@@ -48,13 +48,13 @@ fn differences_from_crm_simulate_are_the_known_ones() {
         let known = KNOWN_DIFFERENCES.iter().find(|(known, _)| *known == seed);
         match (kind, known) {
             (None, None) | (Some(_), Some(_)) => {}
-            (Some(kind), None) => news.push(format!("seed {seed} differs: {kind}")),
+            (Some(kind), None) => findings.push(format!("seed {seed} differs: {kind}")),
             (None, Some((_, rule))) => {
-                news.push(format!("seed {seed} no longer differs; strike it off ({rule})"));
+                findings.push(format!("seed {seed} no longer differs; strike it off ({rule})"));
             }
         }
     }
-    assert!(news.is_empty(), "{}", news.join("\n"));
+    assert!(findings.is_empty(), "{}", findings.join("\n"));
 }
 
 #[test]

@@ -150,11 +150,11 @@ impl World {
     /// Requests the reboot of `target` on the host `requester`.
     pub fn request_reboot(&mut self, requester: usize, target: usize) {
         self.record_fence_cause(target);
-        let (name, wish) = (self.name(target), rota_fencing::FenceGoal::Reboot);
+        let (name, goal) = (self.name(target), rota_fencing::FenceGoal::Reboot);
         self.send_request(
             requester,
             ClientAction::Fence(target),
-            ClientRequest::Fence { target: name, wish, by: "admin".into() },
+            ClientRequest::Fence { target: name, goal, by: "admin".into() },
         );
     }
 
@@ -162,8 +162,8 @@ impl World {
     pub fn cancel_fence_request(&mut self, requester: usize, target: usize) {
         self.log(format!("* administrator: {} is not to be fenced after all", self.name(target)));
         self.record_fence_cancellation(target);
-        let ask = ClientRequest::TakeBack { target: self.name(target), by: "admin".into() };
-        self.send_request(requester, ClientAction::TakeBack(target), ask);
+        let ask = ClientRequest::CancelFencing { target: self.name(target), by: "admin".into() };
+        self.send_request(requester, ClientAction::CancelFencing(target), ask);
     }
 
     /// Performs a random action, and schedules its reversal if it must not last.
@@ -173,7 +173,7 @@ impl World {
         let duration = self.rng.between(SECOND, 30 * SECOND);
         // As with `--wait`.
         self.schedule(SECOND, SimEvent::Client(ClientAction::Wait));
-        if self.resource_mut(resource_index).is_some_and(|spec| spec.habits.reloads)
+        if self.resource_mut(resource_index).is_some_and(|spec| spec.agent_options.reloads)
             && self.rng.chance(350)
         {
             return self.run_admin_action(AdminAction::Tune(resource_index));
@@ -199,7 +199,7 @@ impl World {
                     |spec: &mut ResourceSpec| matches!(spec.kind, ResourceKind::Promotable(_));
                 match self
                     .resource_mut(resource_index)
-                    .is_some_and(|spec| spec.habits.reloads && has_roles(spec))
+                    .is_some_and(|spec| spec.agent_options.reloads && has_roles(spec))
                 {
                     true => {
                         self.run_admin_action(AdminAction::Demote(resource_index, host, seconds))

@@ -198,7 +198,7 @@ impl World {
         host_index: usize,
         mut write: AttributeWrite,
     ) -> Option<RequestId> {
-        if self.has_bug(InjectedBug::Restless)
+        if self.has_bug(InjectedBug::DoesNotConverge)
             && let NewValue::Set(value) = &mut write.value
         {
             *value = format!("{value}{}", self.now / MS % 10_000).into();

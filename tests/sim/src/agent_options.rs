@@ -62,9 +62,9 @@ impl Workload {
     fn randomize_agent_options(&mut self, seed: u64) {
         let mut rng = Rng::new(seed ^ 0x000a_b175);
         for spec in &mut self.pieces {
-            spec.habits = AgentOptions::random(&mut rng, spec.kind);
+            spec.agent_options = AgentOptions::random(&mut rng, spec.kind);
             // Not drawn from the generator, which would change the later pieces of existing seeds.
-            spec.habits.literal |= spec.kind == ResourceKind::Migrating && seed % 2 == 1;
+            spec.agent_options.literal |= spec.kind == ResourceKind::Migrating && seed % 2 == 1;
         }
     }
 }
@@ -86,8 +86,10 @@ impl World {
     /// Starts the services that run before the cluster is created.
     pub(crate) fn start_preexisting_services(&mut self) {
         let specs = self.setup.pieces.iter().flat_map(|specs| &specs.pieces);
-        let early: Vec<Text> =
-            specs.filter(|spec| spec.habits.begun_before).map(|spec| spec.id.into()).collect();
+        let early: Vec<Text> = specs
+            .filter(|spec| spec.agent_options.begun_before)
+            .map(|spec| spec.id.into())
+            .collect();
         for (number, resource) in early.into_iter().enumerate() {
             let host = number % self.setup.service_host_count();
             self.log(format!("* {resource} runs on {} already", self.name(host)));

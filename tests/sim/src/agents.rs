@@ -87,7 +87,7 @@ pub struct HostServices {
     /// The primary that each replica follows, where that depends on notifications.
     pub follows: BTreeMap<Text, Text>,
     /// One-time faults by resource and operation.
-    pub tricks: BTreeMap<(Text, Text), AgentFault>,
+    pub one_time_faults: BTreeMap<(Text, Text), AgentFault>,
 }
 
 /// A run that has begun.
@@ -121,8 +121,8 @@ impl HostServices {
         let named = |name: &Text| (op.resource.clone(), name.clone());
         let fault = (self.lacking.contains(&op.resource).then_some(AgentFault::Missing))
             .or_else(|| self.early_exits.contains_key(&id).then_some(AgentFault::Blind))
-            .or_else(|| self.tricks.remove(&named(&op.key.operation)))
-            .or_else(|| self.tricks.remove(&named(&op.operation)))
+            .or_else(|| self.one_time_faults.remove(&named(&op.key.operation)))
+            .or_else(|| self.one_time_faults.remove(&named(&op.operation)))
             .or_else(|| self.broken.get(&named(&op.key.operation)).copied())
             .or_else(|| self.broken.get(&named(&op.operation)).copied());
         let timeout = u64::from(op.timeout_ms.max(1)) * MS;

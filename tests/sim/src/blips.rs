@@ -58,7 +58,7 @@ pub fn run_with_blips(options: &RunOptions, run: BlipRun) -> Outcome {
         let faulty_bmc = world.rng.index(world.hosts.len());
         let behaviours =
             [BmcBehaviour::Good, BmcBehaviour::Dead, BmcBehaviour::Refusing, BmcBehaviour::Slow];
-        world.hosts[faulty_bmc].card = behaviours[world.rng.index(behaviours.len())];
+        world.hosts[faulty_bmc].bmc = behaviours[world.rng.index(behaviours.len())];
         let blip = Blip::random(&mut world);
         // A host's watchdog lease needs the same messages that an MTU black hole drops.
         let is_short = blip.silences_a_host()
@@ -66,7 +66,7 @@ pub fn run_with_blips(options: &RunOptions, run: BlipRun) -> Outcome {
         let duration =
             if is_short { world.rng.between(500 * MS, SILENCE_MAX) } else { DEGRADATION_MAX };
         world.ride_out(blip, duration);
-        world.hosts[faulty_bmc].card = BmcBehaviour::Good;
+        world.hosts[faulty_bmc].bmc = BmcBehaviour::Good;
     }
     world.fail_one_host();
     Outcome { violation: world.violation.clone(), world }

@@ -29,7 +29,7 @@ pub struct FaultProfile {
     /// Cuts of networks.
     pub cut: u64,
     /// Loss and delay.
-    pub weather: u64,
+    pub network_faults: u64,
     /// BMC faults.
     pub cards: u64,
     /// Agents that fail, and services that die.
@@ -82,7 +82,7 @@ impl FaultProfile {
         crash: 0,
         pause: 0,
         cut: 0,
-        weather: 0,
+        network_faults: 0,
         cards: 0,
         agents: 0,
         admin: 0,
@@ -119,7 +119,7 @@ impl FaultProfile {
             crash,
             pause,
             cut,
-            weather: packet_loss,
+            network_faults: packet_loss,
             cards: bmc_faults,
             agents,
             admin,
@@ -231,9 +231,27 @@ impl World {
     fn inject_random_fault(&mut self) {
         let p = self.profile.clone();
         let weights = [
-            p.power, p.crash, p.pause, p.cut, p.weather, p.cards, p.agents, p.admin, p.store,
-            p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc, p.moves,
-            p.meddles, p.firmware,
+            p.power,
+            p.crash,
+            p.pause,
+            p.cut,
+            p.network_faults,
+            p.cards,
+            p.agents,
+            p.admin,
+            p.store,
+            p.change,
+            p.walls,
+            p.edits,
+            p.disk,
+            p.post,
+            p.members,
+            p.memory,
+            p.lies,
+            p.dc,
+            p.moves,
+            p.meddles,
+            p.firmware,
         ];
         let mut roll = self.rng.below(weights.iter().sum());
         let mut kind = 0;

@@ -207,7 +207,9 @@ impl World {
     /// A node that shuts down leaves nothing running.
     pub(crate) fn check_clean_shutdown(&mut self, host_index: usize) {
         let host = &self.hosts[host_index];
-        let Some(incarnation) = host.daemon.as_ref().map(|daemon| daemon.life) else { return };
+        let Some(incarnation) = host.daemon.as_ref().map(|daemon| daemon.incarnation) else {
+            return;
+        };
         // Resources keep running in maintenance, which the DC may know of before this host.
         let daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());
         let in_maintenance = daemons.map(|daemon| &daemon.node.state().cib).any(|cib| {
@@ -232,7 +234,7 @@ impl World {
     pub(crate) fn check_start(&mut self, host_index: usize) {
         let host = &self.hosts[host_index];
         let Some(daemon) = &host.daemon else { return };
-        if self.checks.ended_incarnations.contains(&(host.id, daemon.life)) {
+        if self.checks.ended_incarnations.contains(&(host.id, daemon.incarnation)) {
             let description = format!("{} starts something in a life that is over", host.name);
             self.record_violation(description);
         }
@@ -475,7 +477,7 @@ impl World {
         let view = &node.state().view;
         for host in &self.hosts {
             let daemon = host.daemon.as_ref()?;
-            if view.members.get(&host.id) != Some(&daemon.life) {
+            if view.members.get(&host.id) != Some(&daemon.incarnation) {
                 return Some(format!("{} is not in the view of the leader", host.name));
             }
             if daemon.node.replica().applied_index() != applied {

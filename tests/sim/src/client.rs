@@ -41,7 +41,7 @@ pub enum ClientAction {
     /// Asks for a node to be switched off, and to stay so.
     SwitchOff(usize),
     /// Withdraws a fencing request.
-    TakeBack(usize),
+    CancelFencing(usize),
     /// Confirms manually that a node is off, if it is.
     Confirm(usize),
     /// Waits until the cluster is idle.
@@ -253,11 +253,11 @@ impl World {
                 self.record_fence_request(node);
                 self.allow_power_on(node);
                 let target = self.name(node);
-                let wish = rota_fencing::FenceGoal::Reboot;
+                let goal = rota_fencing::FenceGoal::Reboot;
                 self.send_request(
                     any_host,
                     action,
-                    ClientRequest::Fence { target, wish, by: "admin".into() },
+                    ClientRequest::Fence { target, goal, by: "admin".into() },
                 );
             }
             ClientAction::SwitchOff(node) => {
@@ -266,14 +266,14 @@ impl World {
                 if self.checker_bug == Some(crate::checker_bugs::CheckerBug::LosesPowerOffRequest) {
                     return self.record_power_off_ack(node, 0);
                 }
-                let (target, wish) = (self.name(node), rota_fencing::FenceGoal::Off);
+                let (target, goal) = (self.name(node), rota_fencing::FenceGoal::Off);
                 self.send_request(
                     any_host,
                     action,
-                    ClientRequest::Fence { target, wish, by: "admin".into() },
+                    ClientRequest::Fence { target, goal, by: "admin".into() },
                 );
             }
-            ClientAction::TakeBack(node) => self.cancel_fence_request(any_host, node),
+            ClientAction::CancelFencing(node) => self.cancel_fence_request(any_host, node),
             ClientAction::Confirm(node) => {
                 // The administrator first checks that it is off, and accepts no loss of committed changes.
                 if self.hosts[node].boot.is_none() && !self.is_outdated_without_leader(any_host) {
@@ -385,7 +385,7 @@ impl World {
             ClientAction::Configure => self.client.configured = true,
             ClientAction::Remove(node) => self.on_node_removed(node),
             ClientAction::Fence(node) => self.allow_power_on(node),
-            ClientAction::TakeBack(node) => {
+            ClientAction::CancelFencing(node) => {
                 self.log(format!("client at {}: {action:?} is taken", self.name(host_index)));
                 self.allow_power_on(node);
             }

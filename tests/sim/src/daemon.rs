@@ -71,13 +71,13 @@ impl World {
                 let config = Config {
                     me: host.id,
                     name: host.name.clone(),
-                    life: incarnation,
+                    incarnation,
                     memory: host.run.memory.clone(),
                     cluster: "sim".into(),
                 };
                 let daemon = Daemon {
                     serial: daemon_serial,
-                    life: incarnation,
+                    incarnation,
                     node: Node::new(config, replica, now),
                     membership: Membership::new(
                         host.id,
@@ -158,7 +158,7 @@ impl World {
             }
         }
         for (run, outcome) in finished {
-            self.schedule(0, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+            self.schedule(0, SimEvent::AgentReplied(host_index, daemon_serial, run, outcome));
         }
     }
 
@@ -294,7 +294,8 @@ impl World {
                     daemon.links.insert(*peer, usize::from(link.0));
                 }
             }
-            Report::HearingChanged(_) | Report::LinkChanged { .. } | Report::StillTalking(_) => {}
+            Report::HearingChanged(_) | Report::LinkChanged { .. } | Report::FencedPeerAlive(_) => {
+            }
             Report::BestLinkChanged { .. } => {}
             other => {
                 let line = format!("{}: {other:?}", self.name(host_index));

@@ -188,6 +188,6 @@ impl World {
         if reply == Reply::Off && self.hosts[target].boot.is_some() && self.profile.firmware > 0 {
             self.record_fence_cause(target);
         }
-        self.schedule(later, SimEvent::CardSaid(executor, serial, order.attempt, reply));
+        self.schedule(later, SimEvent::BmcReplied(executor, serial, order.attempt, reply));
     }
 }

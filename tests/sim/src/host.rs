@@ -29,7 +29,7 @@ pub struct Host {
     /// Its monotonic clock, of this boot.
     pub clock: Clock,
     /// Its BMC.
-    pub card: BmcBehaviour,
+    pub bmc: BmcBehaviour,
     /// How its BMC and its watchdog work.
     pub firmware: crate::firmware::Firmware,
     /// Whether its `/run` was ever emptied while it ran.
@@ -100,7 +100,7 @@ pub struct Daemon {
     /// Identifies this daemon in scheduled events.
     pub serial: u64,
     /// Its incarnation.
-    pub life: Incarnation,
+    pub incarnation: Incarnation,
     /// The node.
     pub node: Node,
     /// Its heartbeats.

@@ -34,7 +34,7 @@ pub enum InjectedBug {
     /// The wall clocks of all daemons stand still: nothing ever expires.
     ForgetsExpiry,
     /// What agents write is never what they wrote before.
-    Restless,
+    DoesNotConverge,
     /// What was deleted is said to be stopped, and goes on.
     KeepsWhatWasDeleted,
     /// Nobody hears of the end of a notification that failed.
@@ -161,7 +161,7 @@ impl World {
         let daemon_serial = self.hosts[host_index].daemon.as_ref().map(|daemon| daemon.serial);
         if let Some(daemon_serial) = daemon_serial.filter(|_| is_early) {
             let outcome = self.success_outcome(host_index);
-            self.schedule(MS, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+            self.schedule(MS, SimEvent::AgentReplied(host_index, daemon_serial, run, outcome));
         }
     }
 

@@ -240,7 +240,7 @@ impl World {
             let reply = Reply::TimedOut { why: "no answer in time".into() };
             return self.schedule(
                 order.timeout_ms * MS,
-                SimEvent::CardSaid(host_index, daemon_serial, order.attempt, reply),
+                SimEvent::BmcReplied(host_index, daemon_serial, order.attempt, reply),
             );
         }
         let delay = self.rng.between(20 * MS, 400 * MS);
@@ -272,7 +272,10 @@ impl World {
             Action::Status => Reply::Off,
             Action::Monitor => Reply::Works,
         };
-        self.schedule(20 * MS, SimEvent::CardSaid(host_index, daemon_serial, order.attempt, reply));
+        self.schedule(
+            20 * MS,
+            SimEvent::BmcReplied(host_index, daemon_serial, order.attempt, reply),
+        );
     }
 
     pub(crate) fn check_remote_instances(&mut self) {

@@ -232,7 +232,7 @@ impl ReplicatedPair {
         self.world.log("* everything is repaired".into());
         self.unbootable = None;
         self.world.net.heal();
-        self.world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+        self.world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Good);
         for _ in 0..12 {
             (0..2).for_each(|host| self.world.power_on(host, SECOND));
             self.run_for(20 * SECOND);

@@ -55,7 +55,7 @@ pub struct ResourceSpec {
     /// A parameter that is reloaded, if the agent supports that.
     pub level: u32,
     /// Optional behaviours of its agent.
-    pub habits: AgentOptions,
+    pub agent_options: AgentOptions,
     /// `target-role=Stopped`.
     pub disabled: bool,
     /// Its agent and operations come from a template.
@@ -104,7 +104,7 @@ impl ResourceSpec {
             stickiness: None,
             edition: 1,
             level: 1,
-            habits: AgentOptions::NONE,
+            agent_options: AgentOptions::NONE,
             disabled: false,
             templated: false,
         }
@@ -182,15 +182,15 @@ impl ResourceSpec {
             }
             (None, _) => {}
         }
-        if let Some(every) = self.habits.watched_off_s {
+        if let Some(every) = self.agent_options.watched_off_s {
             let extra_attrs = format!("interval='{every}s' role='Stopped'");
             operations += &self.operation_xml(primitive, "monitor", &extra_attrs);
         }
         let mut params = nvpair_xml(primitive, "edition", &self.edition.to_string());
-        if self.habits.literal {
+        if self.agent_options.literal {
             params += &nvpair_xml(primitive, "literal", "true");
         }
-        if self.habits.reloads {
+        if self.agent_options.reloads {
             params += &nvpair_xml(primitive, "level", &self.level.to_string());
         }
         let mut meta = String::new();
@@ -436,7 +436,7 @@ fn random_resource(rng: &mut Rng, id: &'static str, kind: ResourceKind) -> Resou
         stickiness: None,
         edition: 1,
         level: 1,
-        habits: AgentOptions::NONE,
+        agent_options: AgentOptions::NONE,
         disabled: false,
         templated: matches!(kind, ResourceKind::Single | ResourceKind::Migrating)
             && rng.chance(200),

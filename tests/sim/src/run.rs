@@ -44,7 +44,7 @@ pub struct RunOptions {
     /// Stop at this time, for inspection.
     pub until: Option<Time>,
     /// The detection time that the cluster is given before the faults begin.
-    pub lost_after: Option<Duration>,
+    pub detection_time: Option<Duration>,
 }
 
 impl RunOptions {
@@ -60,7 +60,7 @@ impl RunOptions {
 
     /// The plain run of a seed.
     pub fn new(seed: u64, minutes: u64) -> Self {
-        let (bug, profile, setup, until, lost_after) = (None, None, None, None, None);
+        let (bug, profile, setup, until, detection_time) = (None, None, None, None, None);
         Self {
             seed,
             minutes,
@@ -71,7 +71,7 @@ impl RunOptions {
             profile,
             setup,
             until,
-            lost_after,
+            detection_time,
         }
     }
 }
@@ -123,12 +123,16 @@ pub(crate) fn founded_world(options: &RunOptions, quorum: QuorumSetup) -> World 
     } else if let Some(description) = world.convergence_problem(0) {
         world.record_violation(format!("no peace after founding: {description}"));
     }
-    if options.lost_after.is_some() {
-        world.send_request(0, ClientAction::Change, ClientRequest::LostAfter(options.lost_after));
+    if options.detection_time.is_some() {
+        world.send_request(
+            0,
+            ClientAction::Change,
+            ClientRequest::DetectionTime(options.detection_time),
+        );
         world.run_for(SECOND);
     }
     world.configure_quorum(quorum);
-    if options.lost_after.is_none() {
+    if options.detection_time.is_none() {
         world.expect_grace_period();
     }
     world

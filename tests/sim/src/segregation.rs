@@ -34,9 +34,9 @@ impl ClusterSetup {
                 });
                 if !spec.is_clone() && !is_bound && rng.chance(700) {
                     let discovery = ["always", "never"][rng.index(2)];
-                    spec.habits.exile = Some(MissingAgentBan { host, discovery });
-                    spec.habits.begun_before = false;
-                    spec.habits.watched_off_s = None;
+                    spec.agent_options.exile = Some(MissingAgentBan { host, discovery });
+                    spec.agent_options.begun_before = false;
+                    spec.agent_options.watched_off_s = None;
                     // Otherwise each expiry would probe that host again, and the cluster would never be quiet.
                     spec.failure_timeout_s.take_if(|_| discovery == "always");
                 }
@@ -48,7 +48,8 @@ impl ClusterSetup {
     /// The primitives whose agents a host does not have.
     pub(crate) fn missing_agents_on(&self, host: usize) -> BTreeSet<Text> {
         let specs = self.pieces.iter().flat_map(|specs| &specs.pieces);
-        let banned = specs.filter(|spec| spec.habits.exile.is_some_and(|it| it.host == host));
+        let banned =
+            specs.filter(|spec| spec.agent_options.exile.is_some_and(|it| it.host == host));
         banned.flat_map(ResourceSpec::primitive_ids).collect()
     }
 }
@@ -56,7 +57,7 @@ impl ClusterSetup {
 impl ResourceSpec {
     /// The constraint that keeps it from the host that lacks its agent, if there is one.
     pub(crate) fn missing_agent_ban_xml(&self) -> Option<String> {
-        let MissingAgentBan { host, discovery } = self.habits.exile?;
+        let MissingAgentBan { host, discovery } = self.agent_options.exile?;
         Some(format!(
             "<rsc_location id='exile-{0}' rsc='{0}' node='{1}' score='-INFINITY' \
              resource-discovery='{discovery}'/>",

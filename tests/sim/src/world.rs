@@ -59,7 +59,7 @@ pub enum SimEvent {
     /// A running agent writes an attribute.
     AgentWrites(usize, BootId, RunId, Box<crate::agent_models::AttributeWrite>),
     /// The daemon receives an agent's result.
-    AgentSaid(usize, u64, RunId, AgentOutcome),
+    AgentReplied(usize, u64, RunId, AgentOutcome),
     /// A BMC executes a command.
     CardActs(Box<BmcCommand>),
     /// A fence agent reads the power state again.
@@ -67,7 +67,7 @@ pub enum SimEvent {
     /// The daemon learns what a fence device's monitor has found.
     CardMonitored(usize, u64, Box<rota_engine::MonitoredPower>),
     /// A BMC's reply arrives.
-    CardSaid(usize, u64, AttemptId, Reply),
+    BmcReplied(usize, u64, AttemptId, Reply),
     /// An ARP check finds a node cut off.
     RollCalled(usize, u64, AttemptId, rota_fencing::arp_check::IsolatedHost),
     /// A watchdog may expire.
@@ -384,7 +384,7 @@ impl World {
             SimEvent::AgentWrites(host_index, boot, run, write) => {
                 self.on_agent_write(host_index, boot, run, *write);
             }
-            SimEvent::AgentSaid(host_index, daemon_serial, run, outcome) => {
+            SimEvent::AgentReplied(host_index, daemon_serial, run, outcome) => {
                 self.on_agent_result(host_index, daemon_serial, run, outcome);
             }
             SimEvent::RollCalled(host_index, daemon_serial, race, isolated) => {
@@ -393,7 +393,7 @@ impl World {
             SimEvent::CardActs(order) => self.execute_bmc_command(*order),
             SimEvent::CardPolled(poll) => self.poll_power(*poll),
             SimEvent::CardMonitored(host, serial, power) => self.on_monitored(host, serial, *power),
-            SimEvent::CardSaid(host_index, daemon_serial, attempt, reply) => {
+            SimEvent::BmcReplied(host_index, daemon_serial, attempt, reply) => {
                 self.on_bmc_reply(host_index, daemon_serial, attempt, reply);
             }
             SimEvent::Bite(host_index, boot) => self.on_watchdog_timer(host_index, boot),
@@ -433,8 +433,8 @@ impl World {
             SimEvent::Report(host_index, _, _) | SimEvent::Unreachable(host_index, _, _) => {
                 (*host_index, true)
             }
-            SimEvent::AgentSaid(host_index, ..)
-            | SimEvent::CardSaid(host_index, ..)
+            SimEvent::AgentReplied(host_index, ..)
+            | SimEvent::BmcReplied(host_index, ..)
             | SimEvent::CardMonitored(host_index, ..)
             | SimEvent::RollCalled(host_index, ..) => (*host_index, true),
             SimEvent::CardActs(_)
@@ -608,7 +608,7 @@ fn new_host(rng: &mut Rng, host_index: usize) -> Host {
         id: NodeId(number),
         boot: None,
         clock: Clock::new(0, 0),
-        card: BmcBehaviour::Good,
+        bmc: BmcBehaviour::Good,
         firmware: crate::firmware::Firmware::default(),
         has_lost_memory: false,
         level: rota_engine::level::LATEST,

@@ -106,7 +106,7 @@ fn fixed_seeds_ride_out_random_blips() {
 #[test]
 fn without_the_grace_period_the_checker_finds_harm() {
     let short =
-        RunOptions { lost_after: Some(Duration::from_millis(400)), ..RunOptions::new(2, 6) };
+        RunOptions { detection_time: Some(Duration::from_millis(400)), ..RunOptions::new(2, 6) };
     let violation = run_with_blips(&short, BlipRun::default()).violation;
     assert!(violation.as_ref().is_some_and(|it| it.what.contains("did harm")), "{violation:?}");
 }

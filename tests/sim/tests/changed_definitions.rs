@@ -15,8 +15,7 @@ use crate::common::{
 /// A service whose agent sees only what its parameters name, another one, and the host of the first.
 fn cluster_with_vip() -> (World, usize) {
     let agent_options = AgentOptions { literal: true, ..AgentOptions::NONE };
-    let vip =
-        ResourceSpec { habits: agent_options, ..ResourceSpec::new("vip", ResourceKind::Single) };
+    let vip = ResourceSpec { agent_options, ..ResourceSpec::new("vip", ResourceKind::Single) };
     let world = cluster(vec![vip, ResourceSpec::new("other", ResourceKind::Single)], Vec::new());
     let host = sole_host(&world, "vip");
     (world, host)
@@ -79,11 +78,11 @@ fn a_resource_that_was_restarted_after_its_edit_keeps_running() {
     lose_runtime_state(&mut world, host);
     world.run_for(20 * SECOND);
     assert_healthy(&world);
-    let told = |line: &str| {
+    let is_notified = |line: &str| {
         let line = format!("{}: begins {line}", world.name(host));
-        world.story.iter().filter(|(at, told)| *at > since && *told == line).count()
+        world.story.iter().filter(|(at, is_notified)| *at > since && *is_notified == line).count()
     };
-    assert_eq!(told("vip_stop_0"), 0, "{}", log_tail(&world));
+    assert_eq!(is_notified("vip_stop_0"), 0, "{}", log_tail(&world));
 }
 
 /// It must not count as stopped and be started elsewhere.

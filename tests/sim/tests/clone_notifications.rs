@@ -52,7 +52,12 @@ fn assert_all_replicate(mut world: World) {
 fn assert_no_pending_notifications(world: &World) {
     let leader = world.leaders()[0].0;
     let state = world.hosts[leader].daemon.as_ref().expect("it leads").node.state();
-    assert!(state.unheard.is_empty(), "{:?}\n{}", state.unheard, log_tail(world));
+    assert!(
+        state.pending_notifications.is_empty(),
+        "{:?}\n{}",
+        state.pending_notifications,
+        log_tail(world)
+    );
 }
 
 /// Otherwise they would not replicate, and the next failover would lose data.

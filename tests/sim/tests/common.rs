@@ -66,9 +66,9 @@ pub fn assert_within(
     failure_message: &str,
     predicate: impl FnMut(&World) -> bool,
 ) {
-    let reached = world.run_until_true(timeout, predicate);
+    let holds = world.run_until_true(timeout, predicate);
     assert_no_violation(world);
-    assert!(reached, "{failure_message}\n{}", log_tail(world));
+    assert!(holds, "{failure_message}\n{}", log_tail(world));
 }
 
 /// The only host on which a resource is active.

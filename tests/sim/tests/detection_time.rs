@@ -24,7 +24,7 @@ fn request_detection_time(world: &mut World, time: Time) {
     world.send_request(
         by,
         ClientAction::Change,
-        ClientRequest::LostAfter(Some(Duration::from_nanos(time))),
+        ClientRequest::DetectionTime(Some(Duration::from_nanos(time))),
     );
 }
 

@@ -32,10 +32,8 @@ fn count_log_lines(world: &World, since: Time, pattern: &str) -> usize {
 #[test]
 fn an_adopted_resource_is_stopped_with_the_parameters_that_it_was_found_with() {
     let agent_options = AgentOptions { literal: true, begun_before: true, ..AgentOptions::NONE };
-    let mut world = cluster(ResourceSpec {
-        habits: agent_options,
-        ..ResourceSpec::new("vip", ResourceKind::Single)
-    });
+    let mut world =
+        cluster(ResourceSpec { agent_options, ..ResourceSpec::new("vip", ResourceKind::Single) });
     assert_eq!(count_log_lines(&world, 0, "agent start vip"), 0, "{}", log_tail(&world));
     world.run_admin_action(AdminAction::Edit(0));
     world.run_for(30 * SECOND);
@@ -48,7 +46,7 @@ fn a_reloading_primary_is_demoted_before_another_is_promoted() {
     let agent_options = AgentOptions { reloads: true, ..AgentOptions::NONE };
     for after in [0, 5, 20, 60, 150, 400] {
         let mut world = cluster(ResourceSpec {
-            habits: agent_options,
+            agent_options,
             ..ResourceSpec::promotable("pg", AgentModel::Stateful)
         });
         let old = world.promoted_hosts("pg")[0];
@@ -94,10 +92,8 @@ fn a_probe_without_its_prerequisites_does_not_count_as_left_running() {
 #[test]
 fn a_failed_monitor_for_the_stopped_role_is_cancelled_once() {
     let agent_options = AgentOptions { watched_off_s: Some(7), ..AgentOptions::NONE };
-    let mut world = cluster(ResourceSpec {
-        habits: agent_options,
-        ..ResourceSpec::new("db", ResourceKind::Single)
-    });
+    let mut world =
+        cluster(ResourceSpec { agent_options, ..ResourceSpec::new("db", ResourceKind::Single) });
     let old = sole_host(&world, "db");
     (0..3).filter(|host| *host != old).for_each(|host| {
         world.inject_one_shot_fault(host, "db", "monitor", AgentFault::Fail);
@@ -127,7 +123,7 @@ fn a_hung_host_that_sends_heartbeats_does_not_count_as_fenced() {
         w.active_hosts("db") == [host]
     });
     world.run_for(20 * SECOND);
-    world.hosts[host].card = BmcBehaviour::Elsewhere;
+    world.hosts[host].bmc = BmcBehaviour::Elsewhere;
     world.hang(host, 30 * SECOND);
     world.run_for(40 * SECOND);
     assert_no_violation(&world);
@@ -291,7 +287,7 @@ fn primary_about_to_be_fenced() -> (World, usize) {
     world.run_admin_action(AdminAction::Demote(0, world.leaders()[0].0, 600));
     world.run_for(20 * SECOND);
     let primary = world.promoted_hosts("pg")[0];
-    world.hosts[primary].card = BmcBehaviour::Slow;
+    world.hosts[primary].bmc = BmcBehaviour::Slow;
     world.inject_one_shot_fault(primary, "cx", "stop", AgentFault::Fail);
     (world, primary)
 }
@@ -301,7 +297,7 @@ fn primary_about_to_be_fenced() -> (World, usize) {
 fn replicas_are_notified_of_the_stop_of_a_primary_fenced_while_online() {
     let (mut world, primary) = primary_about_to_be_fenced();
     // The power-off settles within the detection time, and too late to shorten it.
-    world.hosts[primary].card = BmcBehaviour::Good;
+    world.hosts[primary].bmc = BmcBehaviour::Good;
     world.hosts[primary].firmware.has_chassis = false;
     let since = world.now;
     world.run_admin_action(AdminAction::Ban(1, primary, 600));
@@ -318,7 +314,7 @@ fn replicas_are_notified_of_the_stop_of_a_primary_fenced_while_online() {
 #[test]
 fn replicas_are_notified_when_fencing_confirmation_and_membership_change_coincide() {
     let (mut world, primary) = primary_about_to_be_fenced();
-    world.hosts[primary].card = BmcBehaviour::Good;
+    world.hosts[primary].bmc = BmcBehaviour::Good;
     let since = world.now;
     world.run_admin_action(AdminAction::Ban(1, primary, 600));
     world.run_for(30 * SECOND);
@@ -354,11 +350,11 @@ fn nodes_left_unfenced_after_a_failed_stop_are_notified_of_the_fenced_primary() 
         &world.name(0),
         wall_clock(world.now, 0),
     );
-    let troubles = status.problems(&Default::default());
+    let problems = status.problems(&Default::default());
     let says_so = |pattern: &str| {
         pattern.starts_with("cx is blocked") && pattern.contains("already caused a fencing")
     };
-    assert!(troubles.iter().any(|trouble| says_so(&trouble.what)), "{troubles:#?}");
+    assert!(problems.iter().any(|trouble| says_so(&trouble.what)), "{problems:#?}");
 }
 
 /// A stop fails on all seven hosts. The DC fences one, and is lost before the verdict is committed.

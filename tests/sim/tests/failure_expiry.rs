@@ -27,11 +27,11 @@ fn a_stop_that_hangs_beyond_the_failure_timeout_causes_fencing() {
 fn a_fencing_that_outlasts_the_failure_timeout_is_not_cancelled() {
     let mut world = cluster(vec![with_failure_timeout("db", ResourceKind::Single)], Vec::new());
     let (host, since) = (sole_host(&world, "db"), world.now);
-    world.hosts[host].card = BmcBehaviour::Refusing;
+    world.hosts[host].bmc = BmcBehaviour::Refusing;
     world.inject_one_shot_fault(host, "db", "stop", AgentFault::Fail);
     world.run_admin_action(AdminAction::Disable(0, true));
     world.run_for(10 * SECOND);
-    world.hosts[host].card = BmcBehaviour::Good;
+    world.hosts[host].bmc = BmcBehaviour::Good;
     assert_within(&mut world, 60 * SECOND, "nobody is fenced", |w| power_losses(w, since) == 1);
 }
 

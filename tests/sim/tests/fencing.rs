@@ -88,7 +88,7 @@ fn a_live_host_that_no_device_reaches_does_not_keep_others_from_being_fenced() {
     let mut world = cluster(5, specs.into());
     let [first, second] = ["da", "db"].map(|id| sole_host(&world, id));
     assert_ne!(first, second);
-    world.hosts[first].card = BmcBehaviour::Dead;
+    world.hosts[first].bmc = BmcBehaviour::Dead;
     world.break_agent_everywhere("da", "stop", AgentFault::Fail);
     world.run_admin_action(AdminAction::Disable(0, true));
     world.run_for(40 * SECOND);
@@ -141,7 +141,7 @@ fn an_expired_stop_failure_does_not_get_the_next_host_fenced() {
 fn powering_off_the_wrong_host_does_not_confirm_the_fencing_of_a_reachable_one() {
     let mut world = cluster(5, vec![ResourceSpec::new("da", ResourceKind::Single)]);
     let faulty = sole_host(&world, "da");
-    world.hosts[faulty].card = BmcBehaviour::Elsewhere;
+    world.hosts[faulty].bmc = BmcBehaviour::Elsewhere;
     world.break_agent_everywhere("da", "stop", AgentFault::Fail);
     let since = world.now;
     world.run_admin_action(AdminAction::Disable(0, true));
@@ -162,7 +162,7 @@ fn powering_off_the_wrong_host_does_not_confirm_the_fencing_of_a_reachable_one()
 fn a_miswired_bmc_is_remembered_after_the_fencing_is_cancelled() {
     let mut world = cluster(3, vec![ResourceSpec::new("da", ResourceKind::Single)]);
     let faulty = sole_host(&world, "da");
-    world.hosts[faulty].card = BmcBehaviour::Elsewhere;
+    world.hosts[faulty].bmc = BmcBehaviour::Elsewhere;
     world.break_agent_everywhere("da", "stop", AgentFault::Fail);
     world.run_admin_action(AdminAction::Disable(0, true));
     world.run_for(180 * SECOND);
@@ -180,7 +180,7 @@ fn with_witness() -> World {
         witness: true,
         ..ClusterSetup::from_resources(specs, Vec::new())
     });
-    world.hosts[2].card = BmcBehaviour::Dead;
+    world.hosts[2].bmc = BmcBehaviour::Dead;
     world
 }
 
@@ -211,7 +211,7 @@ fn a_lost_witness_blocks_nothing() {
 #[test]
 fn a_fencing_request_without_quorum_expires() {
     let mut world = cluster(3, vec![ResourceSpec::new("vip", ResourceKind::Single)]);
-    world.hosts[1].card = BmcBehaviour::Refusing;
+    world.hosts[1].bmc = BmcBehaviour::Refusing;
     for other in [0, 2] {
         world.net.cut(1, other, true);
         world.net.cut(other, 1, true);
@@ -231,14 +231,14 @@ fn a_failing_request_can_be_withdrawn_before_the_bmc_is_repaired() {
     for is_cancelled in [false, true] {
         let mut world = cluster(3, vec![ResourceSpec::new("vip", ResourceKind::Single)]);
         let since = world.now;
-        world.hosts[2].card = BmcBehaviour::Dead;
+        world.hosts[2].bmc = BmcBehaviour::Dead;
         world.request_reboot(1, 2);
         world.run_for(4 * SECOND);
         if is_cancelled {
             world.cancel_fence_request(0, 2);
         }
         world.run_for(2 * SECOND);
-        world.hosts[2].card = BmcBehaviour::Good;
+        world.hosts[2].bmc = BmcBehaviour::Good;
         world.run_for(120 * SECOND);
         assert_healthy(&world);
         assert_eq!(power_losses(&world, since), usize::from(!is_cancelled), "{}", log_tail(&world));
@@ -254,21 +254,21 @@ fn a_fencing_request_on_a_lagging_host_targets_the_current_boot() {
     let cut_messages = |world: &mut World, cut| {
         (0..3).for_each(|other| world.net.message_faults_mut(other, behind).cut = cut);
     };
-    world.hosts[behind].card = BmcBehaviour::Refusing;
+    world.hosts[behind].bmc = BmcBehaviour::Refusing;
     cut_messages(&mut world, true);
     world.power_off(target);
     world.run_for(60 * SECOND);
     assert!(world.hosts[target].boot.is_some(), "{}", log_tail(&world));
 
-    world.hosts[target].card = BmcBehaviour::Refusing;
+    world.hosts[target].bmc = BmcBehaviour::Refusing;
     world.hang(target, 60 * SECOND);
     world.run_for(10 * SECOND);
     let action = rota_fencing::FenceGoal::Off;
     let ask =
-        rota_engine::ClientRequest::Fence { target: "n5".into(), wish: action, by: "admin".into() };
+        rota_engine::ClientRequest::Fence { target: "n5".into(), goal: action, by: "admin".into() };
     world.send_request(behind, ClientAction::SwitchOff(target), ask);
     cut_messages(&mut world, false);
-    world.hosts[target].card = BmcBehaviour::Good;
+    world.hosts[target].bmc = BmcBehaviour::Good;
     world.run_for(120 * SECOND);
     assert_no_violation(&world);
     assert!(world.client.done.contains(&ClientAction::SwitchOff(target)), "{}", log_tail(&world));
@@ -291,11 +291,11 @@ fn a_reboot_that_is_withdrawn_too_late_ends_with_the_host_on() {
         world.run_admin_action(AdminAction::Maintenance(maintenance));
         world.run_for(SECOND);
         let since = world.now;
-        world.hosts[2].card = BmcBehaviour::Mute;
+        world.hosts[2].bmc = BmcBehaviour::Mute;
         world.request_reboot(0, 2);
         assert_within(&mut world, 5 * SECOND, "it is not shot", |w| power_losses(w, since) > 0);
         world.cancel_fence_request(0, 2);
-        world.hosts[2].card = BmcBehaviour::Good;
+        world.hosts[2].bmc = BmcBehaviour::Good;
         world.run_for(30 * SECOND);
         assert!(
             world.hosts[2].boot.is_some(),

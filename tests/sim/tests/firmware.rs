@@ -85,10 +85,10 @@ fn a_pair_whose_bmcs_both_report_off_keeps_its_turns() {
 fn a_host_that_stays_off_is_fenced_when_its_bmc_returns() {
     for (hosts, is_on_dc) in CLUSTERS {
         let (mut world, holder) = cluster(hosts, is_on_dc);
-        world.hosts[holder].card = BmcBehaviour::Dead;
+        world.hosts[holder].bmc = BmcBehaviour::Dead;
         world.power_off(holder);
         world.run_for(90 * SECOND);
-        world.hosts[holder].card = BmcBehaviour::Good;
+        world.hosts[holder].bmc = BmcBehaviour::Good;
         assert_recovered(&mut world, holder, 120 * SECOND);
     }
 }
@@ -112,7 +112,7 @@ fn recovery_waits_as_long_as_the_watchdog_driver_needs() {
         world.bootstrap();
         world.run_for(60 * SECOND);
         let (holder, since) = (sole_host(&world, "vip"), world.now);
-        world.hosts[holder].card = BmcBehaviour::Dead;
+        world.hosts[holder].bmc = BmcBehaviour::Dead;
         set_isolated(&mut world, holder, true);
         world.hang(holder, 600 * SECOND);
         world.run_for(11 * SECOND * driver.1);

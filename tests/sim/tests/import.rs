@@ -69,7 +69,7 @@ fn an_import_keeps_the_configuration_and_restarts_nothing() {
                 && ["_start_", "_stop_", "_demote_"].iter().any(|it| line.contains(it))
         });
         assert_eq!((change, power_losses(&world, since)), (None, 0), "{}", log_tail(&world));
-        assert_eq!(world.hosts[0].daemon.as_ref().unwrap().node.state().reached, LATEST);
+        assert_eq!(world.hosts[0].daemon.as_ref().unwrap().node.state().feature_level, LATEST);
     }
 }
 

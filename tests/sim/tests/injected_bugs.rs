@@ -265,7 +265,7 @@ fn a_transition_loop_is_caught() {
         ..ResourceSpec::promotable(id, AgentModel::Stateful)
     });
     assert_bug_detected(
-        InjectedBug::Restless,
+        InjectedBug::DoesNotConverge,
         &specs,
         &[],
         "plans since all faults have ended",
@@ -428,7 +428,7 @@ fn an_emptied_run_directory_that_passes_for_a_boot_is_caught() {
     assert_bug_detected(InjectedBug::TakesForBoot, &vip, &[], "held for off", |world| {
         world.run_for(20 * SECOND);
         let host = host_running(world, "vip");
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
         world.crash(host, 3 * SECOND);
         world.hosts[host].run.memory = None;
         world.run_for(20 * SECOND);

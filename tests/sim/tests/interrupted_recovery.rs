@@ -47,10 +47,10 @@ fn a_replica_that_was_paused_during_a_promotion_is_notified() {
     let third = world.leaders()[0].0;
     assert_ne!(third, next);
     // Prevent its fencing.
-    world.hosts[third].card = BmcBehaviour::Refusing;
+    world.hosts[third].bmc = BmcBehaviour::Refusing;
     world.pause(third, 4 * SECOND);
     world.run_for(20 * SECOND);
-    world.hosts[third].card = BmcBehaviour::Good;
+    world.hosts[third].bmc = BmcBehaviour::Good;
     world.run_for(60 * SECOND);
     assert_healthy(&world);
 }
@@ -76,7 +76,7 @@ fn a_failed_start_is_stopped_without_quorum_although_the_failure_expired() {
         world.net.cut(other, host, true);
     }
     // Keep fencing from stopping it.
-    world.hosts[host].card = BmcBehaviour::Dead;
+    world.hosts[host].bmc = BmcBehaviour::Dead;
     assert_within(&mut world, 30 * SECOND, "it goes on", |w| {
         !w.active_hosts("web").contains(&host)
     });
@@ -91,11 +91,11 @@ fn a_resource_gets_its_new_parameters_after_its_failed_stop_expires() {
     };
     let mut world = cluster(app);
     let host = sole_host(&world, "app");
-    (0..3).for_each(|each| world.hosts[each].card = BmcBehaviour::Refusing);
+    (0..3).for_each(|each| world.hosts[each].bmc = BmcBehaviour::Refusing);
     world.inject_one_shot_fault(host, "app", "stop", AgentFault::Fail);
     world.run_admin_action(AdminAction::Edit(0));
     world.run_for(30 * SECOND);
-    (0..3).for_each(|each| world.hosts[each].card = BmcBehaviour::Good);
+    (0..3).for_each(|each| world.hosts[each].bmc = BmcBehaviour::Good);
     world.run_for(60 * SECOND + 500 * MS);
     assert_no_violation(&world);
     assert_healthy(&world);

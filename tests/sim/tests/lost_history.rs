@@ -95,14 +95,14 @@ fn an_isolated_node_without_runtime_state_stops_its_resources() {
         let mut world = cluster(vec![ResourceSpec::new("vip", ResourceKind::Single)], Vec::new());
         let host = world.active_hosts("vip")[0];
         // Keep fencing from stopping them.
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
         set_isolated(&mut world, host, true);
         world.crash(host, 200 * MS);
         world.hosts[host].run.memory = memory;
         assert_within(&mut world, 20 * SECOND, "it goes on", |w| {
             !w.active_hosts("vip").contains(&host)
         });
-        world.hosts[host].card = BmcBehaviour::Good;
+        world.hosts[host].bmc = BmcBehaviour::Good;
         set_isolated(&mut world, host, false);
         world.run_for(120 * SECOND);
         assert_healthy(&world);
@@ -115,7 +115,7 @@ fn an_isolated_node_without_runtime_state_demotes_before_it_stops() {
     let mut world = cluster(vec![ResourceSpec::promotable("pg", AgentModel::Stateful)], Vec::new());
     let old = world.promoted_hosts("pg")[0];
     // Prevent fencing.
-    (0..3).for_each(|each| world.hosts[each].card = BmcBehaviour::Dead);
+    (0..3).for_each(|each| world.hosts[each].bmc = BmcBehaviour::Dead);
     set_isolated(&mut world, old, true);
     world.crash(old, 200 * MS);
     world.hosts[old].run.memory = None;
@@ -144,7 +144,7 @@ fn an_isolated_node_without_runtime_state_stops_an_uncommitted_start() {
         w.active_hosts("vip") == [host]
     });
     // Keep fencing from stopping it.
-    world.hosts[host].card = BmcBehaviour::Dead;
+    world.hosts[host].bmc = BmcBehaviour::Dead;
     set_isolated(&mut world, host, true);
     world.run_for(300 * MS);
     world.crash(host, 200 * MS);
@@ -218,7 +218,7 @@ fn a_resource_refreshed_before_its_nodes_shutdown_is_committed_counts_as_left_ru
 #[test]
 fn a_daemon_without_runtime_state_stops_a_deleted_resource_before_shutdown() {
     let mut world = cluster(vec![ResourceSpec::new("vip", ResourceKind::Single)], Vec::new());
-    (0..3).for_each(|each| world.hosts[each].card = BmcBehaviour::Dead);
+    (0..3).for_each(|each| world.hosts[each].bmc = BmcBehaviour::Dead);
     world.run_admin_action(AdminAction::Add);
     assert_within(&mut world, 10 * SECOND, "it is not started", |w| {
         !w.active_hosts("extra").is_empty()

@@ -383,7 +383,7 @@ fn a_follower_of_a_leader_without_a_majority_has_no_quorum() {
     let follows = vip_host(&world);
     let (leads, third) = ((follows + 1) % 3, (follows + 2) % 3);
     // Prevent fencing.
-    (0..3).for_each(|host| world.hosts[host].card = BmcBehaviour::Dead);
+    (0..3).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Dead);
     world.net.cut(follows, third, true);
     world.net.cut(third, follows, true);
     world.net.cut(follows, leads, true);

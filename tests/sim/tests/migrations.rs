@@ -31,7 +31,7 @@ fn cluster_in_migration(
 
 fn migratable_vm() -> ResourceSpec {
     let mut vm = ResourceSpec::new("vm", ResourceKind::Migrating);
-    vm.habits.literal = true;
+    vm.agent_options.literal = true;
     vm
 }
 

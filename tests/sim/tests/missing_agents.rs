@@ -99,7 +99,7 @@ fn a_daemon_restart_without_the_agents_causes_no_failure() {
 fn a_host_without_the_agents_shuts_down_without_quorum() {
     for mut world in restart_cases(None) {
         world.run_for(10 * SECOND);
-        world.hosts[AGENTLESS_HOST].card = BmcBehaviour::Dead;
+        world.hosts[AGENTLESS_HOST].bmc = BmcBehaviour::Dead;
         set_isolated(&mut world, AGENTLESS_HOST, true);
         world.schedule(SECOND, SimEvent::Client(ClientAction::Leave(AGENTLESS_HOST)));
         assert_within(&mut world, 20 * SECOND, "it does not leave", |w| {

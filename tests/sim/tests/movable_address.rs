@@ -60,7 +60,7 @@ fn only_the_address_moves_and_its_duplicate_is_removed_when_the_node_returns() {
 fn the_address_stays_up_while_its_former_host_is_fenced_or_cannot_be() {
     for bmc in [BmcBehaviour::Good, BmcBehaviour::Dead] {
         let (mut world, holder) = cluster(false);
-        world.hosts[holder].card = bmc;
+        world.hosts[holder].bmc = bmc;
         world.pause(holder, 600 * SECOND);
         assert_moves(&mut world, holder);
         let is_down =

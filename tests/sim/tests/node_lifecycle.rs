@@ -51,7 +51,7 @@ fn is_member(world: &World, host: usize) -> bool {
 fn a_host_whose_fencing_failed_rejoins_without_a_reboot() {
     let mut world = cluster();
     let host = idle_follower(&world);
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
     for other in (0..3).filter(|other| *other != host) {
         world.net.cut(host, other, true);
         world.net.cut(other, host, true);
@@ -60,7 +60,7 @@ fn a_host_whose_fencing_failed_rejoins_without_a_reboot() {
     world.run_for(5 * SECOND);
     world.net.heal();
     assert_within(&mut world, 200 * SECOND, "the return", |world| is_member(world, host));
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Good);
     world.run_for(120 * SECOND);
     assert_healthy(&world);
     let boots = power_losses(&world, 0);
@@ -229,7 +229,7 @@ fn a_running_resource_is_probed_even_with_startup_probes_disabled() {
 fn disabling_fencing_abandons_the_actions_of_a_lost_host() {
     let mut world = cluster();
     let host = db_host_as_follower(&mut world);
-    world.hosts.iter_mut().for_each(|one| one.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|one| one.bmc = BmcBehaviour::Dead);
     world.inject_one_shot_fault(host, "db", "stop", AgentFault::Hang);
     world.schedule(0, SimEvent::Client(ClientAction::Standby(host, true)));
     world.run_for(3 * SECOND);
@@ -246,7 +246,7 @@ fn disabling_fencing_abandons_the_actions_of_a_lost_host() {
 fn a_shutdown_completes_after_a_network_outage() {
     let mut world = cluster();
     let host = db_host_as_follower(&mut world);
-    world.hosts.iter_mut().for_each(|one| one.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|one| one.bmc = BmcBehaviour::Dead);
     world.inject_one_shot_fault(host, "db", "stop", AgentFault::Slow);
     world.schedule(0, SimEvent::Client(ClientAction::Leave(host)));
     world.run_for(300 * MS);

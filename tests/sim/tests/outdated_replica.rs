@@ -121,12 +121,12 @@ fn the_hold_outlasts_a_reboot_of_the_survivor_and_a_primary_that_cannot_start() 
 #[test]
 fn a_confirmation_promotes_the_replica_and_the_primarys_writes_are_set_aside() {
     let mut world = fence_after_lone_writes(LATEST, 1, |_| {}).world;
-    world.hosts[1].card = BmcBehaviour::Dead;
+    world.hosts[1].bmc = BmcBehaviour::Dead;
     world.power_off(1);
     confirm(&mut world, 1);
     world.run_for(10 * SECOND);
     assert!(world.promoted_hosts("db") == [0] && !is_held(&world, 0), "{}", log_tail(&world));
-    world.hosts[1].card = BmcBehaviour::Good;
+    world.hosts[1].bmc = BmcBehaviour::Good;
     world.net.heal();
     world.power_on(1, SECOND);
     world.run_for(60 * SECOND);
@@ -143,14 +143,14 @@ fn a_confirmation_promotes_the_replica_and_the_primarys_writes_are_set_aside() {
 fn a_primary_that_lost_power_with_its_bmc_is_replaced_after_one_confirmation_or_its_return() {
     for is_confirmed in [true, false] {
         let mut pair = pair_at(LATEST, 1);
-        pair.world.hosts[1].card = BmcBehaviour::Dead;
+        pair.world.hosts[1].bmc = BmcBehaviour::Dead;
         pair.world.power_off(1);
         pair.run_for(60 * SECOND);
         assert!(is_held(&pair.world, 0), "the status must say what a confirmation risks");
         if is_confirmed {
             confirm(&mut pair.world, 1);
         } else {
-            pair.world.hosts[1].card = BmcBehaviour::Good;
+            pair.world.hosts[1].bmc = BmcBehaviour::Good;
             pair.world.power_on(1, SECOND);
             pair.world.inject_one_shot_fault(1, "db", "start", AgentFault::Fail);
         }

@@ -11,7 +11,7 @@ use crate::common::{
 };
 
 fn set_bmcs(world: &mut World, behaviour: BmcBehaviour) {
-    world.hosts.iter_mut().for_each(|host| host.card = behaviour);
+    world.hosts.iter_mut().for_each(|host| host.bmc = behaviour);
 }
 
 #[test]
@@ -19,7 +19,7 @@ fn a_survivor_that_restarts_while_it_fences_keeps_its_service_and_takes_over() {
     for (is_peer_off, restarts) in [(true, 1), (false, 1), (true, 3)] {
         let mut world = settled_world(vip_setup(2));
         let survivor = sole_host(&world, "vip");
-        world.hosts[1 - survivor].card = BmcBehaviour::Dead;
+        world.hosts[1 - survivor].bmc = BmcBehaviour::Dead;
         if is_peer_off {
             world.power_off(1 - survivor)
         } else {

@@ -104,7 +104,7 @@ fn attribute_state(world: &World, host: usize, name: &str) -> (bool, bool) {
 }
 
 fn lose_with_bmc(world: &mut World, host: usize) {
-    world.hosts[host].card = BmcBehaviour::Dead;
+    world.hosts[host].bmc = BmcBehaviour::Dead;
     world.power_off(host);
 }
 
@@ -361,7 +361,7 @@ fn a_node_that_cannot_fence_leaves_the_tie_breaker_to_one_that_can() {
         world.add_tie_breaker();
         set_isolated(&mut world, 0, true);
         match has_network {
-            true => world.hosts[1 - unable].card = BmcBehaviour::Refusing,
+            true => world.hosts[1 - unable].bmc = BmcBehaviour::Refusing,
             false => world.net.no_bmc[unable] = true,
         }
         assert_within(&mut world, 15 * SECOND, "the node that can fence does not serve", |w| {
@@ -402,7 +402,7 @@ fn a_removed_node_neither_claims_nor_can_be_unblocked() {
 fn a_node_that_was_shut_down_does_not_block_a_pair_with_watchdogs() {
     for pause in [0, 100 * MS, 5 * SECOND] {
         let mut world = settled_world(ClusterSetup { watchdog_s: Some(30), ..vip_setup(2) });
-        world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+        world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
         world.add_tie_breaker();
         world.schedule(0, SimEvent::Client(ClientAction::Leave(1)));
         assert_within(&mut world, 10 * SECOND, "n2 does not leave", |w| w.hosts[1].departed);
@@ -515,7 +515,7 @@ fn the_status_warns_if_a_power_off_outlasts_the_turn() {
     world.set_property("fencing-turn", "5s");
     // A slow BMC's delay is random, and only some delays lie between the turn and the device's timeout.
     let is_warned = (0..30).any(|_| {
-        world.hosts[1].card = BmcBehaviour::Slow;
+        world.hosts[1].bmc = BmcBehaviour::Slow;
         world.run_for(SECOND);
         world.schedule(0, SimEvent::Client(ClientAction::Fence(1)));
         world.run_for(120 * SECOND);

@@ -181,12 +181,12 @@ fn a_requested_power_off_overrides_an_earlier_reboot() {
     let mut world = cluster(vec![ResourceSpec::new("db", ResourceKind::Single)], Vec::new());
     let leader = world.leaders()[0].0;
     let host = (leader + 1) % 3;
-    world.hosts[host].card = BmcBehaviour::Mute;
+    world.hosts[host].bmc = BmcBehaviour::Mute;
     world.power_off(host);
     world.run_for(70 * SECOND);
     world.schedule(0, SimEvent::Client(ClientAction::SwitchOff(host)));
     world.run_for(SECOND);
-    world.hosts[host].card = BmcBehaviour::Good;
+    world.hosts[host].bmc = BmcBehaviour::Good;
     world.run_for(900 * SECOND);
     assert_no_violation(&world);
     assert_eq!(world.hosts[host].boot, None, "it was switched on again");

@@ -47,7 +47,7 @@ fn migratable_vm() -> ResourceSpec {
 fn promotable_pg() -> ResourceSpec {
     let mut pg =
         ResourceSpec { timeout_s: 20, ..ResourceSpec::promotable("pg", AgentModel::Stateful) };
-    pg.habits.reloads = true;
+    pg.agent_options.reloads = true;
     pg
 }
 
@@ -74,6 +74,6 @@ fn db_and_app() -> ClusterSetup {
 /// `db` with a monitor for the stopped role, and this `on-fail` for its monitors.
 fn monitored_when_stopped(on_fail: &'static str) -> ResourceSpec {
     let mut db = ResourceSpec { on_fail: vec![("monitor", on_fail)], ..db_primitive() };
-    db.habits.watched_off_s = Some(7);
+    db.agent_options.watched_off_s = Some(7);
     db
 }

@@ -62,7 +62,7 @@ fn add_location(world: &mut World, id: &str, host: usize, score: &str) {
 }
 
 fn lose_host_and_bmc(world: &mut World, host: usize) {
-    world.hosts[host].card = BmcBehaviour::Dead;
+    world.hosts[host].bmc = BmcBehaviour::Dead;
     world.power_off(host);
 }
 

@@ -87,7 +87,7 @@ fn the_virtual_ip_fails_over_about_a_second_after_a_power_cut() {
 fn with_a_dead_bmc_recovery_waits_for_a_manual_confirmation() {
     let mut world = cluster();
     let old = vip_host(&world);
-    world.hosts[old].card = BmcBehaviour::Dead;
+    world.hosts[old].bmc = BmcBehaviour::Dead;
     world.power_off(old);
     world.run_for(90 * SECOND);
     assert_no_violation(&world);
@@ -116,7 +116,7 @@ fn a_host_that_is_cut_off_stops_by_itself_and_is_fenced_before_recovery() {
     let mut world = cluster();
     let old = vip_host(&world);
     for host in 0..world.hosts.len() {
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
     }
     set_isolated(&mut world, old, true);
     assert!(world.run_until_true(20 * SECOND, |world| world.active_hosts("vip").is_empty()));
@@ -124,7 +124,7 @@ fn a_host_that_is_cut_off_stops_by_itself_and_is_fenced_before_recovery() {
     assert_no_violation(&world);
     assert_eq!(world.active_hosts("vip"), Vec::<usize>::new(), "nobody is proven off");
     for host in 0..world.hosts.len() {
-        world.hosts[host].card = BmcBehaviour::Good;
+        world.hosts[host].bmc = BmcBehaviour::Good;
     }
     wait_for_failover(&mut world, old, 90 * SECOND);
     world.net.heal();
@@ -137,9 +137,9 @@ fn an_isolated_host_retries_a_failed_stop() {
     let mut world = cluster();
     let old = vip_host(&world);
     for host in 0..world.hosts.len() {
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
     }
-    let faults = &mut world.hosts[old].run.services.tricks;
+    let faults = &mut world.hosts[old].run.services.one_time_faults;
     faults.insert(("vip".into(), "stop".into()), AgentFault::Fail);
     set_isolated(&mut world, old, true);
     assert!(world.run_until_true(20 * SECOND, |world| world.active_hosts("vip").is_empty()));
@@ -151,7 +151,7 @@ fn an_isolated_host_that_lost_its_store_stops_its_resources() {
     let mut world = cluster();
     let old = vip_host(&world);
     for host in 0..world.hosts.len() {
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
     }
     world.crash(old, 200 * MS);
     world.hosts[old].disk.log.wipe(9_000_000);
@@ -291,7 +291,7 @@ fn a_power_on_request_is_not_repeated_by_later_leaders() {
     world.send_request(
         leader,
         ClientAction::Fence(host),
-        ClientRequest::Fence { target, wish: FenceGoal::On, by },
+        ClientRequest::Fence { target, goal: FenceGoal::On, by },
     );
     world.run_for(20 * SECOND);
     assert_healthy(&world);
@@ -400,13 +400,13 @@ fn a_node_that_is_lost_during_its_shutdown_is_fenced_before_recovery() {
     }
     assert_eq!((world.leaders()[0].0, vip_host(&world)), (leader, leader));
     for host in 0..3 {
-        world.hosts[host].card = BmcBehaviour::Dead;
+        world.hosts[host].bmc = BmcBehaviour::Dead;
     }
     for other in ["db", "app", "g1", "g2", "g3"] {
         assert!(!world.active_hosts(other).contains(&leader), "{other} is there, too");
     }
     let services = &mut world.hosts[leader].run.services;
-    services.tricks.insert(("vip".into(), "start".into()), AgentFault::Slow);
+    services.one_time_faults.insert(("vip".into(), "start".into()), AgentFault::Slow);
     services.deactivate(&"vip".into());
     assert!(world.run_until_true(5 * SECOND, |world| !world.active_hosts("vip").is_empty()));
     world.schedule(0, SimEvent::Client(ClientAction::Leave(leader)));
@@ -418,7 +418,7 @@ fn a_node_that_is_lost_during_its_shutdown_is_fenced_before_recovery() {
     assert_eq!(world.active_hosts("vip"), Vec::<usize>::new(), "nobody is proven off");
     world.net.heal();
     for host in 0..3 {
-        world.hosts[host].card = BmcBehaviour::Good;
+        world.hosts[host].bmc = BmcBehaviour::Good;
     }
     wait_for_failover(&mut world, leader, 90 * SECOND);
 }
@@ -504,7 +504,7 @@ fn a_host_with_a_failed_stop_stays_while_the_others_shut_down() {
     let mut world = cluster();
     let stuck = world.active_hosts("db")[0];
     // Prevent fencing.
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
     world.break_agent_everywhere("db", "stop", AgentFault::Error);
     for host in 0..3 {
         world.schedule(host as u64 * 20 * MS, SimEvent::Client(ClientAction::Leave(host)));

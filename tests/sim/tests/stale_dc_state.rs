@@ -19,8 +19,7 @@ use crate::common::{
 #[test]
 fn a_migrated_resource_reloads_a_changed_parameter_on_arrival() {
     let agent_options = AgentOptions { reloads: true, ..AgentOptions::NONE };
-    let vm =
-        ResourceSpec { habits: agent_options, ..ResourceSpec::new("vm", ResourceKind::Migrating) };
+    let vm = ResourceSpec { agent_options, ..ResourceSpec::new("vm", ResourceKind::Migrating) };
     let mut world = settled_world(ClusterSetup::from_resources(vec![vm], Vec::new()));
     let (old, since) = (sole_host(&world, "vm"), world.now);
     // One transition must see both changes.
@@ -101,7 +100,7 @@ fn a_cancelled_fencing_counts_as_possibly_executed() {
     world.run_for(10 * SECOND);
     assert_eq!(power_losses(&world, since), 0, "all are needed\n{}", log_tail(&world));
 
-    (0..5).for_each(|host| world.hosts[host].card = BmcBehaviour::Mute);
+    (0..5).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Mute);
     world.hosts[away[0]].departed = false;
     world.start_daemon(away[0]);
     assert_within(&mut world, 20 * SECOND, "nobody is shot", |w| power_losses(w, since) > 0);
@@ -118,7 +117,7 @@ fn a_request_to_fence_a_new_boot_outlives_the_end_of_the_previous_one() {
         let specs = vec![ResourceSpec::new("vip", ResourceKind::Single)];
         let mut world = settled_world(ClusterSetup::from_resources(specs, Vec::new()));
         let target = (world.leaders()[0].0 + 1) % 3;
-        world.hosts[target].card = BmcBehaviour::Dead;
+        world.hosts[target].bmc = BmcBehaviour::Dead;
         world.power_off(target);
         world.run_for(5 * SECOND);
         world.power_on(target, SECOND);
@@ -129,7 +128,7 @@ fn a_request_to_fence_a_new_boot_outlives_the_end_of_the_previous_one() {
         let boot = world.hosts[target].boot;
         world.request_reboot(target, target);
         world.run_for(5 * SECOND);
-        world.hosts[target].card = BmcBehaviour::Good;
+        world.hosts[target].bmc = BmcBehaviour::Good;
         world.run_for(60 * SECOND);
         assert_healthy(&world);
         assert_ne!(world.hosts[target].boot, boot, "after {asked_after}\n{}", log_tail(&world));

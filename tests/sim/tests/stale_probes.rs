@@ -9,7 +9,7 @@ use rota_sim::world::World;
 use crate::common::{assert_no_violation, assert_within, cluster, log_tail, sole_host};
 
 fn inject_vm_fault(world: &mut World, host: usize, operation: &str, fault: AgentFault) {
-    world.hosts[host].run.services.tricks.insert(("vm".into(), operation.into()), fault);
+    world.hosts[host].run.services.one_time_faults.insert(("vm".into(), operation.into()), fault);
 }
 
 fn move_by_hand(world: &mut World, from: usize, to: usize) {

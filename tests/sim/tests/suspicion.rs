@@ -114,7 +114,7 @@ fn a_hung_or_isolated_host_is_fenced_when_the_detection_time_has_passed() {
 #[test]
 fn a_reboot_ends_the_grace_period() {
     let (mut world, holder) = cluster(3, false);
-    world.hosts[holder].card = BmcBehaviour::Dead;
+    world.hosts[holder].bmc = BmcBehaviour::Dead;
     world.power_off(holder);
     world.power_on(holder, 2 * SECOND);
     assert_within(&mut world, 5 * SECOND, "the address was not recovered", |it| {
@@ -165,12 +165,12 @@ fn off_from_a_bmc_that_never_reported_on_is_no_evidence() {
 fn a_faulty_bmc_harms_no_blip_and_its_query_delays_no_fencing() {
     for behaviour in [BmcBehaviour::Dead, BmcBehaviour::Refusing, BmcBehaviour::Slow] {
         let (mut world, holder) = cluster(3, false);
-        world.hosts[holder].card = behaviour;
+        world.hosts[holder].bmc = behaviour;
         world.ride_out(Blip::Drop(holder), 6 * SECOND);
         world.run_for(120 * SECOND);
         world.pause(holder, 60 * SECOND);
         world.run_for(2 * SECOND);
-        world.hosts[holder].card = BmcBehaviour::Good;
+        world.hosts[holder].bmc = BmcBehaviour::Good;
         assert!(time_to_fencing(&mut world) < 7 * SECOND, "{behaviour:?}\n{}", log_tail(&world));
     }
 }
@@ -235,7 +235,7 @@ fn cluster_with_checked_remote() -> World {
     let check = ObservedPowerStatus {
         target: "r1".into(),
         device: FENCE_DEVICE_ID.into(),
-        misleads: false,
+        controls_wrong_host: false,
     };
     world.push_input(0, Input::PowerStatus(vec![check]));
     world.run_for(SECOND);

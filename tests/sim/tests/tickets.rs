@@ -70,7 +70,7 @@ fn is_granted(world: &World) -> bool {
 }
 
 fn break_fencing(world: &mut World) {
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Refusing);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Refusing);
 }
 
 #[track_caller]

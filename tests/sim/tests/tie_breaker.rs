@@ -14,7 +14,7 @@ use crate::common::{
 
 fn pair() -> World {
     let mut world = settled_world(ClusterSetup { watchdog_s: Some(10), ..vip_setup(2) });
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
     world.add_tie_breaker();
     assert!(world.hosts.iter().all(|host| host.run.dog.is_some()), "{}", log_tail(&world));
     world
@@ -128,7 +128,7 @@ fn a_lost_or_wiped_tie_breaker_stops_nothing_and_grants_nothing() {
         );
 
         // Working BMCs are no substitute.
-        world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+        world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Good);
         world.power_off(holder);
         world.run_for(60 * SECOND);
         assert!(
@@ -145,7 +145,7 @@ fn a_lost_or_wiped_tie_breaker_stops_nothing_and_grants_nothing() {
 #[test]
 fn stops_and_restarts_reset_no_node() {
     let mut world = pair();
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Good);
     let since = world.now;
     for host in [0, 1] {
         shut_down(&mut world, host);

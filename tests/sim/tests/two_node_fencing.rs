@@ -93,7 +93,7 @@ fn a_fully_disconnected_peer_is_fenced_without_waiting_for_a_turn() {
 fn a_node_that_regains_the_bmc_network_does_not_fence_back() {
     let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
-    world.hosts[leader].card = BmcBehaviour::Slow;
+    world.hosts[leader].bmc = BmcBehaviour::Slow;
     set_link_cut(&mut world, true);
     world.net.no_bmc[leader] = true;
     world.run_for(GRACE + SECOND);
@@ -127,7 +127,7 @@ fn no_power_off_is_sent_before_a_bmc_has_answered() {
 fn a_node_that_may_just_have_been_fenced_delays_its_own_fencing() {
     let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
-    world.hosts[leader].card = BmcBehaviour::Slow;
+    world.hosts[leader].bmc = BmcBehaviour::Slow;
     let boot = world.hosts[1 - leader].boot;
     for (host, duration) in [(leader, 700 * MS), (1 - leader, 3 * SECOND)] {
         set_link_cut(&mut world, true);
@@ -172,7 +172,7 @@ fn a_node_fenced_for_a_failed_stop_is_not_fenced_again_as_lost() {
 #[test]
 fn two_nodes_that_cannot_fence_each_other_keep_their_resources() {
     let mut world = two_node_cluster();
-    (0..2).for_each(|host| world.hosts[host].card = BmcBehaviour::Dead);
+    (0..2).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Dead);
     let (vip, db) = (sole_host(&world, "vip"), sole_host(&world, "db"));
     set_link_cut(&mut world, true);
     world.run_for(120 * SECOND);
@@ -190,7 +190,7 @@ fn a_node_that_boots_alone_waits_for_its_peer() {
     world.power_off(0);
     assert_within(&mut world, 2 * SECOND, "nothing is recovered", |w| w.active_hosts("vip") == [1]);
     // The first node is not powered on, and the survivor dies.
-    (0..2).for_each(|host| world.hosts[host].card = BmcBehaviour::Dead);
+    (0..2).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Dead);
     world.schedule(0, SimEvent::Client(ClientAction::Change));
     world.run_for(2 * SECOND);
     world.power_off(1);
@@ -204,7 +204,7 @@ fn a_node_that_boots_alone_waits_for_its_peer() {
     assert_within(&mut world, 20 * SECOND, "it does not go on", |w| {
         !w.active_hosts("vip").is_empty()
     });
-    (0..2).for_each(|host| world.hosts[host].card = BmcBehaviour::Good);
+    (0..2).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Good);
     world.run_for(60 * SECOND);
     assert_healthy(&world);
 }
@@ -233,7 +233,7 @@ fn one_node_continues_after_the_other_shuts_down() {
 fn a_manual_confirmation_lets_the_survivor_continue() {
     let mut world = two_node_cluster();
     let survivor = 1 - sole_host(&world, "vip");
-    (0..2).for_each(|host| world.hosts[host].card = BmcBehaviour::Dead);
+    (0..2).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Dead);
     world.power_off(1 - survivor);
     world.run_for(20 * SECOND);
     assert!(world.active_hosts("vip").is_empty());
@@ -256,7 +256,7 @@ fn a_manual_confirmation_lets_the_survivor_continue() {
 fn a_node_without_log_and_runtime_state_reports_no_clean_shutdown() {
     let mut world = two_node_cluster();
     let host = sole_host(&world, "vip");
-    (0..2).for_each(|each| world.hosts[each].card = BmcBehaviour::Dead);
+    (0..2).for_each(|each| world.hosts[each].bmc = BmcBehaviour::Dead);
     set_link_cut(&mut world, true);
     world.crash(host, 200 * MS);
     world.hosts[host].disk.log.wipe(9_000_000);
@@ -333,7 +333,7 @@ fn a_node_that_was_offline_does_not_continue_from_its_old_log() {
 #[test]
 fn a_refusing_bmc_is_retried_with_back_off() {
     let mut world = two_node_cluster();
-    (0..2).for_each(|host| world.hosts[host].card = BmcBehaviour::Refusing);
+    (0..2).for_each(|host| world.hosts[host].bmc = BmcBehaviour::Refusing);
     let since = world.now;
     set_link_cut(&mut world, true);
     world.run_for(300 * SECOND);
@@ -358,11 +358,11 @@ fn a_daemon_killed_during_a_reboot_completes_it_after_its_restart() {
         assert_within(&mut world, 20 * SECOND, "nobody looks", |w| {
             is_logged(w, "is told 'status'")
         });
-        world.hosts[host].card =
+        world.hosts[host].bmc =
             if is_killed_at_once { BmcBehaviour::Slow } else { BmcBehaviour::Mute };
         assert_within(&mut world, 20 * SECOND, "nobody is shot", |w| is_logged(w, "is told 'off'"));
         world.run_for(if is_killed_at_once { 0 } else { SECOND });
-        world.hosts[host].card = BmcBehaviour::Good;
+        world.hosts[host].bmc = BmcBehaviour::Good;
         world.crash(1 - host, 300 * MS);
         assert_within(&mut world, 20 * SECOND, "it is not off", |w| power_losses(w, since) == 1);
         assert_within(&mut world, 60 * SECOND, "it stays off", |w| w.hosts[host].daemon.is_some());
@@ -383,7 +383,7 @@ fn both_supplies_are_off_together_despite_a_slow_pdu() {
     for host in [0, 1, 0, 1, 0, 1] {
         let since = world.now;
         // Each command has its own delay, up to 20 s.
-        world.hosts[host].card = BmcBehaviour::Slow;
+        world.hosts[host].bmc = BmcBehaviour::Slow;
         world.pause(host, 600 * SECOND);
         assert_within(&mut world, 90 * SECOND, "nothing is recovered", |w| {
             w.active_hosts("vip").contains(&(1 - host))

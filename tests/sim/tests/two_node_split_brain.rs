@@ -39,7 +39,7 @@ fn a_split_that_begins_in_one_direction_leaves_one_survivor() {
         world.send_request(
             0,
             ClientAction::Change,
-            ClientRequest::LostAfter(detection_s.map(Duration::from_secs)),
+            ClientRequest::DetectionTime(detection_s.map(Duration::from_secs)),
         );
         world.run_for(SECOND);
         for lead in (0..=6_000).step_by(500) {
@@ -72,7 +72,7 @@ fn the_arp_check_is_not_used_by_default() {
 #[test]
 fn the_cib_shows_a_lost_peer_as_unclean_before_the_race_is_decided() {
     let mut world = two_node_cluster();
-    world.hosts[1].card = BmcBehaviour::Dead;
+    world.hosts[1].bmc = BmcBehaviour::Dead;
     world.power_off(1);
     world.run_for(GRACE + 5 * SECOND);
     let cib = node_snapshot(&world, 0).cib();
@@ -136,7 +136,7 @@ fn a_sole_voter_continues_after_a_reboot_if_its_peer_is_off() {
 fn a_sole_voter_that_cannot_see_its_peer_waits_for_a_confirmation() {
     let mut world = two_node_cluster();
     stop_both_and_back_up(&mut world);
-    world.hosts[1].card = BmcBehaviour::Dead;
+    world.hosts[1].bmc = BmcBehaviour::Dead;
     world.power_on(0, SECOND);
     world.run_for(60 * SECOND);
     assert!(world.active_hosts("vip").is_empty(), "{}", log_tail(&world));

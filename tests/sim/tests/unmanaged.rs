@@ -91,7 +91,7 @@ fn an_edited_unmanaged_resource_is_monitored_with_its_running_parameters() {
         on_fail: vec![("monitor", "fence")],
         ..ResourceSpec::new("db", ResourceKind::Single)
     };
-    spec.habits.literal = true;
+    spec.agent_options.literal = true;
     let mut world = cluster(vec![spec], Vec::new());
     let (host, since) = (sole_host(&world, "db"), world.now);
     set_managed(&mut world, false);
@@ -115,7 +115,7 @@ fn an_idle_query_is_answered_when_its_node_becomes_the_dc() {
     let mut world = cluster(vec![ResourceSpec::new("db", ResourceKind::Single)], Vec::new());
     let dc = world.leaders()[0].0;
     for host in &mut world.hosts {
-        host.run.services.tricks.insert(("db".into(), "stop".into()), AgentFault::Slow);
+        host.run.services.one_time_faults.insert(("db".into(), "stop".into()), AgentFault::Slow);
     }
     world.run_admin_action(AdminAction::Edit(0));
     world.run_for(500 * MS);
@@ -206,10 +206,7 @@ fn a_recovery_is_reported_after_the_cleanup_of_another_failure() {
 #[test]
 fn a_manually_promoted_instance_stays_promoted_through_maintenance_and_a_reload() {
     let agent_options = AgentOptions { reloads: true, ..AgentOptions::NONE };
-    let db = ResourceSpec {
-        habits: agent_options,
-        ..ResourceSpec::promotable("db", AgentModel::Stateful)
-    };
+    let db = ResourceSpec { agent_options, ..ResourceSpec::promotable("db", AgentModel::Stateful) };
     let mut world = cluster(vec![db], Vec::new());
     let primary = world.promoted_hosts("db")[0];
     set_managed(&mut world, false);

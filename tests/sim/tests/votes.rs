@@ -217,7 +217,7 @@ fn an_absent_node_that_is_off_or_confirmed_delays_nothing() {
         let mut world = cluster(3);
         stop_all(&mut world);
         world.power_off(2);
-        world.hosts[2].card = if has_bmc { BmcBehaviour::Good } else { BmcBehaviour::Dead };
+        world.hosts[2].bmc = if has_bmc { BmcBehaviour::Good } else { BmcBehaviour::Dead };
         (0..2).for_each(|host| world.start_daemon(host));
         world.run_for(6 * SECOND);
         if !has_bmc {
@@ -237,7 +237,7 @@ fn an_absent_node_that_is_off_or_confirmed_delays_nothing() {
 fn an_absent_node_that_cannot_be_fenced_rejoins_in_its_old_boot() {
     let mut world = cluster(3);
     stop_all(&mut world);
-    world.hosts[2].card = BmcBehaviour::Dead;
+    world.hosts[2].bmc = BmcBehaviour::Dead;
     let since = world.now;
     (0..2).for_each(|host| world.start_daemon(host));
     world.run_for(60 * SECOND);
@@ -273,7 +273,7 @@ fn with_the_policy_fence_an_idle_node_without_quorum_is_reset() {
             no_quorum: Some(policy),
             ..vip_setup(3)
         });
-        world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+        world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
         let (idle, since) = ((sole_host(&world, "vip") + 1) % 3, world.now);
         set_isolated(&mut world, idle, true);
         world.run_for(16 * SECOND);

@@ -29,7 +29,7 @@ fn setup(hosts: usize) -> ClusterSetup {
 /// A settled cluster, and the host of its virtual IP.
 fn cluster(setup: ClusterSetup) -> (World, usize) {
     let mut world = settled_world(setup);
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Dead);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Dead);
     let holder = sole_host(&world, "vip");
     (world, holder)
 }
@@ -234,7 +234,7 @@ fn a_host_that_learns_of_its_fencing_resets_with_fence_reaction_panic() {
 #[test]
 fn a_host_that_is_back_in_time_is_not_reset() {
     let (mut world, holder) = cluster(ClusterSetup { watchdog_s: Some(30), ..setup(3) });
-    world.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Refusing);
+    world.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Refusing);
     let since = world.now;
     for away in (0..20).map(|step| 1_000 * MS + step * 23 * MS) {
         isolate(&mut world, holder);

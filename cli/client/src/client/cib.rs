@@ -102,7 +102,10 @@ impl Client {
         };
         let cib =
             xml::read_allowing_duplicate_ids(&reply.xml).map_err(|error| parse_error(&error))?;
-        Ok((cib, serde_json::from_str(&reply.restraint).map_err(|error| parse_error(&error))?))
+        Ok((
+            cib,
+            serde_json::from_str(&reply.scheduler_context).map_err(|error| parse_error(&error))?,
+        ))
     }
 
     fn fetch_cib(&mut self, request: CibRequest) -> Result<(Cib, String), Error> {

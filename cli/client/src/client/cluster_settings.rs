@@ -24,7 +24,7 @@ impl Client {
     /// # Errors
     /// As [`Client::submit`].
     pub fn set_detection_time(&self, millis: Option<u64>) -> Result<(), Error> {
-        self.submit(&ClientRequest::LostAfter(millis.map(Duration::from_millis)))
+        self.submit(&ClientRequest::DetectionTime(millis.map(Duration::from_millis)))
     }
 
     /// Adds, changes or removes a link; see [`LinkChangeRequest::parse`].
@@ -46,6 +46,8 @@ impl Client {
     /// As [`Client::submit`].
     pub fn set_link_priority(&self, link: u32, priority: u32) -> Result<(), Error> {
         let setting = ClusterSetting::link_priority(link, priority);
-        self.submit(&ClientRequest::Agree(setting.map_err(|it| Error::Refused(it.to_owned()))?))
+        self.submit(&ClientRequest::ChangeSetting(
+            setting.map_err(|it| Error::Refused(it.to_owned()))?,
+        ))
     }
 }

@@ -49,16 +49,16 @@ impl Calls<'_> {
                 self.admin().set_private(wire::SetPrivateRequest { node, name, value }).await
             }
             ClientRequest::Dampened(write) => self.set_delayed(write).await,
-            ClientRequest::Fence { target, wish: FenceGoal::Off, .. } => {
+            ClientRequest::Fence { target, goal: FenceGoal::Off, .. } => {
                 self.fence(target, "off").await
             }
-            ClientRequest::Fence { target, wish: FenceGoal::On, .. } => {
+            ClientRequest::Fence { target, goal: FenceGoal::On, .. } => {
                 self.fence(target, "on").await
             }
-            ClientRequest::Fence { target, wish: FenceGoal::Reboot, .. } => {
+            ClientRequest::Fence { target, goal: FenceGoal::Reboot, .. } => {
                 self.fence(target, "reboot").await
             }
-            ClientRequest::TakeBack { target, .. } => self.fence(target, "cancel").await,
+            ClientRequest::CancelFencing { target, .. } => self.fence(target, "cancel").await,
             ClientRequest::Confirm { target, .. } => self.fence(target, "confirm").await,
             ClientRequest::Unblock(target) => self.fence(target, "unblock").await,
             ClientRequest::Ticket(update) => self.update_ticket(update).await,
@@ -211,14 +211,14 @@ fn setting(request: &ClientRequest) -> Option<What> {
     Some(match request {
         ClientRequest::RotateKeys => What::Keys(wire::NewKeys {}),
         ClientRequest::Finalize => What::Finalize(wire::FinalizeUpgrade {}),
-        ClientRequest::LostAfter(time) => {
+        ClientRequest::DetectionTime(time) => {
             What::Timing(wire::NewTiming { lost_after_ms: time.map(millis) })
         }
-        ClientRequest::Agree(ClusterSetting::Name(name)) => What::Name(name.to_string()),
-        ClientRequest::Agree(ClusterSetting::LinkMode(mode)) => {
+        ClientRequest::ChangeSetting(ClusterSetting::Name(name)) => What::Name(name.to_string()),
+        ClientRequest::ChangeSetting(ClusterSetting::LinkMode(mode)) => {
             What::LinkMode(mode.name().to_owned())
         }
-        &ClientRequest::Agree(ClusterSetting::LinkPriority { link, priority }) => {
+        &ClientRequest::ChangeSetting(ClusterSetting::LinkPriority { link, priority }) => {
             What::Priority(wire::LinkPriority { link: link.into(), priority: priority.into() })
         }
         ClientRequest::Links(change) => {

@@ -55,7 +55,7 @@ pub fn judge(goal: &Goal, observation: Observation<'_>) -> Result<Vec<String>, E
         |one: &&FencingReport| before.fenced.as_ref().is_some_and(|known| !known.contains(one));
     let fenced: Vec<Text> =
         status.fencing_history.iter().filter(is_new).map(|one| one.target.0.clone()).collect();
-    let restraint = status.restraint.clone();
+    let scheduler_context = status.scheduler_context.clone();
     let view = StatusView::new(cib, Some(status));
     // A view costs a pass over the whole CIB, and most commands that succeed do not need this one.
     let view_before = LazyCell::new(|| StatusView::new(before.cib.clone(), None));
@@ -70,9 +70,11 @@ pub fn judge(goal: &Goal, observation: Observation<'_>) -> Result<Vec<String>, E
             ]
             .concat()
         }
-        Goal::Resources(..) | Goal::Placed { .. } => command.verify(&view, &restraint, &fenced)?,
+        Goal::Resources(..) | Goal::Placed { .. } => {
+            command.verify(&view, &scheduler_context, &fenced)?
+        }
     };
-    check_forecast(before.cib, &view, &restraint)?;
+    check_forecast(before.cib, &view, &scheduler_context)?;
     Ok(lines)
 }
 
@@ -146,7 +148,7 @@ fn lost_service_lines(before: &StatusView, current: &StatusView) -> Vec<String> 
 fn inactive_line(view: &StatusView, id: &str, instances: &[&Instance]) -> String {
     let left = instances
         .iter()
-        .find_map(|one| view.report.as_ref()?.restraint.left_running_reason(&one.id));
+        .find_map(|one| view.report.as_ref()?.scheduler_context.left_running_reason(&one.id));
     left.map_or_else(|| format!("{id} is stopped."), |left| format!("{id}: {left}"))
 }
 
@@ -162,9 +164,9 @@ fn stopped_member_lines(all: &[&Instance]) -> Vec<String> {
 
 /// Why resources are stopped or unmanaged, by id.
 pub fn explain_stops(cib: &Cib, report: &Status) -> Vec<(Text, String)> {
-    let plan = Evaluator::new(Some(&report.restraint), now(), rota_settings::system_zone())
+    let plan = Evaluator::new(Some(&report.scheduler_context), now(), rota_settings::system_zone())
         .transition(cib);
-    plan.stuck.iter().map(|stuck| (stuck.resource.clone(), stuck.to_line())).collect()
+    plan.blocked_reasons.iter().map(|stuck| (stuck.resource.clone(), stuck.to_line())).collect()
 }
 
 /// A completed command whose effect is to be verified, with the cluster state before it.
@@ -177,10 +179,10 @@ impl CommandCheck<'_> {
     fn verify(
         &self,
         view: &StatusView,
-        restraint: &SchedulerContext,
+        scheduler_context: &SchedulerContext,
         fenced: &[Text],
     ) -> Result<Vec<String>, Error> {
-        if let Some(left) = self.left_running_error(view, restraint) {
+        if let Some(left) = self.left_running_error(view, scheduler_context) {
             return Err(Error::Unsettled(left));
         }
         let failures = self.new_failure_lines(view);
@@ -262,11 +264,13 @@ impl CommandCheck<'_> {
     fn left_running_error(
         &self,
         view: &StatusView,
-        restraint: &SchedulerContext,
+        scheduler_context: &SchedulerContext,
     ) -> Option<String> {
         let named = if self.stops_resources() { self.target_resources(view) } else { Vec::new() };
         let mut all = named.iter().flat_map(|id| matching_instances(view, id));
-        all.find_map(|one| Some(format!("{}: {}", one.id, restraint.left_running_reason(&one.id)?)))
+        all.find_map(|one| {
+            Some(format!("{}: {}", one.id, scheduler_context.left_running_reason(&one.id)?))
+        })
     }
 
     /// A message for each node that ran a target resource and was fenced during the wait.
@@ -567,14 +571,16 @@ mod tests {
     #[test]
     fn resource_left_running_by_a_departed_node_is_reported() {
         let current = sample_view("Stopped", 0);
-        let mut restraint = SchedulerContext::default();
+        let mut scheduler_context = SchedulerContext::default();
         let command = CommandCheck {
             goal: &Goal::resources(["web"], Intended::Stopped),
             view_before: &&current,
         };
-        assert_eq!(command.left_running_error(&current, &restraint), None);
-        restraint.left_behind.insert("n2".into(), current.cib.status.nodes[0].history.to_vec());
-        let message = command.left_running_error(&current, &restraint).unwrap();
+        assert_eq!(command.left_running_error(&current, &scheduler_context), None);
+        scheduler_context
+            .left_running
+            .insert("n2".into(), current.cib.status.nodes[0].history.to_vec());
+        let message = command.left_running_error(&current, &scheduler_context).unwrap();
         assert!(message.starts_with("web: n2 left the cluster without stopping it"), "{message}");
     }
 
@@ -628,7 +634,7 @@ mod tests {
             agents: &agents,
             local_node: None,
             now: now(),
-            restraint: None,
+            scheduler_context: None,
             zone: &rota_cib::zone::UTC,
             softdog_device: || None,
         };

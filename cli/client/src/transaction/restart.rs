@@ -83,7 +83,8 @@ pub fn wait_for_start(
     });
     let report = client.status()?;
     let is_busy = |instance: &ResourceReport| {
-        instance.doing.is_some() && restart.includes_instance(&instance.id, &instance.parents)
+        instance.pending_state.is_some()
+            && restart.includes_instance(&instance.id, &instance.parents)
     };
     // Ignore a timeout that was caused only by actions on other resources.
     if report.resources.iter().any(is_busy) { result } else { Ok(()) }
@@ -121,7 +122,7 @@ fn is_restarted(restart: &Restart, report: &Status) -> bool {
     let is_promoted =
         |instance: &ResourceReport| Role::parse(&instance.role) == Some(Role::Promoted);
     let promoted = active.iter().filter(|(instance, _)| is_promoted(instance)).count();
-    let is_up = |instance: &ResourceReport| instance.doing.is_none() && !instance.failed;
+    let is_up = |instance: &ResourceReport| instance.pending_state.is_none() && !instance.failed;
     active.len() >= restart.places
         && promoted >= restart.promoted
         && active.iter().all(|(instance, _)| is_up(instance))

@@ -180,7 +180,7 @@ pub fn check_stoppable(client: &mut Client, deleted: &[Text]) -> Result<Option<S
     client.catch_up()?;
     let report = client.status()?;
     if let Some((id, left)) =
-        deleted.iter().find_map(|id| Some((id, report.restraint.left_running_reason(id)?)))
+        deleted.iter().find_map(|id| Some((id, report.scheduler_context.left_running_reason(id)?)))
     {
         return Err(Error::Refused(format!(
             "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has changed. First \
@@ -266,7 +266,7 @@ fn are_all_stopped(client: &Client, report: &Status, deleted: &[Text]) -> Result
 
 /// Whether a resource is active or awaits a probe. After a refresh, it is shown on no node until it is probed.
 fn may_be_running(report: &Status, resource: &ResourceReport) -> bool {
-    let mut unprobed = report.restraint.doubted.iter();
+    let mut unprobed = report.scheduler_context.probe_due.iter();
     !resource.nodes.is_empty()
         || unprobed.any(|(id, _)| strip_instance_suffix(id) == strip_instance_suffix(&resource.id))
 }

@@ -183,15 +183,15 @@ pub fn validate(agent: &str, args: &Args, argv: &[String]) -> ToolResult {
     }
     let checked = runtime()?.block_on(Registry::default().validate(agent, &params));
     let findings = checked.map_err(tool_failure)?;
-    let said: String =
+    let messages: String =
         findings.iter().map(|f| format!("{}: {}\n", f.parameter, f.problem)).collect();
     let is_valid = !findings.iter().any(|finding| finding.fatal);
     let code = u8::from(!is_valid);
     if args.value("output-as") == Some("xml") {
         let valid = if is_valid { "true" } else { "false" };
         let mut shown = element("validate", &[("agent", agent), ("valid", valid)]);
-        if !said.is_empty() {
-            let output = Element { text: said, ..element("output", &[("source", "stderr")]) };
+        if !messages.is_empty() {
+            let output = Element { text: messages, ..element("output", &[("source", "stderr")]) };
             let mut command = element("command", &[("code", &code.to_string())]);
             command.children.push(output);
             shown.children.push(command);
@@ -201,6 +201,6 @@ pub fn validate(agent: &str, args: &Args, argv: &[String]) -> ToolResult {
         return xml_output::print_envelope(root, code, "");
     }
     out!("Validation of {agent} {}", if is_valid { "succeeded" } else { "failed" });
-    out_part!("{said}");
+    out_part!("{messages}");
     if is_valid { Ok(()) } else { Err(Failure::silent(code)) }
 }

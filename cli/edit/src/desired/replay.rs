@@ -150,7 +150,7 @@ fn run_command(
         // Only a change needs --force, and changes are validated after the merge.
         run_request(context, cib, if force { &forced } else { &request }).or_else(|error| {
             match error {
-                UserError::Doubted(_) => run_request(context, cib, &forced),
+                UserError::NeedsForce(_) => run_request(context, cib, &forced),
                 error => Err(error),
             }
         })
@@ -163,7 +163,7 @@ fn run_request(
     request: &EditRequest,
 ) -> Result<Findings, UserError> {
     let (outcome, overridden) =
-        request.replay(&Context { cib, local_node: None, restraint: None, ..*context })?;
+        request.replay(&Context { cib, local_node: None, scheduler_context: None, ..*context })?;
     for change in outcome.changes_to_commit(cib, Author::default()) {
         apply(cib, &change, context.now)
             .map_err(|error| UserError::refused(error.to_string(), "correct the command"))?;

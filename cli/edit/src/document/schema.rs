@@ -77,7 +77,7 @@ pub fn check_schema(before: &Config, after: &Config) -> Result<(), Error> {
     if found.is_empty() {
         return Ok(());
     }
-    Err(Error::Doubted(format!(
+    Err(Error::NeedsForce(format!(
         "the configuration violates the schema:\n  {}\nuse --force to apply it anyway",
         found.join("\n  ")
     )))

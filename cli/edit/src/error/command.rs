@@ -75,7 +75,7 @@ pub enum UserError {
     OnlyLive(String),
     /// The change looks dangerous or mistaken, and needs `--force`. Holds the reason.
     #[error("{0}; use --force to do it anyway")]
-    Doubted(String),
+    NeedsForce(String),
     /// Any other refusal, with a description of the problem and advice.
     #[error("{what}; {advice}")]
     Refused {
@@ -98,7 +98,7 @@ impl UserError {
 
     /// Creates the error for a problem that `--force` can override.
     pub fn needs_force(problem: impl Into<String>) -> Self {
-        Self::Doubted(problem.into())
+        Self::NeedsForce(problem.into())
     }
 
     /// The error for the unknown subcommand `given`. `known` lists each valid subcommand's name and aliases.

@@ -26,11 +26,12 @@ pub(super) fn explain_placement(
         .map_err(to_user_error)?;
     let mut members = find::primitive_ids(&session.config, resource);
     members.push(resource.into());
-    let left_running = |id: &Text| session.context.restraint?.left_running_reason(id);
+    let left_running = |id: &Text| session.context.scheduler_context?.left_running_reason(id);
     if let Some(left_running) = members.iter().find_map(left_running) {
         session.add_message(left_running.to_string());
     }
-    if session.context.restraint.is_some() && session.context.cib.header.have_quorum == Some(false)
+    if session.context.scheduler_context.is_some()
+        && session.context.cib.header.have_quorum == Some(false)
     {
         session.add_message(
             "warning: there is no quorum, so this is the last committed state; 'rota status' shows the connected nodes"

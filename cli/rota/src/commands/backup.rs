@@ -68,7 +68,7 @@ pub fn create_backup(args: &CommandArgs<'_>) -> Result<(), Error> {
         return Err(Error::Usage("rota config backup FILE".to_owned()));
     };
     if Path::new(path).exists() && !args.has_option("--force") {
-        return Err(Error::Doubted(format!("{path} already exists; --force replaces it")));
+        return Err(Error::NeedsForce(format!("{path} already exists; --force replaces it")));
     }
     let backup = collect_backup(args)?;
     let passphrase = secrets::read_new_passphrase(args.value("--passphrase-file"))?;
@@ -163,7 +163,7 @@ pub fn restore(args: &CommandArgs<'_>) -> Result<(), Error> {
     let names = backup.roster.members.iter().map(|member| member.name.as_str());
     let missing: Vec<&str> = names.filter(|name| !is_member(name)).collect();
     if !missing.is_empty() && !is_forced {
-        return Err(Error::Doubted(format!(
+        return Err(Error::NeedsForce(format!(
             "the backup was not restored, because these nodes are not in this cluster: {}. Nothing was changed; \
              join those nodes first ('rota config restore --dry-run' prints the commands), or use --force to \
              continue without them. If one of them has only been renamed, run 'rota cluster node rename-cib OLD \
@@ -181,7 +181,7 @@ pub fn restore(args: &CommandArgs<'_>) -> Result<(), Error> {
             {
                 return Ok((wanted.config.clone(), current));
             }
-            Err(Error::Doubted(format!(
+            Err(Error::NeedsForce(format!(
                 "backup {path} (configuration version {}) differs from the cluster's current \
              configuration (version {}). Nothing was changed; to replace the current \
              configuration with the backup, use --force",

@@ -280,7 +280,7 @@ fn preview_push(client: &mut Client, request: ReplaceConfig) -> Result<(), Error
         agents: &agents,
         local_node: None,
         now,
-        restraint: Some(&report.restraint),
+        scheduler_context: Some(&report.scheduler_context),
         zone: rota_client::host::clock::zone(),
         softdog_device: rota_client::host::watchdogs::selected_softdog,
     };
@@ -313,7 +313,7 @@ pub fn check_fencing_preserved(current: &Cib, wanted: &Config, force: bool) -> R
         rota_client::host::clock::zone(),
     ) {
         Some(reason) if !force => {
-            Err(Error::Doubted(format!("{reason}. To do it anyway, use --force")))
+            Err(Error::NeedsForce(format!("{reason}. To do it anyway, use --force")))
         }
         _ => Ok(()),
     }
@@ -327,7 +327,7 @@ fn check_resources_remain(wanted: &Config, current: &Config, force: bool) -> Res
     let ids: Vec<&str> = current.resources.iter().map(|resource| resource.id().as_str()).collect();
     let ids = ids.join(", ");
     if !force {
-        return Err(Error::Doubted(format!(
+        return Err(Error::NeedsForce(format!(
             "the new configuration defines no resources, so no resource would be left: {ids} \
              would be stopped and deleted. Nothing was changed; if that is intended, use --force"
         )));

@@ -189,16 +189,16 @@ impl<'a> DesiredState<'a> {
                 "this node has no quorum, so its configuration may be out of date".to_owned(),
             ));
         }
-        Ok((self.plan(&cib, Some(&report.restraint))?, cib))
+        Ok((self.plan(&cib, Some(&report.scheduler_context))?, cib))
     }
 
-    fn plan(&self, cib: &Cib, restraint: Option<&SchedulerContext>) -> Result<Plan, Error> {
+    fn plan(&self, cib: &Cib, scheduler_context: Option<&SchedulerContext>) -> Result<Plan, Error> {
         let context = Context {
             cib,
             agents: &self.agents,
             local_node: None,
             now: now(),
-            restraint,
+            scheduler_context,
             zone: zone(),
             softdog_device: rota_client::host::watchdogs::selected_softdog,
         };

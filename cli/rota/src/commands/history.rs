@@ -144,7 +144,7 @@ fn record_json(position: RecordPosition, record: &Record) -> Value {
     });
     diff::redact_secrets(&mut value);
     if let Some((_, command)) = record.what.as_command() {
-        value["what"] = json!(HistoryEvent::Altered { words: record.what.to_string().into() });
+        value["what"] = json!(HistoryEvent::Administered { words: record.what.to_string().into() });
         value["command"] = json!(command);
     }
     value

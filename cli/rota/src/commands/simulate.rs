@@ -110,7 +110,7 @@ fn print_transition(
     format: OutputFormat,
     transition_id: Option<TransitionId>,
 ) -> Result<(), Error> {
-    let (mut saved_input, mut restraint) = transition_id
+    let (mut saved_input, mut scheduler_context) = transition_id
         .map(|transition_id| Client::connect()?.scheduler_input(transition_id))
         .transpose()?
         .unzip();
@@ -123,7 +123,7 @@ fn print_transition(
                 "{error}; name a CIB with --xml-file FILE to simulate without a cluster"
             ))
         })?;
-        restraint = client.status().ok().map(|report| report.restraint);
+        scheduler_context = client.status().ok().map(|report| report.scheduler_context);
         client.cib().map_err(|error| Error::Refused(error.to_string()))
     };
     let (cib, now) = prepare_simulation_input(args, live)?;
@@ -132,11 +132,11 @@ fn print_transition(
     }
     let scores = format == OutputFormat::Json;
     let zone = rota_settings::system_zone();
-    let cib = restraint
+    let cib = scheduler_context
         .as_ref()
         .map_or(Cow::Borrowed(&cib), |known| known.scheduler_input(&cib, now, &zone));
-    let options = match restraint {
-        Some(restraint) => restraint.into_options(zone),
+    let options = match scheduler_context {
+        Some(scheduler_context) => scheduler_context.into_options(zone),
         None => Options { explain: true, zone, ..Options::default() },
     };
     let plan = plan(&cib, now, &Options { scores, ..options });
@@ -168,7 +168,7 @@ fn render_json(plan: &Plan) -> Result<String, Error> {
         "placements": placements,
         "scores": plan.scores,
         "actions": plan.explained,
-        "stuck": plan.stuck,
+        "stuck": plan.blocked_reasons,
         "warnings": plan.warnings,
         "graph": plan.graph,
     });
@@ -198,10 +198,10 @@ fn write_text(out: &mut String, plan: &Plan) -> std::fmt::Result {
     for (tasks, cause) in group_by_cause(&plan.explained) {
         writeln!(out, "  {tasks}\n      {cause}")?;
     }
-    if !plan.stuck.is_empty() {
+    if !plan.blocked_reasons.is_empty() {
         writeln!(out, "\nStopped, blocked or unmanaged resources:")?;
     }
-    for stuck in &plan.stuck {
+    for stuck in &plan.blocked_reasons {
         writeln!(out, "  {}: {}", stuck.resource, stuck.to_line())?;
     }
     Ok(())

@@ -128,7 +128,7 @@ fn the_next_step_depends_on_the_failure() {
             .unwrap()
             .to_owned()
     };
-    let fencing = PendingFencing { target: "n2".into(), phase: "trying".into(), stuck: false };
+    let fencing = PendingFencing { target: "n2".into(), phase: "trying".into(), is_blocked: false };
     let waiting = impact_text(&|report| report.fencing_now = vec![fencing.clone()]);
     assert!(waiting.contains("Next step: wait") && !waiting.contains("confirm"), "{waiting}");
     let minority = impact_text(&|report| report.quorum = false);

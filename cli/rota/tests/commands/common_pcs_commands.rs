@@ -234,7 +234,7 @@ fn is_supported(line: &str) -> Result<bool, String> {
             agents: &MockAgents,
             local_node,
             now,
-            restraint: None,
+            scheduler_context: None,
             zone: &rota_cib::zone::UTC,
             softdog_device: || None,
         },

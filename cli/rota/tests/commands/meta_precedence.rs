@@ -51,7 +51,7 @@ fn apply_command(cib: &mut Cib, line: &str) {
         agents: &MockAgents,
         local_node: Some("n1"),
         now: NOW,
-        restraint: None,
+        scheduler_context: None,
         zone: &rota_cib::zone::UTC,
         softdog_device: || None,
     };

@@ -51,7 +51,7 @@ fn score_updates(before: [Option<i32>; 3], after: [Option<i32>; 3]) -> Vec<Strin
         agents: &MockAgents,
         local_node: Some("n1"),
         now: NOW,
-        restraint: None,
+        scheduler_context: None,
         zone: &rota_cib::zone::UTC,
         softdog_device: || None,
     };
@@ -103,7 +103,7 @@ fn move_ignores_promotion_failures_from_before_it_began() {
         agents: &MockAgents,
         local_node: Some("n1"),
         now: NOW,
-        restraint: None,
+        scheduler_context: None,
         zone: &rota_cib::zone::UTC,
         softdog_device: || None,
     };

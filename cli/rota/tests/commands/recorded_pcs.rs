@@ -94,7 +94,7 @@ fn real_commands_make_the_configurations_that_pcs_made() {
                 agents: &InstalledAgents,
                 local_node: None,
                 now: WallTime(0),
-                restraint: None,
+                scheduler_context: None,
                 zone: &rota_cib::zone::UTC,
                 softdog_device: || None,
             };

@@ -63,7 +63,7 @@ pub fn try_command(cib: &Cib, line: &str) -> Result<Outcome, UserError> {
             agents: &MockAgents,
             local_node,
             now,
-            restraint: None,
+            scheduler_context: None,
             zone: &rota_cib::zone::UTC,
             softdog_device: || None,
         },

@@ -94,7 +94,7 @@ fn run_and_render(cib: &mut Cib, line: &str) -> String {
         agents: &MockAgents,
         local_node: Some("n1"),
         now: NOW,
-        restraint: None,
+        scheduler_context: None,
         zone: &rota_cib::zone::UTC,
         softdog_device: || None,
     };
@@ -203,7 +203,7 @@ fn unexpected_argument_is_refused() {
                     agents: &MockAgents,
                     local_node: Some("n1"),
                     now: NOW,
-                    restraint: None,
+                    scheduler_context: None,
                     zone: &rota_cib::zone::UTC,
                     softdog_device: || None,
                 };

@@ -84,16 +84,16 @@ fn file_edits_are_atomic_and_never_touch_the_cluster() {
         command.env("ROTA_SOCKET", directory.path().join("no-such-socket")).output().unwrap()
     };
     let done = rota("resource move vip beta");
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert!(!done.status.success() && said.contains("not a file"), "{said}");
+    let output = String::from_utf8_lossy(&done.stderr);
+    assert!(!done.status.success() && output.contains("not a file"), "{output}");
     assert_eq!(std::fs::read(&cib).unwrap(), before);
     // The command uses the file, not a daemon.
     let spec = directory.path().join("spec");
     let example = String::from_utf8(rota("topology example collapsed").stdout).unwrap();
     std::fs::write(&spec, example.replace("CHANGE-ME", "secret")).unwrap();
     let done = rota(&format!("topology generate collapsed --spec {} --apply", spec.display()));
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert!(said.contains("this cluster has the members"), "{said}");
+    let output = String::from_utf8_lossy(&done.stderr);
+    assert!(output.contains("this cluster has the members"), "{output}");
 
     let link = directory.path().join("link.xml");
     std::os::unix::fs::symlink(&cib, &link).unwrap();

@@ -39,7 +39,7 @@ impl Rules {
             Self::Level29 => frozen::unsupported_at_level_29,
             Self::File | Self::Validated | Self::Unversioned => return Ok(()),
         };
-        reject_new_findings(check, before, after).map_err(ChangeError::NotBuilt)
+        reject_new_findings(check, before, after).map_err(ChangeError::Unsupported)
     }
 
     /// Refuses errors that `after` introduces.

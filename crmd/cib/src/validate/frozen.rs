@@ -31,7 +31,7 @@ pub(crate) fn unsupported_at_level_29(config: &Config) -> Vec<Finding> {
     const PAIR_BYTES_MAX: usize = 130_816;
     let mut findings = Findings::default();
     let mut refuse = |id: &str, feature: &str| {
-        findings.warning(id, Problem::NotBuilt { what: feature.into() });
+        findings.warning(id, Problem::Unsupported { what: feature.into() });
     };
     for primitive in config.all_primitives() {
         let agent = (primitive.provider.as_deref(), primitive.agent.as_deref());

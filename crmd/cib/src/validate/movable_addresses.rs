@@ -35,7 +35,7 @@ pub fn movable_addresses(config: &Config) -> BTreeSet<Text> {
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     let addresses = opted_in(config);
     let mut refuse = |id: &str, case: &str| {
-        findings.warning(id, Problem::NotBuilt { what: format!("{ATTRIBUTE} {case}").into() });
+        findings.warning(id, Problem::Unsupported { what: format!("{ATTRIBUTE} {case}").into() });
     };
     config.for_each_set(|kind, owner, set| {
         let is_meta = matches!(kind, SetKind::Meta | SetKind::ResourceDefaults);

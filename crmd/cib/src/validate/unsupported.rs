@@ -24,7 +24,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
     check_remote_limits(config, findings);
     super::movable_addresses::check(config, findings);
     let mut report_unsupported = |id: &str, feature: &str| {
-        findings.warning(id, Problem::NotBuilt { what: feature.into() });
+        findings.warning(id, Problem::Unsupported { what: feature.into() });
     };
     let nodes = remote::parse_definitions(config, WallTime(0), &zone::UTC);
     for invalid in nodes.iter().filter_map(|node| node.as_ref().err()) {
@@ -116,7 +116,7 @@ fn check_pair_length(owner: &str, pair: &NvPair, findings: &mut Findings) {
             length(&pair.value),
             pair.name.as_deref().unwrap_or_default(),
         );
-        findings.warning(owner, Problem::NotBuilt { what: feature.into() });
+        findings.warning(owner, Problem::Unsupported { what: feature.into() });
     }
 }
 

@@ -80,10 +80,10 @@ pub fn cluster_settings_reply(node: &Node, local_lost_after: Option<Duration>) -
         link_priorities: priorities
             .map(|(link, priority)| (link.0.into(), (*priority).into()))
             .collect(),
-        lost_after_ms: state.lost_after.map(millis),
+        lost_after_ms: state.detection_time.map(millis),
         own_lost_after_ms: millis(Timers::configured(local_lost_after).detection()),
         watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
-        level: state.reached,
+        level: state.feature_level,
         nodes: nodes.collect(),
         quorum: node.is_quorate(),
     }

@@ -124,7 +124,7 @@ impl FenceWaiter {
                     Some("; the node stays unclean, and fencing will be retried")
                 } else if state.fence_request(&target).is_none() {
                     Some(". No request remains; repeat the command to try again")
-                } else if state.watchdog_of(&target).is_some_and(|it| it.is_doomed) {
+                } else if state.watchdog_of(&target).is_some_and(|it| it.is_reset_pending) {
                     Some(". Its watchdog is going to reset the node, which cannot be cancelled")
                 } else {
                     is_late.then_some(
@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     fn history_entry(goal: FenceGoal, outcome: Outcome) -> HistoryEntry {
-        HistoryEntry { why: "by hand".into(), wish: goal, outcome, ..cancelled_entry() }
+        HistoryEntry { why: "by hand".into(), goal, outcome, ..cancelled_entry() }
     }
 
     fn cancelled_entry() -> HistoryEntry {

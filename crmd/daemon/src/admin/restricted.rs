@@ -139,7 +139,7 @@ impl Admin for RestrictedAdmin {
                 resources: full.resources,
                 failures: full.failures,
                 keys: full.keys,
-                restraint: full.restraint,
+                scheduler_context: full.scheduler_context,
                 ..ClusterStatus::empty(full.cluster, full.via)
             };
             status::encode_reply(&visible).map_err(|error| Status::internal(error.to_string()))

@@ -237,7 +237,7 @@ impl Admin for AdminService {
         request: Request<AgreedRequest>,
     ) -> Result<Response<AgreedReply>, Status> {
         self.authorize(&request, RequiredPermission::ReadAll).await?;
-        let local = self.settings.timing.lost_after();
+        let local = self.settings.timing.detection_time();
         let reply = self.inputs().query(move |node| cluster::cluster_settings_reply(node, local));
         reply.await.map(Response::new).ok_or_else(shutting_down_error)
     }

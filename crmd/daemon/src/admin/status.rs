@@ -114,7 +114,7 @@ impl StatusReporter {
             // Compute the stop reasons from the unfiltered CIB, as the DC does.
             snapshot.state.cib = full_cib;
             let StatusSnapshot { state, leader, zone, .. } = &snapshot;
-            let context = report.restraint.clone();
+            let context = report.scheduler_context.clone();
             add_stop_reasons(&self.reasons, &mut report, zone, state.cib.header.version, || {
                 compute_stop_reasons(state, context, *leader, zone)
             });
@@ -141,7 +141,7 @@ impl StatusReporter {
         for text in phases.chain(outcomes).chain(&mut report.warnings) {
             *text = rota_events::with_node_names(text, &snapshot.state);
         }
-        report.troubles = report.problems(&snapshot.zone);
+        report.problems = report.problems(&snapshot.zone);
         report
     }
 
@@ -158,7 +158,7 @@ impl StatusReporter {
         }
         if let Some(detection) = &mut report.failure_detection
             && detection.source == DetectionTimeSource::Default
-            && self.settings.timing.lost_after().is_some()
+            && self.settings.timing.detection_time().is_some()
         {
             detection.source = DetectionTimeSource::Host;
         }
@@ -225,7 +225,7 @@ fn add_stop_reasons(
     }
     *latest = Some((version, reasons));
     report.explain_services();
-    report.troubles = report.problems(zone);
+    report.problems = report.problems(zone);
 }
 
 /// Runs the scheduler as the DC would with no action in flight.
@@ -244,13 +244,13 @@ fn compute_stop_reasons(
         dc: dc.unwrap_or(NodeId(0)),
         expected: Vec::new(),
         lost: lost.cloned().collect(),
-        left_behind: state.resources_left_running(),
+        left_running: state.resources_left_running(),
 
-        spared: context.spared,
+        fencing_exemptions: context.fencing_exemptions,
         needed: context.needed,
         now: now().wall,
         zone: zone.clone(),
-        lately: SchedulerHistory::default(),
+        carried_over: SchedulerHistory::default(),
     };
     // A scheduler panic must not fail the report.
     catch_unwind(AssertUnwindSafe(|| job.run().reasons.blocked_resources().clone()))
@@ -303,10 +303,10 @@ mod tests {
         add_stop_reasons(&cache, &mut first, &zone, version, || {
             compute_stop_reasons(&state, SchedulerContext::default(), Some(NodeId(1)), &zone)
         });
-        assert!(first.troubles[0].what.starts_with("vip is not running: "), "{:?}", first.troubles);
+        assert!(first.problems[0].what.starts_with("vip is not running: "), "{:?}", first.problems);
         add_stop_reasons(&cache, &mut second, &zone, version, || {
             panic!("it was worked out already")
         });
-        assert_eq!(first.troubles, second.troubles);
+        assert_eq!(first.problems, second.problems);
     }
 }

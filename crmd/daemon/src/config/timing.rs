@@ -15,13 +15,14 @@ const LOST_AFTER_LOCAL_MAX: Duration = rota_engine::limits::PEER_RESPONSE_TIMEOU
 
 /// The timers until the Raft log has been read.
 pub fn initial_timers(local: &rota_settings::Timing) -> Timers {
-    local.lost_after().map_or(Timers::DEFAULT, Timers::new)
+    local.detection_time().map_or(Timers::DEFAULT, Timers::new)
 }
 
 /// Validates the local timing, and converts it to the heartbeat options that apply until the Raft log has been read.
 pub fn local_options(local: &rota_settings::Timing) -> Result<Options> {
     let is_out_of_range = |time| !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&time);
-    if local.heartbeat() > Some(INTERVAL_MAX) || local.lost_after().is_some_and(is_out_of_range) {
+    if local.heartbeat() > Some(INTERVAL_MAX) || local.detection_time().is_some_and(is_out_of_range)
+    {
         bail!(
             "[timing] in rotad.toml or rotad.toml.d: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
              between {} and {}, to stay compatible with the other nodes. To go beyond this range, change all \

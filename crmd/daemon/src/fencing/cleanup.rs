@@ -36,7 +36,7 @@ mod tests {
 
     fn device_check(node: &str, device: &str, reply: Reply) -> DeviceCheck {
         DeviceCheck {
-            misleads: false,
+            controls_wrong_host: false,
             node: node.into(),
             device: device.into(),
             target: Some("n3".into()),
@@ -45,7 +45,7 @@ mod tests {
             took_ms: 1,
             round_trip_us: None,
             session: None,
-            concerns: Vec::new(),
+            warnings: Vec::new(),
         }
     }
 

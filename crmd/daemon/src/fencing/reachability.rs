@@ -15,7 +15,9 @@ use rota_fencing::coverage::{self, CoverageInputs, DeviceCheck, DueChecks, next_
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
 use rota_fencing_devices::{DeviceCall, Registry};
 use rota_rpc::admin::{TryDevicesReply, TryDevicesRequest};
-use rota_rpc::peer::{Looks, NeighbourReply, NeighbourRequest, TryDevicesRequest as PeerRequest};
+use rota_rpc::peer::{
+    DeviceChecks, NeighbourReply, NeighbourRequest, TryDevicesRequest as PeerRequest,
+};
 use rota_types::{NodeId, NodeName, Text, WallTime};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{sleep, timeout};
@@ -128,24 +130,24 @@ pub fn coverage_warnings(
 }
 
 /// Encodes fence device check results for sending to a peer.
-fn encode_checks(checks: &Vec<DeviceCheck>) -> Result<Looks, Status> {
+fn encode_checks(checks: &Vec<DeviceCheck>) -> Result<DeviceChecks, Status> {
     let bytes = rmp_serde::to_vec_named(checks);
-    bytes.map(|checks| Looks { looks: checks }).map_err(|error| Status::internal(error.to_string()))
+    bytes.map(|checks| DeviceChecks { checks }).map_err(|error| Status::internal(error.to_string()))
 }
 
 /// Decodes the fence device check results that a peer sent.
-fn decode_checks(checks: &Looks) -> Result<Vec<DeviceCheck>, Status> {
-    rmp_serde::from_slice(&checks.looks)
+fn decode_checks(checks: &DeviceChecks) -> Result<Vec<DeviceCheck>, Status> {
+    rmp_serde::from_slice(&checks.checks)
         .map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
 #[tonic::async_trait]
 impl FencingHandler for DeviceChecker {
-    async fn check_devices(&self, devices: &[String]) -> Result<Looks, Status> {
+    async fn check_devices(&self, devices: &[String]) -> Result<DeviceChecks, Status> {
         encode_checks(&self.check_locally(devices).await?)
     }
 
-    fn record_checks(&self, results: &Looks) -> Result<(), Status> {
+    fn record_checks(&self, results: &DeviceChecks) -> Result<(), Status> {
         decode_checks(results).map(|results| self.record(results))
     }
 
@@ -173,10 +175,10 @@ impl DeviceChecker {
     /// Records results, and tells the node which devices control the wrong host.
     fn record(&self, results: Vec<DeviceCheck>) {
         let observations =
-            results.iter().filter(|check| check.misleads || check.reply == Reply::On);
+            results.iter().filter(|check| check.controls_wrong_host || check.reply == Reply::On);
         let observations = observations.filter_map(|check| {
-            let (device, misleads) = (check.device.clone(), check.misleads);
-            Some(ObservedPowerStatus { target: check.target.clone()?, device, misleads })
+            let (device, controls_wrong_host) = (check.device.clone(), check.controls_wrong_host);
+            Some(ObservedPowerStatus { target: check.target.clone()?, device, controls_wrong_host })
         });
         self.inputs.send(LoopInput::Node(Input::PowerStatus(observations.collect())));
         coverage::merge_checks(
@@ -230,10 +232,10 @@ impl DeviceChecker {
         let results = timeout(NODE_TIMEOUT, request).await;
         let results =
             results.map_err(|_| Status::deadline_exceeded("the device check timed out"))??;
-        for DeviceCheck { device, concerns, .. } in
-            results.iter().filter(|check| !check.concerns.is_empty())
+        for DeviceCheck { device, warnings, .. } in
+            results.iter().filter(|check| !check.warnings.is_empty())
         {
-            tracing::warn!(%device, "{}", concerns.join("; "));
+            tracing::warn!(%device, "{}", warnings.join("; "));
         }
         self.record(results.clone());
         self.broadcast(&snapshot, &results);
@@ -260,7 +262,7 @@ impl DeviceChecker {
     async fn await_fencing_start(&self) {
         loop {
             let fencing = self.inputs.query(|node| node.pending_actions().fencing).await;
-            if fencing.is_none_or(|fencing| fencing.iter().any(|now| !now.stuck)) {
+            if fencing.is_none_or(|fencing| fencing.iter().any(|now| !now.is_blocked)) {
                 return;
             }
             sleep(PREEMPT_POLL_INTERVAL).await;
@@ -328,7 +330,7 @@ impl DeviceChecker {
                 false => queried.reply,
             };
             checks.push(DeviceCheck {
-                misleads: was_off && reply != Reply::Off,
+                controls_wrong_host: was_off && reply != Reply::Off,
                 node: node.clone(),
                 device: device.id.clone(),
                 at: started.wall,
@@ -337,7 +339,7 @@ impl DeviceChecker {
                 took_ms: u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX),
                 round_trip_us: queried.round_trip.and_then(|t| u64::try_from(t.as_micros()).ok()),
                 session: queried.session,
-                concerns: queried.concerns,
+                warnings: queried.warnings,
             });
         }
         checks
@@ -389,7 +391,7 @@ impl DeviceChecker {
             };
             let now = now().wall;
             // Build the setup on a blocking thread: it is slow for large CIBs and would delay peer messages.
-            let is_busy = !snapshot.doings.is_empty();
+            let is_busy = !snapshot.pending.is_empty();
             let Ok(mut setup) =
                 spawn_blocking(move || FencingSetup::from_snapshot(&snapshot, now)).await
             else {

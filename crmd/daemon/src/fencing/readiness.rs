@@ -24,7 +24,7 @@ pub fn fencing_abilities(
     let setup = FencingSetup::from_snapshot(snapshot, now);
     let known = setup.coverage(checks);
     let results: BTreeMap<_, _> =
-        known.looks.iter().map(|it| ((&it.node, &it.device, it.target.as_ref()), it)).collect();
+        known.checks.iter().map(|it| ((&it.node, &it.device, it.target.as_ref()), it)).collect();
     let failures: BTreeMap<_, _> =
         status.failures.iter().map(|it| ((&it.node, &it.resource), it)).collect();
     let estimate = |node: &Executor, device: &DeviceId, target: &NodeName| {
@@ -48,8 +48,8 @@ pub fn fencing_abilities(
             took_ms: 0,
             round_trip_us: None,
             session: None,
-            concerns: Vec::new(),
-            misleads: false,
+            warnings: Vec::new(),
+            controls_wrong_host: false,
         }
     };
     let mut estimates = Vec::new();
@@ -69,7 +69,7 @@ fn ability(cover: &NodeCoverage, power_devices: &BTreeSet<&DeviceId>) -> Fencing
         let cuts_power = cover.devices.iter().any(|device| power_devices.contains(device));
         return if cuts_power { FencingAbility::Power } else { FencingAbility::Fabric };
     }
-    FencingAbility::Failing(match cover.flaws.first() {
+    FencingAbility::Failing(match cover.config_errors.first() {
         _ if !cover.failures.is_empty() => cover.describe_failures(),
         Some(flaw) => flaw.to_string(),
         None => "no other online node may use its fence devices".to_owned(),

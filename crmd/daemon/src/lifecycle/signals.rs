@@ -174,7 +174,8 @@ async fn re_execute(
     // Refuse a reload during shutdown: the new daemon would not know that the node is leaving.
     const LEAVING: &str = "this node is shutting down";
     let inputs = &daemon.inputs;
-    let state = inputs.query(|node| (node.state().reached, node.is_quorate(), node.is_leaving()));
+    let state =
+        inputs.query(|node| (node.state().feature_level, node.is_quorate(), node.is_leaving()));
     let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
     // A new binary that cannot start, or cannot read the Raft log, would get this node fenced.
     if let Err(reason) = check_successor(level).await {
@@ -190,7 +191,7 @@ async fn re_execute(
         return error.to_string();
     }
     tracing::info!("re-executing rotad; resources keep running");
-    let state = inputs.query(|node| (node.is_leaving(), node.state().reached));
+    let state = inputs.query(|node| (node.is_leaving(), node.state().feature_level));
     let (is_leaving, level_now) = state.await.unwrap_or((true, level));
     let extra_time = inputs.query(|node| node.timers().grace()).await.unwrap_or_default();
     daemon.announce_reload(true);

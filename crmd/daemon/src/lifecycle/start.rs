@@ -251,7 +251,7 @@ fn build_node(
     let config = Config {
         me: settings.node_id,
         name: NodeName::from(settings.node.as_str()),
-        life: incarnation,
+        incarnation,
         memory: runtime::load_executor(&settings.run_dir)?,
         cluster: directory.cluster_id()?.into(),
     };
@@ -262,7 +262,7 @@ fn build_node(
     if settings.run_dir.join(rota_settings::markers::SHUTDOWN_MARKER).exists() {
         node.started_after_shutdown();
     }
-    if let Some(time) = settings.timing.lost_after() {
+    if let Some(time) = settings.timing.detection_time() {
         node.handle(now(), Input::HostDetectionTime(time))?;
     }
     let path = settings.state_dir.join(crate::effects::PROVISIONAL_WRITES_FILE);

@@ -64,14 +64,14 @@ fn log_membership(report: &Report, name: impl Fn(&NodeId) -> String) {
         Report::LinkChanged { peer, link, state } => match state {
             LinkState::Lost => tracing::warn!("link {link} to {} is down", name(peer)),
             LinkState::Late => tracing::info!("link {link} to {} is delayed", name(peer)),
-            LinkState::Heard => tracing::info!("link {link} to {} is up", name(peer)),
+            LinkState::Up => tracing::info!("link {link} to {} is up", name(peer)),
             LinkState::Untried => tracing::info!("link {link} to {} is untested", name(peer)),
         },
-        Report::Overslept { by } => {
+        Report::WokeLate { by } => {
             tracing::warn!(delay = ?by, "the heartbeat thread was not scheduled in time; the host may be overloaded");
         }
         Report::BestLinkChanged { .. }
-        | Report::StillTalking(_)
+        | Report::FencedPeerAlive(_)
         | Report::Quiet(_)
         | Report::HearingChanged(_)
         | Report::Departed => {}

@@ -36,13 +36,13 @@ pub fn add_link_status(
         }
         // With all links down, the peer is suspect.
         let has_link_up = report.links.iter().any(|link| link.peer == *name && link.up);
-        if peer.standing == PeerLiveness::Heard && has_link_up {
+        if peer.standing == PeerLiveness::Reachable && has_link_up {
             let down = report.links.iter().filter(|link| link.peer == *name && !link.up);
             warnings.extend(down.map(|link| HostWarning::LinkDown { link: link.clone() }));
         }
     }
     let counters = &net.counters;
-    let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == PeerLiveness::Heard);
+    let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == PeerLiveness::Reachable);
     if is_isolated && net.other_keys {
         warnings.push(HostWarning::HeartbeatKeysDiffer);
     }
@@ -123,7 +123,7 @@ fn link_report(
 ) -> LinkReport {
     let state = match link.state {
         LinkState::Untried => "untried",
-        LinkState::Heard => "heard",
+        LinkState::Up => "heard",
         LinkState::Late => "late",
         LinkState::Lost => "lost",
     };
@@ -131,7 +131,7 @@ fn link_report(
         from: local_node.0.clone(),
         peer: name.clone(),
         link: link.link.0,
-        up: matches!(link.state, LinkState::Heard | LinkState::Late),
+        up: matches!(link.state, LinkState::Up | LinkState::Late),
         state: state.into(),
         used: peer.best == Some(link.link),
         round_trip_us: link.round_trip.and_then(|time| u64::try_from(time.as_micros()).ok()),
@@ -177,7 +177,7 @@ mod tests {
         state.roster.insert(peer, Member { id: peer, name: "n2".into(), links: Vec::new() });
         for (standing, has_twin, expected) in [
             (PeerLiveness::Lost(LostReason::Restarting), false, "rotad on n2 keeps crashing"),
-            (PeerLiveness::Heard, true, "two machines claim to be n2"),
+            (PeerLiveness::Reachable, true, "two machines claim to be n2"),
         ] {
             let peers = vec![PeerStatus {
                 longest_silence: None,

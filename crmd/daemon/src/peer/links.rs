@@ -55,10 +55,10 @@ impl LocalLinks {
         };
         let depends_on_link = |peer: &&PeerStatus| {
             let is_other = |link: &rota_membership::LinkStatus| {
-                let is_up = matches!(link.state, LinkState::Heard | LinkState::Late);
+                let is_up = matches!(link.state, LinkState::Up | LinkState::Late);
                 is_up && link.link.0 != trial.link
             };
-            peer.standing == PeerLiveness::Heard && !peer.links.iter().any(is_other)
+            peer.standing == PeerLiveness::Reachable && !peer.links.iter().any(is_other)
         };
         let peer = status.table.peers.iter().find(depends_on_link)?.peer;
         let name = state.name_of(peer).map_or_else(|| format!("node {peer}"), ToString::to_string);

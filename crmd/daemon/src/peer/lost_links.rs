@@ -78,7 +78,7 @@ async fn publish_until_healthy(
 }
 
 fn attribute_value(peers: &[PeerStatus], roster: &Roster, me: NodeId) -> Option<Text> {
-    let is_up = |link: &LinkStatus| matches!(link.state, LinkState::Heard | LinkState::Late);
+    let is_up = |link: &LinkStatus| matches!(link.state, LinkState::Up | LinkState::Late);
     let own = &roster.get(&me)?.links;
     let lost = (0..own.len()).filter_map(|index| {
         let link = LinkId(u8::try_from(index).ok()?);

@@ -95,8 +95,8 @@ pub fn record_level(state_dir: &Path, level: u32) {
 pub fn check_level(state_dir: &Path, supported: u32) -> Result<()> {
     let stored = std::fs::read_to_string(state_dir.join(LEVEL_FILE)).unwrap_or_default();
     match stored.trim().parse() {
-        Ok(reached) if reached > supported => {
-            Err(rota_engine::Error::Level { reached, own: supported }.into())
+        Ok(feature_level) if feature_level > supported => {
+            Err(rota_engine::Error::Level { feature_level, own: supported }.into())
         }
         _ => Ok(()),
     }

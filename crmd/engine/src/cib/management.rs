@@ -18,7 +18,7 @@ pub enum ManagementChange<'c> {
 
 impl ManagementChange<'_> {
     /// Whether the change may affect a primitive.
-    pub fn concerns(&self, primitive: &str) -> bool {
+    pub fn affects(&self, primitive: &str) -> bool {
         match self {
             Self::Of(ids) => ids.contains(primitive),
             Self::OfAll => true,

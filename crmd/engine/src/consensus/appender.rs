@@ -42,7 +42,7 @@ impl Appender {
         replica: &mut Replica,
     ) -> Option<Position> {
         let needs_outcome = proposal.entry.may_change_configuration();
-        if needs_outcome && self.is_diverged && state.reached >= RELEASE_0_5 {
+        if needs_outcome && self.is_diverged && state.feature_level >= RELEASE_0_5 {
             return None;
         }
         let is_current = |it: &Projection| {
@@ -74,7 +74,7 @@ impl Projection {
     /// Applies a proposal, and returns its outcome if the log records one.
     fn apply(&mut self, proposal: &Proposal) -> Option<ConfigOutcome> {
         let is_recorded =
-            proposal.entry.may_change_configuration() && self.state.reached >= RELEASE_0_5;
+            proposal.entry.may_change_configuration() && self.state.feature_level >= RELEASE_0_5;
         let is_derived = is_recorded && !matches!(proposal.entry, Entry::Change(_));
         let before = is_derived.then(|| Arc::clone(&self.state.cib));
         let answer = self.state.apply(proposal).answer;

@@ -85,7 +85,7 @@ impl Proposals {
     ) {
         let number = self.next_number;
         self.next_number += 1;
-        let id = ProposalId { node: self.own_id, life: self.incarnation, number };
+        let id = ProposalId { node: self.own_id, incarnation: self.incarnation, number };
         let proposal = Proposal { requested_by, ..Proposal::new(id, now.wall, entry) };
         let pending = PendingProposal {
             proposal,
@@ -99,7 +99,7 @@ impl Proposals {
 
     /// Removes a committed proposal. Returns its purpose if it was pending here.
     pub fn mark_committed(&mut self, id: ProposalId) -> Option<ProposalPurpose> {
-        if id.node != self.own_id || id.life != self.incarnation {
+        if id.node != self.own_id || id.incarnation != self.incarnation {
             return None;
         }
         self.pending.remove(&id.number).map(|pending| pending.purpose)
@@ -107,7 +107,7 @@ impl Proposals {
 
     /// Whether this proposal is pending and was sent exactly once.
     pub fn was_sent_once(&self, id: ProposalId) -> bool {
-        let is_own = id.node == self.own_id && id.life == self.incarnation;
+        let is_own = id.node == self.own_id && id.incarnation == self.incarnation;
         is_own && self.pending.get(&id.number).is_some_and(|pending| pending.send_count == 1)
     }
 

@@ -59,7 +59,7 @@ impl Controller {
         else {
             return;
         };
-        if let Some(limits) = result.lately.configured_limits.take() {
+        if let Some(limits) = result.carried_over.configured_limits.take() {
             self.fencing.set_triggers(limits.fence_triggers());
             self.dispatcher.set_limits(limits);
         }
@@ -103,9 +103,9 @@ impl Controller {
     /// again: the transition then rests on what the cluster knew before, and the proposal requests probes instead.
     fn record_management(&self, result: &SchedulerResult, context: &mut DcContext<'_>) -> bool {
         let recorded = &context.state.management;
-        let found = result.lately.configured_limits.as_ref().map(|it| it.management());
+        let found = result.carried_over.configured_limits.as_ref().map(|it| it.management());
         let is_current =
-            self.scheduling.awaits(result.ticket) && context.state.reached >= RELEASE_0_5;
+            self.scheduling.awaits(result.ticket) && context.state.feature_level >= RELEASE_0_5;
         let Some(found) = found.filter(|it| is_current && **it != **recorded) else { return false };
         context.requests.push(ControllerRequest::RecordManagement(Box::new(found.clone())));
         recorded.is_resumed_by(found)
@@ -341,7 +341,7 @@ impl Controller {
             id,
             token: self.fencing_token(context.state),
             task,
-            afterwards: origin.and_then(|(action, action_ref)| {
+            post_notifications: origin.and_then(|(action, action_ref)| {
                 self.transitions.post_notifications(action, action_ref, self.term)
             }),
         };
@@ -386,7 +386,7 @@ impl Controller {
     /// recipient was offline. Replicas would otherwise keep following the old primary.
     pub(super) fn send_missed_notifications(&mut self, context: &mut DcContext<'_>) {
         let state = context.state;
-        if !self.handshake.has_completed_once() || state.unheard.is_empty() {
+        if !self.handshake.has_completed_once() || state.pending_notifications.is_empty() {
             return;
         }
         // For this term's actions, only nodes that were offline at completion missed the notification.
@@ -397,7 +397,7 @@ impl Controller {
             executor.is_none_or(Executor::is_finished) && !self.requests.has_request_in_unit(unit)
         };
         let due: Vec<_> = state
-            .unheard
+            .pending_notifications
             .iter()
             .filter(is_complete)
             .flat_map(PostNotifications::iter)

@@ -78,7 +78,7 @@ impl FencingTargets {
 
     /// Records the pending manual requests, for any of which the previous DC may have sent a power-off.
     pub fn inherit(&mut self, state: &ClusterState, now: Moment) {
-        let pending = state.fence_requests().filter(|(_, it)| it.wish.needs_off());
+        let pending = state.fence_requests().filter(|(_, it)| it.goal.needs_off());
         self.cancelled_at.extend(pending.map(|(target, _)| (target.clone(), now)));
     }
 

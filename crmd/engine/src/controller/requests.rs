@@ -341,8 +341,10 @@ impl Requests {
 
     /// Whether a request of this unit of work is outstanding. One notification covers the whole unit.
     pub fn has_request_in_unit(&self, unit: WorkUnitId) -> bool {
-        let mut units =
-            self.in_flight.values().filter_map(|request| request.message.afterwards.as_ref());
+        let mut units = self
+            .in_flight
+            .values()
+            .filter_map(|request| request.message.post_notifications.as_ref());
         units.any(|notifications| notifications.unit == unit)
     }
 

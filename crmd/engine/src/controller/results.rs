@@ -80,7 +80,7 @@ impl Controller {
             // A recurring monitor changed its result, or a request of an earlier DC ended.
             return self.abort(AbortReason::UnexpectedResult { key: key.clone() }, context);
         };
-        let unexpected = outcome == OperationOutcome::Unexpectedly;
+        let unexpected = outcome == OperationOutcome::Unexpected;
         // A cancellation needs an abort, because the next transition assumes that the request ran.
         let was_cancelled = outcome == OperationOutcome::Cancelled
             && matches!(request.message.task, RequestedAction::Run(_));

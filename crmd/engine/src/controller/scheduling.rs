@@ -90,7 +90,7 @@ pub(super) struct Scheduling {
     recheck_interval: Option<Duration>,
     earlier_runs: SchedulerHistory,
     /// The nodes that the last scheduler run could not fence because quorum needs them ([`SchedulerJob::needed`]). The
-    /// next field holds its other fencing exemptions ([`SchedulerJob::spared`]).
+    /// next field holds its other fencing exemptions ([`SchedulerJob::fencing_exemptions`]).
     needed_for_quorum: BTreeSet<Text>,
     exempt_from_fencing: BTreeSet<(Text, NodeName)>,
 }
@@ -202,7 +202,7 @@ impl Scheduling {
         self.last_ticket = job.ticket;
         self.last_run_at = context.now;
         self.needed_for_quorum.clone_from(&job.needed);
-        self.exempt_from_fencing.clone_from(&job.spared);
+        self.exempt_from_fencing.clone_from(&job.fencing_exemptions);
         context
             .outputs
             .push(Output::Schedule(Box::new(job.with_history(self.earlier_runs.clone()))));
@@ -245,7 +245,7 @@ impl Scheduling {
         if run.ticket != result.ticket {
             return None;
         }
-        self.earlier_runs = result.lately.clone();
+        self.earlier_runs = result.carried_over.clone();
         self.cancelled_runs = 0;
         let is_usable = match run.input_change {
             InputChange::Unchanged => true,

@@ -110,7 +110,7 @@ impl Controller {
             term: self.term,
             number: self.transition_number(),
             why: context.state.describe_cause(reason).into(),
-            by_people: *reason == AbortReason::Configuration,
+            by_config_change: *reason == AbortReason::Configuration,
             actions: actions.collect(),
         };
         let Some(dc) = context.state.name_of(self.local_node).filter(|_| !plan.actions.is_empty())
@@ -142,12 +142,12 @@ fn describe_request(request: &InFlightRequest, state: &ClusterState) -> PendingA
     let name = state.name_of(request.node);
     let name = name.map_or_else(|| NodeName::from("a removed node"), Clone::clone);
     let key = format!("{} on {name}", cib::request_key(&request.message));
-    let begun =
+    let pending_record =
         crate::protocol::pending_actions::pending_operation(&request.message, request.node, &name);
     PendingActionRequest {
         order: request.message.id,
         what: append_reason(key, request.reason.as_ref()),
-        begun,
+        pending_record,
     }
 }
 

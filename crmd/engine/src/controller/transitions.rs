@@ -251,7 +251,7 @@ impl Transitions {
             self.unfinished.iter_mut().map(|it| &mut it.executor).chain(&mut self.current)
         {
             executor.cancel_undispatched(&|action| {
-                node_operation(action).is_some_and(|it| change.concerns(&it.resource))
+                node_operation(action).is_some_and(|it| change.affects(&it.resource))
             });
         }
         self.scheduled_cib = Some(Arc::clone(cib));

@@ -18,7 +18,8 @@ use crate::state::ClusterState;
 /// The cluster's devices with their dynamic host lists. Devices that fence several nodes are marked.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
     let nodes = node_names::sorted_node_names(state);
-    let scope = if state.reached >= RELEASE_0_5 { RoleScope::Inherited } else { RoleScope::Device };
+    let scope =
+        if state.feature_level >= RELEASE_0_5 { RoleScope::Inherited } else { RoleScope::Device };
     let mut devices = devices_for_nodes(&state.cib.config, &nodes, scope, now, zone);
     for device in &mut devices {
         if let Some(hosts) = state.listed.get(&device.id.0) {
@@ -201,7 +202,7 @@ mod tests {
         for (level, expected) in
             [(RELEASE_0_5 - 1, "member enabled cloned"), (RELEASE_0_5, "enabled")]
         {
-            state.reached = level;
+            state.feature_level = level;
             let found = devices(&state, WallTime(0), &Zone::default());
             assert_eq!(
                 found.iter().map(|it| it.id.0.as_str()).collect::<Vec<_>>().join(" "),

@@ -134,7 +134,7 @@ impl DeviceRunner {
     ) {
         // Drop the power-on if the target must stay off; the leader may not have applied that request yet.
         request.then_on &=
-            cx.state.fence_request(&request.target).is_none_or(|it| it.wish != FenceGoal::Off);
+            cx.state.fence_request(&request.target).is_none_or(|it| it.goal != FenceGoal::Off);
         self.power_ons.adopt_saved();
         self.power_ons.record_leader_request(&request, cx.now.moment);
         let target = cx.state.node_named(&request.target).map(|it| it.id);
@@ -252,7 +252,7 @@ impl DeviceRunner {
     /// Updates pending power-ons after a snapshot restore, which may include requests to keep a host off.
     pub fn snapshot_restored(&mut self, index: LogIndex, cx: &Context) {
         self.log_applied(index, cx.now);
-        let requested = cx.state.fence_requests().filter(|(_, it)| it.wish == FenceGoal::Off);
+        let requested = cx.state.fence_requests().filter(|(_, it)| it.goal == FenceGoal::Off);
         let held = cx.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
         requested
             .map(|it| it.0)
@@ -302,7 +302,7 @@ impl DeviceRunner {
                 has_redundant_supply: is_power_supply(state, target, device),
                 is_being_switched_off: runs.running_power_offs().any(|it| it.target == *target),
             };
-        let first = AttemptId(u64::from(cx.config.life.start.0) << 32);
+        let first = AttemptId(u64::from(cx.config.incarnation.start.0) << 32);
         // A leader that cannot commit may never request the power-on, and the target's disk may be the one it needs.
         // It can still be switching off redundant supplies, however, and those must be off at the same time.
         let is_supply = |it: &FenceDeviceRequest| is_power_supply(state, &it.target, &it.device);

@@ -53,7 +53,7 @@ impl PowerEvidence {
             paused_until: BTreeMap::new(),
             rechecks: BTreeMap::new(),
             powered_off: BTreeSet::new(),
-            next_attempt: (1 << 59) | (u64::from(cx.config.life.start.0) << 32),
+            next_attempt: (1 << 59) | (u64::from(cx.config.incarnation.start.0) << 32),
         }
     }
 

@@ -128,7 +128,7 @@ impl Jobs {
         let cause = dc.controller.fencing_cause(&target, &dc.cx.state);
         let request = Request {
             incarnation: logged_incarnation(&target, &dc.cx.state),
-            wish: configured::convert_fence_action(action),
+            goal: configured::convert_fence_action(action),
             delay: RequestDelay::Add(Duration::from_secs(u64::from(delay_s))),
             anew: false,
             requested_by: dc.cx.config.name.0.clone(),
@@ -139,7 +139,7 @@ impl Jobs {
     }
 
     pub fn start(&mut self, request: Request, cause: FenceCause, dc: &mut JobContext<'_>) {
-        if request.wish.needs_off() {
+        if request.goal.needs_off() {
             // A target that has rebooted needs no fencing.
             if let Some(seen) = later_boot(&request, dc.cx) {
                 let verdict =
@@ -188,7 +188,7 @@ impl Jobs {
             let request = Request {
                 target,
                 incarnation: None,
-                wish: FenceGoal::On,
+                goal: FenceGoal::On,
                 delay: RequestDelay::Skip,
                 anew: false,
                 requested_by: dc.cx.config.name.0.clone(),
@@ -309,7 +309,7 @@ impl Jobs {
             .heartbeat_senders()
             .filter(|(id, incarnation)| state.is_on_other_hardware(*id, *incarnation));
         let copies = copies.filter_map(|(id, _)| state.name_of(id).cloned()).collect();
-        self.step(Event::Heard { nodes, copies }, dc);
+        self.step(Event::Reachable { nodes, copies }, dc);
     }
 
     /// Ends the jobs whose targets have rebooted, without waiting for them to rejoin.
@@ -325,7 +325,7 @@ impl Jobs {
                     || later_boot(request, cx).is_some()
             };
             (incarnation.boot.is_reboot_of(logged.boot) && job.requests.iter().all(is_proven))
-                .then(|| Event::Reborn { target: job.target.clone(), incarnation })
+                .then(|| Event::NewIncarnation { target: job.target.clone(), incarnation })
         });
         rebooted.collect::<Vec<_>>().into_iter().for_each(|event| self.step(event, dc));
     }
@@ -378,7 +378,7 @@ impl Jobs {
     /// Whether a node that is being powered off is to be powered on again.
     fn is_rebooting(&self, target: &NodeName) -> bool {
         let mut jobs = self.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
-        jobs.any(|job| job.requests.iter().any(|request| request.wish == FenceGoal::Reboot))
+        jobs.any(|job| job.requests.iter().any(|request| request.goal == FenceGoal::Reboot))
     }
 }
 

@@ -38,21 +38,21 @@ pub(crate) fn request_entry(
         return Err(RequestError::NoFenceDevice(target));
     }
     // Compare names, because a new daemon has not read the node IDs from the log yet.
-    let own = (target == cx.config.name).then_some(cx.config.life);
+    let own = (target == cx.config.name).then_some(cx.config.incarnation);
     // Without quorum the log may name an old boot, and the request would succeed without any action. With no
     // incarnation, one is chosen when the entry is applied.
     let logged = || logged_incarnation(&target, state).filter(|_| cx.is_quorate());
     let incarnation = own.or_else(|| cx.peers.heartbeat_incarnation(node?)).or_else(logged);
-    Ok(Entry::FenceAsked { life: incarnation, target, wish: goal, by: requester })
+    Ok(Entry::FenceRequested { incarnation, target, goal, by: requester })
 }
 
 /// Cancels the request of a local command that has failed, timed out or was killed.
 pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context) {
-    let is_request = |entry: &Entry| matches!(entry, Entry::FenceAsked { target: it, by, wish, .. } if it == target && by == user && wish.needs_off());
+    let is_request = |entry: &Entry| matches!(entry, Entry::FenceRequested { target: it, by, goal, .. } if it == target && by == user && goal.needs_off());
     // The leader may have received a request that is withdrawn here, so the cancellation follows it in any case.
     let uncommitted = cx.proposals.withdraw(|proposal, _| is_request(&proposal.entry));
     let is_committed =
-        cx.state.fence_request(target).is_some_and(|it| it.by == *user && it.wish.needs_off());
+        cx.state.fence_request(target).is_some_and(|it| it.by == *user && it.goal.needs_off());
     if (is_committed || !uncommitted.is_empty())
         && !is_unclean(target, &cx.state)
         && let Some(entry) = cancellation(target, user.clone(), &cx.state)
@@ -63,9 +63,9 @@ pub(crate) fn cancel_abandoned(target: &NodeName, user: &Text, cx: &mut Context)
 
 /// The entry that cancels the request against `target`, if that is still possible.
 fn cancellation(target: &NodeName, by: Text, state: &ClusterState) -> Option<Entry> {
-    let entry = Entry::FenceTakenBack { target: target.clone(), by };
+    let entry = Entry::FencingCancelled { target: target.clone(), by };
 
-    let is_too_late = state.watchdog_of(target).is_some_and(|it| it.is_doomed);
+    let is_too_late = state.watchdog_of(target).is_some_and(|it| it.is_reset_pending);
     (!is_too_late).then_some(entry)
 }
 
@@ -117,14 +117,14 @@ impl ManualQueue {
     ) {
         let at = self.0.iter().position(|it| it.target == *target).unwrap_or(self.0.len());
         let is_contended = self.predecessor(at, jobs, state).is_some()
-            || state.is_fenced(origin.node, origin.life.boot);
+            || state.is_fenced(origin.node, origin.incarnation.boot);
         let precedence = if is_contended { Precedence::Contended } else { Precedence::Immediate };
         self.0.retain(|it| it.target != *target);
         // This request may overtake a failing one from its own target, which any later DC must then cancel.
         for crossed in self
             .0
             .iter_mut()
-            .filter(|it| request.wish.needs_off() && it.requester(state) == Some(target))
+            .filter(|it| request.goal.needs_off() && it.requester(state) == Some(target))
         {
             crossed.precedence = Precedence::Contended;
         }
@@ -176,7 +176,7 @@ impl ManualQueue {
             let request = self.0[at].to_job_request();
             self.0[at].stage = Stage::Started;
             self.report_targets(dc);
-            if request.wish == FenceGoal::Off {
+            if request.goal == FenceGoal::Off {
                 dc.devices.keep_off(&request.target);
             }
             jobs.start(request, self.0[at].cause(), dc);
@@ -191,7 +191,7 @@ impl ManualQueue {
     /// Cancels the requests whose command has failed, so that a repaired device fences no node by surprise.
     fn cancel_failed(&mut self, jobs: &Jobs, cx: &mut Context) {
         let is_failed = |it: &&QueuedRequest| {
-            it.request.wish.needs_off()
+            it.request.goal.needs_off()
                 && it.has_failed(jobs, cx)
                 && !is_unclean(&it.target, &cx.state)
         };
@@ -214,7 +214,7 @@ impl ManualQueue {
     pub fn waiting_requests(&self) -> Vec<PendingFencing> {
         let progress = |queued: &QueuedRequest| {
             let phase = format!("{} (cause: {})", queued.denial.as_ref()?, queued.cause()).into();
-            Some(PendingFencing { target: queued.target.clone(), phase, stuck: false })
+            Some(PendingFencing { target: queued.target.clone(), phase, is_blocked: false })
         };
         self.0.iter().filter(|it| it.is_waiting()).filter_map(progress).collect()
     }
@@ -223,7 +223,7 @@ impl ManualQueue {
     fn pass_gate(&mut self, at: usize, jobs: &Jobs, dc: &mut JobContext<'_>) -> bool {
         let (queued, state) = (&self.0[at], &dc.cx.state);
         let joins_job = jobs.is_powering_off(&queued.target) && !jobs.is_exhausted(&queued.target);
-        if joins_job || !queued.request.wish.needs_off() {
+        if joins_job || !queued.request.goal.needs_off() {
             return true;
         }
         let cancellation = queued.cancellation(state);
@@ -252,7 +252,7 @@ impl ManualQueue {
         state: &ClusterState,
     ) -> Option<&NodeName> {
         self.0[..at].iter().map(|it| &it.target).find(|target| {
-            state.fence_request(target).is_some_and(|it| it.wish.needs_off())
+            state.fence_request(target).is_some_and(|it| it.goal.needs_off())
                 && state.is_online_target(target)
                 && !jobs.is_some_and(|jobs| jobs.is_exhausted(target))
         })
@@ -260,7 +260,7 @@ impl ManualQueue {
 
     fn report_targets(&self, dc: &mut JobContext<'_>) {
         let started = self.0.iter().filter(|it| it.stage == Stage::Started);
-        let targets = started.filter(|it| it.request.wish.needs_off()).map(|it| it.target.clone());
+        let targets = started.filter(|it| it.request.goal.needs_off()).map(|it| it.target.clone());
         let (cx, requests) = (&mut *dc.cx, &mut Vec::new());
         let mut context =
             DcContext { now: cx.now, state: &cx.state, outputs: &mut cx.outputs, requests };
@@ -280,7 +280,7 @@ impl QueuedRequest {
 
     /// Whether this request powers off the requester of `other`, and was made on the target of `other`.
     fn crosses(&self, other: &Self, state: &ClusterState) -> bool {
-        self.request.wish.needs_off()
+        self.request.goal.needs_off()
             && self.requester(state) == Some(&other.target)
             && other.requester(state) == Some(&self.target)
     }
@@ -291,7 +291,7 @@ impl QueuedRequest {
 
     /// The entry that cancels this request, if its requester was fenced and it can still be cancelled.
     fn cancellation(&self, state: &ClusterState) -> Option<Entry> {
-        let origin = self.origin.filter(|it| state.is_fenced(it.node, it.life.boot))?;
+        let origin = self.origin.filter(|it| state.is_fenced(it.node, it.incarnation.boot))?;
         cancellation(&self.target, state.name_of(origin.node)?.0.clone(), state)
     }
 
@@ -311,18 +311,18 @@ impl QueuedRequest {
 
     /// Whether the daemon through which the request was made has left the membership, and is silent.
     fn is_orphaned(&self, cx: &Context) -> bool {
-        let Some(ProposalId { node, life, .. }) = self.origin else { return false };
-        if cx.peers.heartbeat_incarnation(node) == Some(life) {
+        let Some(ProposalId { node, incarnation, .. }) = self.origin else { return false };
+        if cx.peers.heartbeat_incarnation(node) == Some(incarnation) {
             return false;
         }
         let state = &cx.state;
         // A daemon that has not joined yet can make a request too.
         match state.node_state(node) {
             NodeState::Unknown => false,
-            NodeState::Member(now) if now.boot == life.boot => now.start > life.start,
-            NodeState::Member(_) => state.has_boot_ended(node, life.boot),
+            NodeState::Member(now) if now.boot == incarnation.boot => now.start > incarnation.start,
+            NodeState::Member(_) => state.has_boot_ended(node, incarnation.boot),
             NodeState::Lost(last) | NodeState::Left(last) | NodeState::Fenced(last) => {
-                last.boot == life.boot && last.start >= life.start
+                last.boot == incarnation.boot && last.start >= incarnation.start
             }
         }
     }
@@ -330,10 +330,10 @@ impl QueuedRequest {
     fn to_job_request(&self) -> Request {
         Request {
             target: self.target.clone(),
-            incarnation: self.request.life,
-            wish: self.request.wish,
+            incarnation: self.request.incarnation,
+            goal: self.request.goal,
             delay: RequestDelay::Skip,
-            anew: self.stage == Stage::New || !self.request.wish.needs_off(),
+            anew: self.stage == Stage::New || !self.request.goal.needs_off(),
             requested_by: self.request.by.clone(),
             why: self.cause().to_string().into(),
         }

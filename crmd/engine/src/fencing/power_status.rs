@@ -47,7 +47,7 @@ impl PowerQueries {
     pub fn new(cx: &Context) -> Self {
         Self {
             nodes: BTreeMap::new(),
-            next_attempt: (1 << 60) | (u64::from(cx.config.life.start.0) << 32),
+            next_attempt: (1 << 60) | (u64::from(cx.config.incarnation.start.0) << 32),
         }
     }
 

@@ -6,7 +6,7 @@ use rota_types::{NodeName, Text};
 
 /// Describes the current phase of a node's fencing for the status report.
 pub fn progress(target: NodeName, phase: &Phase) -> PendingFencing {
-    let (words, stuck): (Text, bool) = match phase {
+    let (words, is_blocked): (Text, bool) = match phase {
         Phase::Delaying { .. } => ("waiting for the fencing delay".into(), false),
         Phase::Trying { level, failures } if failures.is_empty() => {
             (format!("trying level {level}").into(), false)
@@ -18,5 +18,5 @@ pub fn progress(target: NodeName, phase: &Phase) -> PendingFencing {
         Phase::TurningOn => ("powered off; power-on in progress".into(), false),
         Phase::Ended => ("finished".into(), false),
     };
-    PendingFencing { target, phase: words, stuck }
+    PendingFencing { target, phase: words, is_blocked }
 }

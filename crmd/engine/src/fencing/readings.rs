@@ -155,9 +155,9 @@ pub(super) fn record_checks(checks: &[ObservedPowerStatus], cx: &mut Context) {
     }
     let devices = configured_devices(cx);
     let devices: BTreeMap<_, _> = devices.iter().map(|it| (&it.id, it)).collect();
-    let readings = checks
-        .iter()
-        .filter_map(|it| Some(reading(devices.get(&it.device)?, &it.target, !it.misleads)));
+    let readings = checks.iter().filter_map(|it| {
+        Some(reading(devices.get(&it.device)?, &it.target, !it.controls_wrong_host))
+    });
     propose_changes(readings.collect(), cx);
 }
 

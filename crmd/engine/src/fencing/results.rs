@@ -30,7 +30,7 @@ pub(crate) fn uncommitted_proof(
     cx: &Context,
     health: &ReplicaHealth,
 ) -> Option<Proof> {
-    let boot = cx.state.fence_request(target).filter(|it| it.wish.needs_off())?.life?.boot;
+    let boot = cx.state.fence_request(target).filter(|it| it.goal.needs_off())?.incarnation?.boot;
     let node = cx.state.node_named(target)?.id;
     let is_alive = node == cx.config.me
         || cx.peers.heartbeat_incarnation(node).is_some_and(|it| it.boot == boot);

@@ -18,7 +18,7 @@ pub(super) fn logged_incarnation(target: &NodeName, state: &ClusterState) -> Opt
 
 /// The nodes, including this one, that send heartbeats from the boot that fencing would target.
 pub(super) fn alive_in_logged_boot(cx: &Context) -> BTreeSet<NodeName> {
-    let alive = cx.peers.heartbeat_senders().chain([(cx.config.me, cx.config.life)]);
+    let alive = cx.peers.heartbeat_senders().chain([(cx.config.me, cx.config.incarnation)]);
     alive
         .filter_map(|(id, incarnation)| Some((cx.state.name_of(id)?, incarnation.boot)))
         .filter(|(name, boot)| {
@@ -44,7 +44,8 @@ pub(super) fn later_boot(request: &Request, cx: &Context) -> Option<Incarnation>
     let state = &cx.state;
     let node = state.node_named(&request.target)?.id;
     let is_own = node == cx.config.me;
-    let alive = if is_own { cx.config.life } else { cx.peers.heartbeat_incarnation(node)? };
+    let alive =
+        if is_own { cx.config.incarnation } else { cx.peers.heartbeat_incarnation(node)? };
     let Some(requested) = request.incarnation else { return Some(alive) };
     // An absent node's boot is unknown, so only its join shows what it runs.
     if state.is_absent(node) {

@@ -95,8 +95,8 @@ impl TwoNode {
             }
             _ => "no fence device has responded yet".into(),
         };
-        let stuck = lost.last_error.is_some();
-        Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck })
+        let is_blocked = lost.last_error.is_some();
+        Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, is_blocked })
     }
 
     pub fn has_powered_off(&self, peer: NodeId, incarnation: Incarnation) -> bool {
@@ -162,9 +162,9 @@ impl TwoNode {
         let alive = cx.peers.heartbeat_senders().map(|(id, _)| id).chain([cx.config.me]);
         let alive: BTreeSet<NodeName> =
             alive.filter_map(|id| cx.state.name_of(id).cloned()).collect();
-        let record = |ObservedPowerStatus { target, device, misleads }| {
+        let record = |ObservedPowerStatus { target, device, controls_wrong_host }| {
             let is_same = |it: &WrongTargetDevice| it.target == target && it.device.id == device;
-            if !misleads {
+            if !controls_wrong_host {
                 self.miswired_devices.retain(|it| !is_same(it) || !it.is_cleared_by(&alive));
                 return Some(Event::ShownOn { target, device, heard: alive.clone() });
             }
@@ -282,12 +282,12 @@ impl TwoNode {
         self.race_count += 1;
         let id = AttemptId(
             (1 << 61)
-                | (u64::from(cx.config.life.start.0) << 32)
+                | (u64::from(cx.config.incarnation.start.0) << 32)
                 | ((self.race_count % (1 << 16)) << 16),
         );
         let action = cib::cluster_property(&state.cib, "stonith-action", now.wall, &cx.zone);
         let stays_off = state.power_state(name) == PowerState::HeldOff
-            || state.fence_request(name).is_some_and(|it| it.wish == FenceGoal::Off)
+            || state.fence_request(name).is_some_and(|it| it.goal == FenceGoal::Off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
         let turns = self.turns_against(peer, cx);
         let mut race =
@@ -328,7 +328,7 @@ impl TwoNode {
         let events = [
             Event::Devices { devices, topology: configured::topology(&cx.state) },
             Event::Nodes(executors),
-            Event::Heard { nodes: alive, copies: BTreeSet::new() },
+            Event::Reachable { nodes: alive, copies: BTreeSet::new() },
         ];
         race.advance(cx.now.moment, events, may_begin, &mut effects);
         effects

@@ -161,7 +161,7 @@ fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context) {
     cx.propose(Entry::FencingNote(HistoryEntry {
         target: target.clone(),
         incarnation: logged_incarnation(target, &cx.state),
-        wish: FenceGoal::On,
+        goal: FenceGoal::On,
         requested_by: cx.config.name.0.clone(),
         why: "it must be unfenced before resources start there".into(),
         outcome,

@@ -30,8 +30,8 @@ pub(super) fn knows(entry: &Entry) -> bool {
         | Entry::Migrating { arrival: None, .. }
         | Entry::View(_)
         | Entry::FencingNote(_)
-        | Entry::FenceAsked { .. }
-        | Entry::TokenMade { .. }
+        | Entry::FenceRequested { .. }
+        | Entry::TokenCreated { .. }
         | Entry::Admitted { witness: false, .. }
         | Entry::Removed { keys: None, .. } => true,
         _ => false,

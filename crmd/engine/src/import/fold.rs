@@ -60,12 +60,12 @@ impl Fold {
     /// Begins with a state that was decoded from `snapshot`.
     pub fn new(mut state: ClusterState, snapshot: &[u8]) -> Result<Self, CodecError> {
         release_0_4::complete_node_records(&mut state);
-        if state.reached < INSTANCE_TABLE {
+        if state.feature_level < INSTANCE_TABLE {
             services::fill_table(&mut state, snapshot)?;
         }
         let marker: RulesMarker = rmp_serde::from_slice(snapshot)?;
         let is_first =
-            marker.unversioned.is_some() || state.reached == 0 && marker.private.is_none();
+            marker.unversioned.is_some() || state.feature_level == 0 && marker.private.is_none();
         Ok(Self { by_second_release: is_first.then(|| Box::new(state.clone())), state })
     }
 
@@ -106,7 +106,7 @@ impl Fold {
                 .iter_mut()
                 .for_each(|set| set.pairs.retain(|it| !it.name.as_deref().is_some_and(is_failure)));
         }
-        (state.listed, state.unheard) = Default::default();
+        (state.listed, state.pending_notifications) = Default::default();
         for node in Vec::from_iter(state.remotes().filter(|it| it.epoch > 0).map(|it| it.node.id)) {
             // This fails only for a node that is not enrolled.
             let _ = Arc::make_mut(&mut state.remotes).skip_lost_sessions(node);
@@ -128,7 +128,7 @@ fn apply_once(
 }
 
 fn apply_at_level(state: &mut ClusterState, entry: &Entry, at: WallTime) {
-    let level = if state.reached > 0 { state.reached } else { announced_level(state) };
+    let level = if state.feature_level > 0 { state.feature_level } else { announced_level(state) };
     match entry {
         _ if was_refused(state, entry, at, level) => {}
         Entry::Change(change @ Change::Ticket { .. }) if level < TICKET_LIFECYCLE => {
@@ -154,11 +154,11 @@ fn was_refused(state: &ClusterState, entry: &Entry, at: WallTime, level: u32) ->
         Entry::Change(change) if level < LEADER_VALIDATION && change.edits_configuration() => {
             change::apply_with(&mut Cib::clone(&state.cib), change, at, Rules::Level29).is_err()
         }
-        Entry::KeysMade(_) => {
+        Entry::KeyRotationStarted(_) => {
             level < REPLACED_ROTATIONS
                 && state.keys.as_ref().is_some_and(KeyRotation::is_in_progress)
         }
-        Entry::LostAfter(time) => level < SUSPICION && *time > Some(SHORT_DETECTION_TIME_MAX),
+        Entry::DetectionTime(time) => level < SUSPICION && *time > Some(SHORT_DETECTION_TIME_MAX),
         _ => false,
     }
 }
@@ -189,7 +189,7 @@ fn announced_level(state: &ClusterState) -> u32 {
 fn record_announced_level(state: &mut ClusterState) {
     let is_whole = state.roster.keys().all(|node| state.view.members.contains_key(node));
     let announced = announced_level(state);
-    if state.reached < LEADER_VALIDATION && is_whole && announced >= RECORDED_LEVEL {
-        state.reached = state.reached.max(announced);
+    if state.feature_level < LEADER_VALIDATION && is_whole && announced >= RECORDED_LEVEL {
+        state.feature_level = state.feature_level.max(announced);
     }
 }

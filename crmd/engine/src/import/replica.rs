@@ -138,7 +138,7 @@ impl Import {
         let epoch =
             |it: &ClusterState| (it.cib.header.version.admin_epoch, it.cib.header.version.epoch);
         if epoch(folded) != epoch(shown)
-            || folded.reached != shown.reached
+            || folded.feature_level != shown.feature_level
             || folded.roster != shown.roster
         {
             cx.state = folded.without_status();
@@ -149,7 +149,7 @@ impl Import {
     pub fn compare_logs(&mut self, peer: NodeId, theirs: LogState, cx: &Context) {
         let last = cx.replica.last_position();
         let own =
-            LogState { last: (last.term, last.index.0), is_sole_voter: true, is_in_charge: false };
+            LogState { last: (last.term, last.index.0), is_sole_voter: true, can_lead: false };
         if let Some(store) = self.old_store.as_mut().filter(|_| !cx.is_elected()) {
             store.supersedes.insert(peer, own.supersedes(theirs, cx.config.me < peer));
         }
@@ -190,14 +190,14 @@ impl Import {
         let (me, statuses) = (cx.config.me, health.statuses(cx));
         let leader = cx.replica.leader().filter(|it| *it != me);
         let is_old = |it: NodeId| {
-            cx.state.reached < FLOOR && statuses.get(&it).is_none_or(|it| it.level < LATEST)
+            cx.state.feature_level < FLOOR && statuses.get(&it).is_none_or(|it| it.level < LATEST)
         };
         let since = store.old_leader_since.unwrap_or(cx.now.moment);
         store.old_leader_since = leader.is_some_and(is_old).then_some(since);
         match leader {
             // The old DC would wait for this node for ever, and recover nothing meanwhile.
             Some(leader) if is_old(leader) && cx.now.moment.since(since) >= OLD_LEADER_AFTER => {
-                Err(ImportExit::OldCluster { level: cx.state.reached })
+                Err(ImportExit::OldCluster { level: cx.state.feature_level })
             }
             Some(leader) if may_resynchronize(leader, &statuses, cx) => {
                 Err(ImportExit::Resynchronize)
@@ -253,7 +253,7 @@ impl Import {
             .as_ref()
             .map_or_else(|| cx.state.clone(), |it| it.fold.to_current_state());
         release_0_4::migrate(&mut state);
-        let id = ProposalId { node: cx.config.me, life: cx.config.life, number: 0 };
+        let id = ProposalId { node: cx.config.me, incarnation: cx.config.incarnation, number: 0 };
         let entry = state
             .encode()
             .and_then(|it| Proposal::new(id, cx.now.wall, Entry::Import(it)).encode());
@@ -296,7 +296,7 @@ fn may_resynchronize(leader: NodeId, statuses: &Statuses, cx: &Context) -> bool 
     let Some(leader) = statuses.get(&leader).filter(is_current) else { return false };
     // Of a pair, a leader of the previous release continues alone, because it cannot log its state.
     let continues_alone = cx.state.roster.len() == 2 && leader.level < LATEST;
-    (cx.state.reached >= FLOOR || leader.level >= LATEST)
+    (cx.state.feature_level >= FLOOR || leader.level >= LATEST)
         && statuses.range(..cx.config.me).all(|(_, it)| !it.is_importing)
         && (continues_alone || is_dispensable(cx.config.me, statuses, cx))
 }

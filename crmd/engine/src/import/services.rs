@@ -22,7 +22,8 @@ use crate::table::{Event, InstanceTable, Key, Role};
 #[serde(default)]
 struct SideTables {
     /// The services that nodes were running when they shut down.
-    left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    #[serde(rename = "left_behind")]
+    left_running: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// The services that were running when their history was deleted.
     unseen: BTreeMap<NodeName, Vec<ResourceHistory>>,
     migrations: Vec<Migration>,
@@ -43,13 +44,13 @@ pub(super) fn fill_table(state: &mut ClusterState, snapshot: &[u8]) -> Result<()
     let mut table = InstanceTable::default();
     for member in state.roster.values() {
         let (node, name, live) = (member.id, &member.name, state.node_state(member.id).live());
-        let left = side.left_behind.get(name).and(state.last_ended_incarnation(node));
+        let left = side.left_running.get(name).and(state.last_ended_incarnation(node));
         let Some(incarnation) = live.or(left) else { continue };
         table.on_node_joined(node, incarnation.boot);
         let shown =
             state.cib.status.node(&cib::node_uuid(node)).into_iter().flat_map(|it| &it.history);
         let hidden =
-            [&side.left_behind, &side.unseen].into_iter().filter_map(|it| it.get(name)).flatten();
+            [&side.left_running, &side.unseen].into_iter().filter_map(|it| it.get(name)).flatten();
         for history in shown.filter(|it| ends_active(it)).chain(hidden) {
             let role = if may_be_promoted(&state.cib.config, history) {
                 Role::Promoted
@@ -117,7 +118,8 @@ fn suspect_result(table: &mut InstanceTable, node: NodeId, result: &OperationRes
 /// Applies a result of a cluster without the instance table. Returns whether the cluster accepted it.
 pub(super) fn record_result(state: &mut ClusterState, result: &OperationResult) -> bool {
     let node = state.node_named(&result.node).map(|it| it.id);
-    let Some(node) = node.filter(|node| !state.has_boot_ended(*node, result.life.boot)) else {
+    let Some(node) = node.filter(|node| !state.has_boot_ended(*node, result.incarnation.boot))
+    else {
         return false;
     };
     let table = Arc::make_mut(&mut state.instances);

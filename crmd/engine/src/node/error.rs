@@ -15,12 +15,12 @@ pub enum Error {
     Entry(#[from] crate::protocol::entry::CodecError),
     /// This release does not support the cluster's feature level, so its state would diverge.
     #[error(
-        "the cluster is at feature level {reached}, but this release supports only level {own}; \
+        "the cluster is at feature level {feature_level}, but this release supports only level {own}; \
          install the Rota release that the other nodes run"
     )]
     Level {
         /// The cluster's feature level.
-        reached: u32,
+        feature_level: u32,
         /// The highest feature level that this release supports.
         own: u32,
     },

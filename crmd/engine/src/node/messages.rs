@@ -73,7 +73,7 @@ impl Node {
             Message::IdleNow { question: id } => {
                 self.idle_waiters.notify(cx.config.me, RequestId(id), cx)
             }
-            Message::Doings(report) => self.activity.receive(*report, cx.now),
+            Message::PendingActions(report) => self.activity.receive(*report, cx.now),
             Message::Planned(plan) => {
                 let dc = cx.state.name_of(from).cloned();
                 cx.outputs

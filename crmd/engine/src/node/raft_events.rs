@@ -80,7 +80,7 @@ impl Node {
         self.restore_state(index, state)?;
         let notice = format!(
             "adopted the leader's state; the cluster is at feature level {}",
-            self.cx.state.reached
+            self.cx.state.feature_level
         );
         self.cx.outputs.push(Output::LogNotice(notice.into()));
         self.cx.outputs.extend(self.is_diverged().then_some(Output::RecordDivergence(false)));
@@ -150,8 +150,8 @@ impl Node {
 
     fn check_feature_level(&mut self) -> Result<(), Error> {
         self.host_settings.record_feature_level(&mut self.cx);
-        let (reached, own) = (self.cx.state.reached, self.supported_level());
-        if reached > own { Err(Error::Level { reached, own }) } else { Ok(()) }
+        let (feature_level, own) = (self.cx.state.feature_level, self.supported_level());
+        if feature_level > own { Err(Error::Level { feature_level, own }) } else { Ok(()) }
     }
 
     fn restore_state(&mut self, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
@@ -212,7 +212,7 @@ impl Node {
             self.cx.replica.request_commit_save();
         }
         let is_accepted = matches!(applied.answer, Some(ProposalOutcome::Done(_)));
-        let rows = if let Some(StateChange::Instances(keys)) = applied.news.last() {
+        let rows = if let Some(StateChange::Instances(keys)) = applied.state_changes.last() {
             keys.as_slice()
         } else {
             &[]
@@ -224,7 +224,7 @@ impl Node {
         }
         self.step_remotes(ToRemotes::Applied(entry, rows));
         let changed_nodes: Vec<NodeId> = rows.iter().map(|key| key.node).collect();
-        for change in applied.news {
+        for change in applied.state_changes {
             self.step_fencing(ToFencing::StateChanged(&change, proposal.id));
             self.shutdown.state_changed(&change, &self.cx);
             self.route_change(change);
@@ -286,13 +286,13 @@ impl Node {
 
     fn route_change(&mut self, change: StateChange) {
         match change {
-            StateChange::Instances(_) | StateChange::FenceAsked(_) => {}
+            StateChange::Instances(_) | StateChange::FenceRequested(_) => {}
             StateChange::Configuration => {
                 self.step_controller(controller_inputs::for_disabled_fencing(&self.cx));
                 self.step_controller([ToController::Abort(AbortReason::Configuration)]);
             }
             StateChange::Status => self.step_controller([ToController::Abort(AbortReason::Status)]),
-            StateChange::Doubt | StateChange::FenceTakenBack => {
+            StateChange::ProbeDue | StateChange::FencingCancelled => {
                 self.step_controller([ToController::Invalidate])
             }
             StateChange::Roster => {
@@ -303,7 +303,7 @@ impl Node {
             }
             StateChange::View(change) => self.membership_changed(&change),
             StateChange::Operation { order: id, node, key, ended: outcome } => {
-                let unexpected = outcome == OperationOutcome::Unexpectedly;
+                let unexpected = outcome == OperationOutcome::Unexpected;
                 self.cx.log_committed(LogEvent::Ended { node, key: key.clone(), unexpected });
                 self.step_controller([ToController::OperationEnded { id, key: &key, outcome }]);
             }
@@ -325,7 +325,7 @@ impl Node {
     }
 
     fn membership_changed(&mut self, change: &ViewChange) {
-        let (state, own) = (&self.cx.state, (self.cx.config.me, self.cx.config.life));
+        let (state, own) = (&self.cx.state, (self.cx.config.me, self.cx.config.incarnation));
         let name = |node: &NodeId| state.name_of(*node).cloned();
         self.cx.log_committed(LogEvent::View {
             id: state.view.id,

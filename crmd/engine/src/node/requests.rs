@@ -28,7 +28,9 @@ impl Node {
         }
         let level = submission.request.level();
         let result = match submission.validations.take() {
-            _ if level > FLOOR && self.cx.state.reached < level => Err(RequestError::NotFinalized),
+            _ if level > FLOOR && self.cx.state.feature_level < level => {
+                Err(RequestError::NotFinalized)
+            }
             Some(calls) => self.parameter_checks.hold(id, calls, submission, &mut self.cx),
             None => self.route_request(id, *submission.request, submission.user),
         };
@@ -69,33 +71,33 @@ impl Node {
             ClientRequest::Change(change) => Entry::Change(change),
             // A fence agent's message about its target, such as a request to evacuate it, must survive the fencing.
             ClientRequest::Private { node, name, value }
-                if cx.state.reached >= RELEASE_0_5 && self.fencing.is_powering_off(&node) =>
+                if cx.state.feature_level >= RELEASE_0_5 && self.fencing.is_powering_off(&node) =>
             {
                 return self.submit_entry(id, Entry::LastingAttribute(node, name, value));
             }
             ClientRequest::Private { node, name, value } => Entry::Private { node, name, value },
             ClientRequest::Dampened(write) => Entry::Dampened(write),
-            ClientRequest::Fence { target, wish, by } => {
-                fencing::request_entry(target, wish, by, cx)?
+            ClientRequest::Fence { target, goal, by } => {
+                fencing::request_entry(target, goal, by, cx)?
             }
-            ClientRequest::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
+            ClientRequest::CancelFencing { target, by } => Entry::FencingCancelled { target, by },
             ClientRequest::Confirm { target, by } => return self.confirm_fencing(id, &target, by),
-            ClientRequest::Token { digest, expires } => Entry::TokenMade { digest, expires },
+            ClientRequest::Token { digest, expires } => Entry::TokenCreated { digest, expires },
             ClientRequest::Admit { digest, name, links, witness } => {
                 check_join(&digest, cx)?;
                 refuse_if(cx.state.join_address_refusal(&name, &links))?;
                 Entry::Admitted { digest, name, links, witness }
             }
-            ClientRequest::Rekey(keys) => Entry::KeysMade(keys),
+            ClientRequest::Rekey(keys) => Entry::KeyRotationStarted(keys),
             ClientRequest::Links(change) => {
                 refuse_if(cx.state.link_update_refusal(&change))?;
-                Entry::LinksWanted(change)
+                Entry::LinkChangeRequested(change)
             }
-            ClientRequest::LostAfter(time) => {
+            ClientRequest::DetectionTime(time) => {
                 check_detection_time(time, cx)?;
-                Entry::LostAfter(time)
+                Entry::DetectionTime(time)
             }
-            ClientRequest::Agree(setting) => Entry::Agreed(setting),
+            ClientRequest::ChangeSetting(setting) => Entry::SettingChanged(setting),
             ClientRequest::Remove { node, keys } => {
                 let node = check_removal(node, cx)?;
                 if let Some(keys) = keys {

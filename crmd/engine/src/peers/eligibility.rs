@@ -21,7 +21,7 @@ impl Peers {
         let stays = |(node, incarnation): (&NodeId, &Incarnation)| {
             let reaches_all = rows.get(node).is_some_and(|row| {
                 let others = view.iter().filter(|(other, _)| *other != node);
-                row.incarnation == *incarnation && row.hears.iter().eq(others)
+                row.incarnation == *incarnation && row.reachable_peers.iter().eq(others)
             });
             reaches_all
                 && (*node == self.own_id || self.is_reachable(*node) && keeps_up(*node, true))

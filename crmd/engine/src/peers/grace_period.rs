@@ -28,7 +28,7 @@ impl Peers {
         };
         let is_reached = |(node, incarnation): (&NodeId, &Incarnation)| {
             let others = self.matrix.rows.iter().filter(|(by, _)| **by != self.own_id);
-            others.into_iter().any(|(_, row)| row.hears.get(node) == Some(incarnation))
+            others.into_iter().any(|(_, row)| row.reachable_peers.get(node) == Some(incarnation))
         };
         let mut removed = state.view.members.iter().filter(is_removed);
         if self.has_recent_return(now) && removed.clone().next().is_some() {
@@ -93,10 +93,11 @@ impl Peers {
                 || was_stalled && **node == self.own_id
                 || came_late(node)
         };
-        let reaches = |member: &(&NodeId, &Incarnation)| row.hears.get(member.0) == Some(member.1);
+        let reaches =
+            |member: &(&NodeId, &Incarnation)| row.reachable_peers.get(member.0) == Some(member.1);
         let is_reached = |(member, _): (&NodeId, &Incarnation)| {
             let other = self.matrix.rows.get(member);
-            other.is_none_or(|other| other.hears.get(node) == Some(incarnation))
+            other.is_none_or(|other| other.reachable_peers.get(node) == Some(incarnation))
         };
         let unreached: Vec<_> = view.members.iter().filter(|member| !reaches(member)).collect();
         let is_cut = !unreached.is_empty() || !view.members.iter().all(is_reached);

@@ -26,20 +26,25 @@ impl Peers {
                 && !state.is_on_other_hardware(node, incarnation)
                 && !is_being_fenced(state, node, incarnation, being_fenced)
         };
-        let reported = rows()
-            .flat_map(|(_, row)| row.hears.iter().map(|(node, incarnation)| (*node, *incarnation)));
+        let reported = rows().flat_map(|(_, row)| {
+            row.reachable_peers.iter().map(|(node, incarnation)| (*node, *incarnation))
+        });
         let indirect: BTreeMap<_, _> =
             reported.filter(|(node, incarnation)| is_indirect(*node, *incarnation)).collect();
         let mut all = matrix.clone();
         for (node, incarnation) in &indirect {
-            let reaches = rows().filter(|(_, row)| row.hears.get(node) == Some(incarnation));
+            let reaches =
+                rows().filter(|(_, row)| row.reachable_peers.get(node) == Some(incarnation));
             let mut reaches: BTreeMap<_, _> =
                 reaches.map(|(other, row)| (*other, row.incarnation)).collect();
             // Assume that the indirectly reachable nodes reach each other; the next leader will know.
             reaches.extend(indirect.iter().filter(|(other, _)| *other != node));
             all.rows.insert(
                 *node,
-                ReachabilityRow { hears: reaches, ..ReachabilityRow::isolated(*incarnation) },
+                ReachabilityRow {
+                    reachable_peers: reaches,
+                    ..ReachabilityRow::isolated(*incarnation)
+                },
             );
         }
         all

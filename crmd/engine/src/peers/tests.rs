@@ -30,7 +30,10 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
     let incarnations = [(NodeId(1), first), (NodeId(2), second)];
     let row = |(node, incarnation): (NodeId, Incarnation)| {
         let reaches = incarnations.into_iter().filter(|(other, _)| *other != node).collect();
-        (node, ReachabilityRow { hears: reaches, ..ReachabilityRow::isolated(incarnation) })
+        (
+            node,
+            ReachabilityRow { reachable_peers: reaches, ..ReachabilityRow::isolated(incarnation) },
+        )
     };
     let matrix = Reachability { rows: incarnations.into_iter().map(row).collect() };
     let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
@@ -53,7 +56,7 @@ fn waited_for(reaches: &[u32]) -> Duration {
         let reaches = others.map(|(node, incarnation)| (*node, *incarnation)).collect();
         peers.matrix.rows.insert(
             *node,
-            ReachabilityRow { hears: reaches, ..ReachabilityRow::isolated(*incarnation) },
+            ReachabilityRow { reachable_peers: reaches, ..ReachabilityRow::isolated(*incarnation) },
         );
     }
     let mut view = state.view.clone();
@@ -93,8 +96,9 @@ fn a_reachable_member_is_not_removed_because_the_matrix_is_outdated() {
     let all = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
     let matrix_of = |nodes: &[(NodeId, Incarnation)]| {
         let row = |&(node, incarnation): &(NodeId, Incarnation)| {
-            let hears = nodes.iter().copied().filter(|(other, _)| *other != node).collect();
-            (node, ReachabilityRow { hears, ..ReachabilityRow::isolated(incarnation) })
+            let reachable_peers =
+                nodes.iter().copied().filter(|(other, _)| *other != node).collect();
+            (node, ReachabilityRow { reachable_peers, ..ReachabilityRow::isolated(incarnation) })
         };
         Report::HearingChanged(Reachability { rows: nodes.iter().map(row).collect() })
     };
@@ -129,7 +133,10 @@ fn a_witness_is_excluded_before_a_full_node() {
             incarnations.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
         (
             node,
-            ReachabilityRow { hears: reaches.collect(), ..ReachabilityRow::isolated(incarnation) },
+            ReachabilityRow {
+                reachable_peers: reaches.collect(),
+                ..ReachabilityRow::isolated(incarnation)
+            },
         )
     };
     let matrix = Reachability { rows: incarnations.into_iter().map(row).collect() };

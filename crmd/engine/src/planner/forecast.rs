@@ -48,8 +48,12 @@ pub(super) fn write_forecast(
                     ActionRequestId { number, ..ActionRequestId::default() },
                     RequestedAction::Run(op.clone()),
                 );
-                let order =
-                    ActionRequest { id, token: FencingToken::default(), task, afterwards: None };
+                let order = ActionRequest {
+                    id,
+                    token: FencingToken::default(),
+                    task,
+                    post_notifications: None,
+                };
                 if let Some(request) =
                     DispatchRequest::parse(node, order, |name| ids.get(&name.0).copied())
                 {

@@ -20,7 +20,7 @@ impl ProvisionalWrites {
         requests: Vec<RequestId>,
         cx: &mut Context,
     ) {
-        if cx.state.reached < RELEASE_0_5 {
+        if cx.state.feature_level < RELEASE_0_5 {
             return requests.into_iter().for_each(|request| cx.reply_done(request));
         }
         let granted =

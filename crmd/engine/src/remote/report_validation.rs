@@ -67,7 +67,8 @@ pub fn validate_report(
         );
     }
     result.listed = None;
-    result.afterwards = result.order.and(intent).and_then(|it| it.payload.afterwards.clone());
+    result.post_notifications =
+        result.order.and(intent).and_then(|it| it.payload.post_notifications.clone());
     result.record.exit_reason = result.record.exit_reason.as_deref().map(sanitize_exit_reason);
     let mut scratch = Cib::default();
     let changes = cib::changes_for_result(&scratch, key.node, result);

@@ -53,10 +53,10 @@ fn brief_report(
         view: state.view.id.0,
         nodes: node_reports(snapshot, standby_after_failure),
         fencing_history: fencing_history(state),
-        fencing_now: snapshot.doings.fencing.clone(),
-        pending: snapshot.doings.descriptions(),
+        fencing_now: snapshot.pending.fencing.clone(),
+        pending: snapshot.pending.descriptions(),
         keys: keys::keys_report(state),
-        restraint: context,
+        scheduler_context: context,
         rolling_job: state.rolling_job.clone(),
         failure_detection: Some(failure_detection(snapshot, now)),
         ..Status::empty(state.name.clone(), local_node.clone())
@@ -177,7 +177,7 @@ fn collect_warnings(
 
     let spoiling = rota_cib::validate::duplicate_findings(&state.cib.config);
     warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));
-    warnings.extend(snapshot.doings.refused.clone().map(Warning::TransitionRejected));
+    warnings.extend(snapshot.pending.refused.clone().map(Warning::TransitionRejected));
     warnings.extend(is_maintenance_mode.then_some(Warning::MaintenanceMode));
     warnings.extend(super::rolling::warning(state, now));
     warnings.extend(shutdown_warnings(snapshot));
@@ -220,11 +220,11 @@ fn resource_report(
     let spared = super::scheduler_context::fencing_skipped_reason(context, &instance);
     let is_spared = spared.is_some();
     let left = context.left_running_reason(&instance.id).filter(|_| instance.nodes.is_empty());
-    let reason = spared.or(left).or_else(|| snapshot.stuck.get(&instance.id).cloned());
+    let reason = spared.or(left).or_else(|| snapshot.blocked_reasons.get(&instance.id).cloned());
     ResourceReport {
         blocked: instance.blocked || is_spared,
         why: if instance.role_is_open { Some(append_promotion_caveat(reason)) } else { reason },
-        doing: instance.doing,
+        pending_state: instance.pending_state,
         id: instance.id,
         agent: instance.agent,
         parents: instance.parents,
@@ -268,7 +268,7 @@ fn node_reports(
             name: member.name.clone(),
             state: node_condition(snapshot, member.id, &member.name, standby_after_failure),
             votes: snapshot.voters.contains(&member.id),
-            life: state
+            incarnation: state
                 .view
                 .members
                 .get(&member.id)
@@ -292,7 +292,7 @@ fn node_condition(
     if state.is_lost(id) && !is_harmless {
         return lost;
     }
-    let reachable = snapshot.hearing.rows.get(&id).map(|row| row.incarnation);
+    let reachable = snapshot.reachability.rows.get(&id).map(|row| row.incarnation);
     match (state.view.members.get(&id), reachable) {
         (None, None) => return NodeCondition::Offline,
         (None, Some(_)) => return NodeCondition::Pending,
@@ -339,7 +339,7 @@ fn shutdown_warnings(snapshot: &StatusSnapshot) -> impl Iterator<Item = Warning>
     let state = &snapshot.state;
     // A shutdown request does not apply to a later incarnation of the node.
     let is_current = |(id, incarnation): &(&NodeId, &Incarnation)| {
-        snapshot.hearing.rows.get(id).is_none_or(|row| row.incarnation == **incarnation)
+        snapshot.reachability.rows.get(id).is_none_or(|row| row.incarnation == **incarnation)
     };
     let shutting_down = state.view.members.iter().filter(is_current).map(|(id, _)| id);
     let shutting_down = shutting_down.filter(|id| {
@@ -399,7 +399,7 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
             }
             FencingReport {
                 target: recorded.entry.target.clone(),
-                action: match recorded.entry.wish {
+                action: match recorded.entry.goal {
                     FenceGoal::Off => "off",
                     FenceGoal::Reboot => "reboot",
                     FenceGoal::On => "on",
@@ -420,7 +420,7 @@ impl ClusterState {
             matches!(it.entry.outcome, Outcome::Proven(_))
                 && (&it.entry.target, it.entry.incarnation) == (&job.target, job.incarnation)
         });
-        match is_fenced && job.incarnation.is_some() && job.wish != FenceGoal::On {
+        match is_fenced && job.incarnation.is_some() && job.goal != FenceGoal::On {
             true => "already fenced; no further attempt is needed",
             false => "cancelled",
         }

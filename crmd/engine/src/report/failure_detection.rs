@@ -23,7 +23,7 @@ pub(super) fn failure_detection(snapshot: &StatusSnapshot, now: WallTime) -> Fai
     });
     FailureDetection {
         time_ms: millis(snapshot.timers.detection()),
-        source: match state.lost_after {
+        source: match state.detection_time {
             Some(_) => DetectionTimeSource::Cluster,
             None => DetectionTimeSource::Default,
         },

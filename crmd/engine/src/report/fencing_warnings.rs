@@ -70,7 +70,7 @@ pub(super) fn fenced_but_alive_warnings(
     let state = &snapshot.state;
     state.roster.values().filter_map(|member| {
         let NodeState::Fenced(fenced) = state.node_state(member.id) else { return None };
-        let reachable = snapshot.hearing.rows.get(&member.id)?.incarnation;
+        let reachable = snapshot.reachability.rows.get(&member.id)?.incarnation;
         let name = &member.name;
         if reachable.boot != fenced.boot || state.view.members.contains_key(&member.id) {
             return None;
@@ -90,7 +90,7 @@ pub(super) fn fenced_but_alive_warnings(
 pub(super) fn cloned_host_warnings(snapshot: &StatusSnapshot) -> impl Iterator<Item = Warning> {
     let state = &snapshot.state;
     state.roster.values().filter_map(|member| {
-        let reachable = snapshot.hearing.rows.get(&member.id)?.incarnation;
+        let reachable = snapshot.reachability.rows.get(&member.id)?.incarnation;
         let name = &member.name;
         (state.is_on_other_hardware(member.id, reachable)
             || state.displaced_incarnation(member.id, reachable).is_some())

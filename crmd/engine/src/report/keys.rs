@@ -22,7 +22,7 @@ pub(super) fn keys_report(state: &ClusterState) -> KeysReport {
 pub(super) fn stalled_rotation_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
     let is_offline = |name: &NodeName| {
         let member = snapshot.state.node_named(name);
-        member.is_some_and(|member| !snapshot.hearing.rows.contains_key(&member.id))
+        member.is_some_and(|member| !snapshot.reachability.rows.contains_key(&member.id))
     };
     let offline: Vec<NodeName> =
         snapshot.state.nodes_pending_rotation().into_iter().filter(is_offline).collect();

@@ -31,7 +31,7 @@ pub(super) fn warnings(
 ) -> Vec<Warning> {
     let mut warnings: Vec<Warning> = Vec::new();
     let stuck: BTreeMap<&NodeName, &Text> =
-        report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
+        report.fencing_now.iter().filter(|f| f.is_blocked).map(|f| (&f.target, &f.phase)).collect();
     if !report.fencing {
         warnings.push(Warning::FencingDisabled);
     } else if lacks_fence_device(report) {

@@ -52,7 +52,7 @@ pub(super) fn remote_reports(
                 name: name.clone(),
                 state: condition,
                 votes: false,
-                life: state.incarnation_of(id).map(|it| it.to_string().into()),
+                incarnation: state.incarnation_of(id).map(|it| it.to_string().into()),
                 witness: false,
                 watchdog_s: None,
             },

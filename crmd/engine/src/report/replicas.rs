@@ -29,7 +29,7 @@ pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
 }
 
 fn upgrade_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
-    let (nodes, level) = (&snapshot.state.roster, snapshot.state.reached);
+    let (nodes, level) = (&snapshot.state.roster, snapshot.state.feature_level);
     let newest = nodes.keys().filter_map(|node| snapshot.supported_level(*node)).max()?;
     let behind = nodes.values().filter(|node| snapshot.supported_level(node.id) != Some(newest));
     let behind: Vec<_> = behind.map(|node| node.name.clone()).collect();

@@ -20,18 +20,18 @@ impl SchedulerContextSource for StatusSnapshot {
         // The configuration is already filtered to what the client may see.
         let is_visible =
             |id: &Text| state.cib.config.top_level_resource(strip_instance_suffix(id)).is_some();
-        let mut left_behind = state.resources_left_running();
-        left_behind.values_mut().for_each(|left| left.retain(|one| is_visible(&one.id)));
-        let doubted =
+        let mut left_running = state.resources_left_running();
+        left_running.values_mut().for_each(|left| left.retain(|one| is_visible(&one.id)));
+        let probe_due =
             state.instances_needing_probe().into_iter().filter(|(id, _)| is_visible(id)).collect();
         let mut held_promotions = self.held_promotions.clone();
         held_promotions.retain(|id, _| is_visible(id));
         SchedulerContext {
             held_promotions,
-            spared: state.fencing_exemptions(),
+            fencing_exemptions: state.fencing_exemptions(),
             needed,
-            left_behind,
-            doubted,
+            left_running,
+            probe_due,
             observed: None,
         }
     }

@@ -56,10 +56,10 @@ mod tests {
     fn nodes(count: u32, witness: Option<NodeCondition>) -> Vec<NodeReport> {
         let node = |id: u32| {
             let state = witness.filter(|_| id == count);
-            let (name, life) = (format!("n{id}").as_str().into(), None);
+            let (name, incarnation) = (format!("n{id}").as_str().into(), None);
             let witness = state.is_some();
             let state = state.unwrap_or(NodeCondition::Online);
-            NodeReport { id, name, state, votes: true, life, witness, watchdog_s: None }
+            NodeReport { id, name, state, votes: true, incarnation, witness, watchdog_s: None }
         };
         (1..=count).map(node).collect()
     }

@@ -67,7 +67,7 @@ impl<'a> Attributes<'a> {
         Self {
             private: &mut state.private,
             lasting: &mut state.lasting_attributes,
-            level: state.reached,
+            level: state.feature_level,
             dampened: &mut state.dampened,
             cib: &state.cib,
             directory: Directory::new(&state.roster, &state.remotes),
@@ -225,7 +225,7 @@ impl<'a> AttributeReader<'a> {
     pub fn new(state: &'a ClusterState) -> Self {
         Self {
             private: &state.private,
-            level: state.reached,
+            level: state.feature_level,
             dampened: &state.dampened,
             cib: &state.cib,
             directory: Directory::new(&state.roster, &state.remotes),

@@ -52,7 +52,7 @@ impl<'a> Deduplication<'a> {
 
     /// Records a proposal. Returns false if it was applied before.
     pub fn record_if_new(&mut self, proposal: &Proposal) -> bool {
-        let ProposalId { node, life: incarnation, .. } = proposal.id;
+        let ProposalId { node, incarnation, .. } = proposal.id;
         let newest = self.latest.entry(node).or_default();
         if newest.incarnation == Some(incarnation) {
             return newest.record_if_new(proposal);

@@ -34,8 +34,12 @@ impl<'a> FencingHistory<'a> {
         user: &Text,
         at: WallTime,
     ) {
-        let entry =
-            HistoryEntry::cancelled(target.clone(), request.life, request.wish, user.clone());
+        let entry = HistoryEntry::cancelled(
+            target.clone(),
+            request.incarnation,
+            request.goal,
+            user.clone(),
+        );
         self.history.push(at, entry);
     }
 
@@ -46,7 +50,7 @@ impl<'a> FencingHistory<'a> {
         let entry = HistoryEntry {
             target: verdict.target.clone(),
             incarnation: verdict.incarnation,
-            wish: FenceGoal::Off,
+            goal: FenceGoal::Off,
             requested_by: who.clone(),
             why: "confirmed by hand".into(),
             outcome: Outcome::Proven(verdict.proof.clone()),

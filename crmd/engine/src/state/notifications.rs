@@ -14,7 +14,7 @@ pub(crate) struct Notifications<'a> {
 
 impl<'a> Notifications<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
-        Self { pending: &mut state.unheard }
+        Self { pending: &mut state.pending_notifications }
     }
 
     /// Adds the post-notifications of a clone operation, or removes one that was delivered. `deliverable` is the
@@ -41,7 +41,7 @@ impl<'a> Notifications<'a> {
         if result.record.kind() == OpKind::Stop {
             self.remove_matching(is_reporter);
         }
-        let Some(next) = &result.afterwards else { return };
+        let Some(next) = &result.post_notifications else { return };
         // The clone's next operation supersedes the notifications of the previous one.
         self.pending.retain_mut(|notices| {
             notices.unit == next.unit

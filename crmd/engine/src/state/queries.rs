@@ -280,7 +280,7 @@ impl ClusterState {
     pub(crate) fn will_be_fenced(&self, target: &NodeName, is_fencing_enabled: bool) -> bool {
         let is_live = |id| self.is_lost(id) || self.incarnation_of(id).is_some();
         let is_planned = |id| is_fencing_enabled && is_live(id) && !self.is_idle_witness(id);
-        self.fence_request(target).is_some_and(|request| request.wish.needs_off())
+        self.fence_request(target).is_some_and(|request| request.goal.needs_off())
             || self.node_named(target).is_some_and(|member| is_planned(member.id))
     }
 
@@ -293,7 +293,7 @@ impl ClusterState {
     pub(crate) fn may_feed_watchdog(&self, node: NodeId, boot: BootId) -> bool {
         self.view.members.get(&node).is_some_and(|incarnation| incarnation.boot == boot)
             && !self.has_boot_ended(node, boot)
-            && !self.watchdogs.armed_in_boot(node, boot).is_some_and(|armed| armed.is_doomed)
+            && !self.watchdogs.armed_in_boot(node, boot).is_some_and(|armed| armed.is_reset_pending)
     }
 
     /// The (resource, node) pairs for which a failed stop causes no fencing. A node is still fenced if that lets a

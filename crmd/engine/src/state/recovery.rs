@@ -87,12 +87,12 @@ impl ClusterState {
             keys: self.keys.clone(),
             left_with_keys: self.left_with_keys.clone(),
             links: self.links.clone(),
-            lost_after: self.lost_after,
+            detection_time: self.detection_time,
             link_priorities: self.link_priorities.clone(),
             link_mode: self.link_mode,
             quorum_device: self.quorum_device.clone(),
             management: Arc::clone(&self.management),
-            reached: self.reached,
+            feature_level: self.feature_level,
             ..Self::default()
         };
         release_0_4::select_fields(&mut state);

@@ -27,7 +27,7 @@ pub(crate) fn migrate(state: &mut ClusterState) {
     complete_node_records(state);
     state.private.values_mut().for_each(|values| drop(values.remove(LEVEL_ATTRIBUTE)));
     state.private.retain(|_, values| !values.is_empty());
-    (state.empty_tables, state.reached) = (None, RELEASE_0_5);
+    (state.empty_tables, state.feature_level) = (None, RELEASE_0_5);
 }
 
 /// Gives every node a record, and discards the tables that stood in for the missing ones.
@@ -43,7 +43,7 @@ pub(crate) fn complete_node_records(state: &mut ClusterState) {
 
 /// Adds or removes the fields of 0.4.0, as the state's feature level demands.
 pub(super) fn select_fields(state: &mut ClusterState) {
-    if state.reached > FLOOR {
+    if state.feature_level > FLOOR {
         (state.node_tables, state.empty_tables) = (None, None);
     } else {
         state.node_tables.get_or_insert_default();
@@ -62,7 +62,8 @@ pub(super) fn always_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct EmptyTables {
     #[serde(skip_deserializing)]
-    left_behind: BTreeMap<NodeName, bool>,
+    #[serde(rename = "left_behind")]
+    left_running: BTreeMap<NodeName, bool>,
     #[serde(skip_deserializing)]
     unseen: BTreeMap<NodeName, bool>,
     #[serde(skip_deserializing)]
@@ -183,7 +184,7 @@ pub(super) fn apply_late_result(
     let node = state.node_named(&result.node).ok_or(ApplyError::ResultFromUnknownNode)?.id;
     let incarnation = state.view.members.get(&node).copied().or(state.node_state(node).lost());
     let is_current = state.instances.is_present(node)
-        && incarnation.is_some_and(|it| it.boot == result.life.boot);
+        && incarnation.is_some_and(|it| it.boot == result.incarnation.boot);
     if !is_current || result.record.interval_ms > 0 {
         return Err(ApplyError::SupersededResult);
     }
@@ -205,7 +206,7 @@ pub(super) fn apply_late_result(
             table.record_result(&key, op, None, result);
         }
         Instances::new(state).suspect_migration_target(result);
-        state_changes.push(StateChange::Doubt);
+        state_changes.push(StateChange::ProbeDue);
     }
     propagate_result(state, &key, result, at, state_changes)
 }

@@ -38,7 +38,7 @@ pub(crate) fn apply(
         }
         Entry::Dampened(request) => changes::dampen(state, request, at, changes)?,
         Entry::Released { name } => changes::flush_dampened(state, name, at, changes)?,
-        Entry::Agreed(setting) => changes::apply_setting(state, setting, at, changes)?,
+        Entry::SettingChanged(setting) => changes::apply_setting(state, setting, at, changes)?,
         Entry::Dispatch(request) => operations::dispatch(state, request)?,
         Entry::Report(report) => operations::apply_report(state, report, at, changes)?,
         Entry::Result(result) => release_0_4::apply_late_result(state, result, at, changes)?,
@@ -61,11 +61,12 @@ pub(crate) fn apply(
         Entry::View(view) => membership::apply(state, view, at, changes)?,
         Entry::Verdict(verdict) => fencing::apply_verdict(state, verdict, at, changes)?,
         Entry::FencingNote(job) => fencing::record_job(state, job, None, at),
-        Entry::FenceAsked { target, wish, by, life } => {
-            let request = ManualFenceRequest { wish: *wish, by: by.clone(), life: *life };
+        Entry::FenceRequested { target, goal, by, incarnation } => {
+            let request =
+                ManualFenceRequest { goal: *goal, by: by.clone(), incarnation: *incarnation };
             fencing::add_request(state, target, request, at, changes)?;
         }
-        Entry::FenceTakenBack { target, by } => {
+        Entry::FencingCancelled { target, by } => {
             fencing::cancel_request(state, target, by, at, changes)?
         }
         Entry::Watchdog { node, boot, word } => fencing::update_watchdog(state, *node, *boot, word),
@@ -78,26 +79,26 @@ pub(crate) fn apply(
             node_list::remove_node(state, *node, keys.as_deref(), at, changes)?
         }
         Entry::Remote(events) => remote_nodes::apply_events(state, events, at, changes)?,
-        Entry::TokenMade { digest, expires } => {
+        Entry::TokenCreated { digest, expires } => {
             Credentials::new(state).add_token(*digest, *expires)
         }
-        Entry::KeysMade(keys) => Credentials::new(state).request_rotation(keys)?,
-        Entry::KeysFollowed { node, number, step } => {
+        Entry::KeyRotationStarted(keys) => Credentials::new(state).request_rotation(keys)?,
+        Entry::KeyStepCompleted { node, number, step } => {
             Credentials::new(state).record_step(*node, *number, *step)
         }
-        Entry::LinksWanted(request) => Links::new(state).start_trial(request)?,
-        Entry::LinksTried { node, number, refused } => {
+        Entry::LinkChangeRequested(request) => Links::new(state).start_trial(request)?,
+        Entry::LinkChangeTested { node, number, refused } => {
             let passed = Links::new(state).record_test(*node, *number, refused.as_ref());
             node_list::commit_link_change(state, passed, changes);
         }
-        Entry::LostAfter(time) => Settings::new(state).set_detection_time(*time)?,
+        Entry::DetectionTime(time) => Settings::new(state).set_detection_time(*time)?,
         Entry::Finalize { level } => {
-            if *level >= RELEASE_0_5 && state.reached < RELEASE_0_5 {
+            if *level >= RELEASE_0_5 && state.feature_level < RELEASE_0_5 {
                 release_0_4::migrate(state);
             }
             // A daemon that finds a level above its own exits.
-            state.reached = state.reached.max(*level);
-            changes.push(StateChange::Doubt);
+            state.feature_level = state.feature_level.max(*level);
+            changes.push(StateChange::ProbeDue);
         }
         Entry::Import(snapshot) => {
             *state = ClusterState::decode(snapshot).map_err(|_| ApplyError::UnsupportedEntry)?
@@ -110,7 +111,7 @@ pub(crate) fn apply(
         Entry::PromotionHold(holder, update) => {
             let before = state.held_promotions();
             state.update_promotion_hold(*holder, update);
-            changes.extend((state.held_promotions() != before).then_some(StateChange::Doubt));
+            changes.extend((state.held_promotions() != before).then_some(StateChange::ProbeDue));
         }
         Entry::Management(next) => management::record(state, next, changes),
         Entry::PoweredRemotes(nodes) => sole_member::on_power_checked(state, nodes, at, changes)?,

@@ -24,7 +24,7 @@ impl<'a> Settings<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
             cluster_name: &mut state.name,
-            detection_time: &mut state.lost_after,
+            detection_time: &mut state.detection_time,
             link_mode: &mut state.link_mode,
         }
     }

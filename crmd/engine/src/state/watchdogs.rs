@@ -46,13 +46,17 @@ impl Watchdogs {
             WatchdogReport::Armed(timeout_s) => Some(ArmedWatchdogRecord {
                 boot,
                 timeout_s: *timeout_s,
-                starves_since: None,
-                is_doomed: false,
+                leases_denied_since: None,
+                is_reset_pending: false,
                 driver: None,
             }),
             WatchdogReport::Doomed => {
-                let starves_since = Some(view);
-                before.map(|armed| ArmedWatchdogRecord { starves_since, is_doomed: true, ..armed })
+                let leases_denied_since = Some(view);
+                before.map(|armed| ArmedWatchdogRecord {
+                    leases_denied_since,
+                    is_reset_pending: true,
+                    ..armed
+                })
             }
             WatchdogReport::Unusable(reason) => {
                 unusable.insert(node, reason.clone());
@@ -71,9 +75,9 @@ impl Watchdogs {
         self.armed.retain(|node, armed| {
             let member = view.members.get(node);
             if member.is_none() {
-                armed.starves_since.get_or_insert(view.id);
-            } else if !armed.is_doomed {
-                armed.starves_since = None;
+                armed.leases_denied_since.get_or_insert(view.id);
+            } else if !armed.is_reset_pending {
+                armed.leases_denied_since = None;
             }
             member
                 .or_else(|| unclean.get(node))
@@ -96,7 +100,7 @@ impl Watchdogs {
         let lost =
             node_state.lost().filter(|incarnation| Some(*incarnation) == verdict.incarnation);
         let armed = lost.and_then(|incarnation| self.armed_in_boot(node, incarnation.boot));
-        match armed.and_then(|armed| armed.starves_since) == Some(since) {
+        match armed.and_then(|armed| armed.leases_denied_since) == Some(since) {
             true => Ok(()),
             false => Err(ApplyError::WatchdogWaitInterrupted),
         }

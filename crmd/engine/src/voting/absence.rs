@@ -68,7 +68,7 @@ impl Absence {
     /// Both nodes count their turns from the end of the cluster's detection time, even if evidence or its host's own
     /// detection time has made one of them notice the split sooner.
     pub fn track_contact(&mut self, peer: Option<NodeId>, cx: &Context) {
-        let (common, now) = (Timers::configured(cx.state.lost_after), cx.now.moment);
+        let (common, now) = (Timers::configured(cx.state.detection_time), cx.now.moment);
         let suspicion = peer.and_then(|it| cx.peers.suspicion_of(it));
         self.expected_split = suspicion.map(|(since, _)| since + common.grace());
         let noticed = now + common.detection().saturating_sub(cx.timers().detection());

@@ -157,7 +157,7 @@ pub(super) fn expire_departures(nodes: &[NodeId], cx: &Context) -> Option<(Entry
 fn is_cold(cx: &Context) -> bool {
     !cx.state.view.members.iter().any(|(node, logged)| {
         let alive = if *node == cx.config.me {
-            Some(cx.config.life)
+            Some(cx.config.incarnation)
         } else {
             cx.peers.incarnation_of(*node)
         };

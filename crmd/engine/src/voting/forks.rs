@@ -18,7 +18,7 @@ pub(super) fn begin_generation(peer: NodeId, after: u64, cx: &mut Context) {
 ///
 /// With fencing, only an administrator's confirmation or [`HistoryCheck`] begins a generation, so the later one prevails.
 pub(super) fn advance(
-    is_in_charge: bool,
+    can_lead: bool,
     check: &mut HistoryCheck,
     cx: &mut Context,
     health: &mut ReplicaHealth,
@@ -27,7 +27,7 @@ pub(super) fn advance(
     let has_peer = is_sole_voter && cx.state.roster.len() > 1;
     let mut own = History {
         generation: cx.replica.generation(),
-        alone: has_peer.then_some((version.admin_epoch, version.epoch, is_in_charge)),
+        alone: has_peer.then_some((version.admin_epoch, version.epoch, can_lead)),
         ..History::default()
     };
     check.advance(&mut own, cx, health);

@@ -27,8 +27,8 @@ pub(super) enum HistoryCheck {
 
 impl HistoryCheck {
     /// Whether Raft messages to and from the peer are dropped.
-    pub fn isolates(self, is_in_charge: bool, cx: &Context) -> bool {
-        self != Self::Done && is_in_charge && only_peer(cx).is_some()
+    pub fn isolates(self, can_lead: bool, cx: &Context) -> bool {
+        self != Self::Done && can_lead && only_peer(cx).is_some()
     }
 
     /// Asks the peer, answers it, and records both in `own`, which the caller publishes.
@@ -85,7 +85,8 @@ fn prevail(peer: NodeId, theirs: History, cx: &mut Context) -> bool {
 /// The other node of a pair. A tie-breaker knows which log is outdated, and needs no such check.
 fn only_peer(cx: &Context) -> Option<NodeId> {
     let state = &cx.state;
-    let applies =
-        state.roster.len() == 2 && state.reached >= RELEASE_0_5 && state.quorum_device().is_none();
+    let applies = state.roster.len() == 2
+        && state.feature_level >= RELEASE_0_5
+        && state.quorum_device().is_none();
     state.roster.keys().copied().find(|node| applies && *node != cx.config.me)
 }

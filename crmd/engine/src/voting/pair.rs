@@ -113,8 +113,8 @@ impl Pair {
 
     pub fn log_state(&self, cx: &Context) -> LogState {
         let (last, is_sole_voter) = (cx.replica.last_position(), cx.replica.is_sole_voter());
-        let is_in_charge = cx.is_elected() || self.is_in_charge_alone(cx);
-        LogState { last: (last.term, last.index.0), is_sole_voter, is_in_charge }
+        let can_lead = cx.is_elected() || self.is_in_charge_alone(cx);
+        LogState { last: (last.term, last.index.0), is_sole_voter, can_lead }
     }
 
     /// Decides about each peer that could have continued without this node, and continues if none prevents it.
@@ -281,8 +281,8 @@ impl Pair {
 
 fn logged(cx: &Context) -> Logged {
     match cx.state.node_state(cx.config.me) {
-        NodeState::Member(it) if it == cx.config.life => Logged::Member,
-        own if !is_own_latest_log(own, cx.config.life) => Logged::Earlier,
+        NodeState::Member(it) if it == cx.config.incarnation => Logged::Member,
+        own if !is_own_latest_log(own, cx.config.incarnation) => Logged::Earlier,
         NodeState::Member(_) => Logged::MemberInThisBoot,
         _ => Logged::JustLeft,
     }

@@ -57,7 +57,7 @@ impl PeerWindow {
         let continued = self.contact.filter(|(_, last)| now.since(*last) <= ROUND_GAP_MAX);
         self.contact = is_in_contact.then(|| (continued.map_or(now, |(since, _)| since), now));
         if self.contact.is_some_and(|(since, _)| now.since(since) >= STEADY_CONTACT) {
-            let common = Timers::configured(cx.state.lost_after);
+            let common = Timers::configured(cx.state.detection_time);
             self.earliest_split = Some(now + common.detection().min(cx.timers().detection()));
         } else if let Some(split) = split {
             self.earliest_split = self.earliest_split.map(|it| it.min(split));
@@ -74,7 +74,7 @@ impl PeerWindow {
     pub fn hold_if_open(&self, peer: NodeId, fencing: &Fencing, cx: &mut Context) {
         let may_be_running = cx.state.is_online(peer) || cx.state.is_lost(peer);
         // A committed hold is not enough: the peer may have ended it during a short contact.
-        if is_hold_pending(peer, cx) || !may_be_running || cx.state.reached < RELEASE_0_5 {
+        if is_hold_pending(peer, cx) || !may_be_running || cx.state.feature_level < RELEASE_0_5 {
             return;
         }
         let turns = fencing.turns_against(peer, cx);

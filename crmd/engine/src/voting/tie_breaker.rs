@@ -90,7 +90,7 @@ impl TieBreaker {
     /// as soon as that is safe.
     pub fn advance(
         &mut self,
-        is_in_charge: bool,
+        can_lead: bool,
         step: Option<ClaimStep>,
         cx: &mut Context,
         health: &mut ReplicaHealth,
@@ -106,7 +106,7 @@ impl TieBreaker {
                 _ => cx.replica.commit_shared_with(peer).map(to_log_position),
             };
             let demand = match step {
-                _ if is_in_charge => Demand::Hold,
+                _ if can_lead => Demand::Hold,
                 Some(ClaimStep::Acquire) => Demand::Acquire(last_position(cx)),
                 _ => floor.map_or(Demand::Nothing, Demand::Release),
             };

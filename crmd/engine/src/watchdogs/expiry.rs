@@ -35,7 +35,7 @@ impl WatchdogExpiry {
         self.fencing_timeout = fencing_timeout.unwrap_or_default();
         let before = std::mem::take(&mut self.leases_ended);
         for (node, armed) in &cx.state.watchdogs.armed {
-            let Some(view) = armed.starves_since else { continue };
+            let Some(view) = armed.leases_denied_since else { continue };
             let running = before.get(node).copied().filter(|(since, _)| *since == view);
             self.leases_ended.insert(*node, running.unwrap_or((view, cx.now.moment)));
         }
@@ -58,15 +58,15 @@ impl WatchdogExpiry {
             .watchdog_of(job.target)
             .filter(|_| matches!(job.phase, Phase::Exhausted { .. }))?;
         let wait = self.required_wait(armed).as_secs();
-        let stuck = is_hanging(cx.state.node_named(job.target)?.id, cx);
-        let phase = match stuck {
+        let is_blocked = is_hanging(cx.state.node_named(job.target)?.id, cx);
+        let phase = match is_blocked {
             true => format!(
                 "the node still sends heartbeats but hangs: its watchdog has not reset it, so \
                  waiting {wait} s cannot confirm its fencing"
             ),
             false => format!("waiting {wait} s for its watchdog to reset the node"),
         };
-        Some(PendingFencing { target: job.target.clone(), phase: phase.into(), stuck })
+        Some(PendingFencing { target: job.target.clone(), phase: phase.into(), is_blocked })
     }
 
     /// The entry that revokes the leases of a job's target, or confirms its fencing.
@@ -79,9 +79,9 @@ impl WatchdogExpiry {
         let node = cx.state.node_named(job.target)?.id;
         let armed = *cx.state.watchdogs.armed.get(&node)?;
         job.requests.iter().find(|request| {
-            request.wish.needs_off() && request.incarnation.is_some_and(|it| it.boot == armed.boot)
+            request.goal.needs_off() && request.incarnation.is_some_and(|it| it.boot == armed.boot)
         })?;
-        if armed.starves_since.is_some() {
+        if armed.leases_denied_since.is_some() {
             return self.verdict(job.target, node, armed, cx).map(Entry::Verdict);
         }
         // Require a current transition: a node that has just returned stays a fencing target until the next.

@@ -61,7 +61,7 @@ fn action_request(node: usize, (number, operation): NumberedOperation) -> Action
         id,
         token: FencingToken::default(),
         task: RequestedAction::Run(Box::new(op)),
-        afterwards: None,
+        post_notifications: None,
     }
 }
 
@@ -184,7 +184,7 @@ impl ReplicatedState {
     }
 
     fn commit(&mut self, entry: Entry) -> bool {
-        let id = ProposalId { node: MEMBER, life: DAEMON, number: self.next_number() };
+        let id = ProposalId { node: MEMBER, incarnation: DAEMON, number: self.next_number() };
         let proposal = Proposal { settled_below: id.number, ..Proposal::new(id, NOW, entry) };
         matches!(self.state.apply(&proposal).answer, Some(ProposalOutcome::Done(_)))
     }

@@ -54,13 +54,13 @@ impl TestCluster {
         self.proposal_number += 1;
         let id = ProposalId {
             node: NodeId(1),
-            life: new_incarnation(1, 1),
+            incarnation: new_incarnation(1, 1),
             number: self.proposal_number,
         };
         let proposal =
             Proposal { settled_below: self.proposal_number, ..Proposal::new(id, self.now, entry) };
         let applied = self.state.apply(&proposal);
-        (applied.answer.expect("a new proposal is answered"), applied.news)
+        (applied.answer.expect("a new proposal is answered"), applied.state_changes)
     }
 
     pub fn admit(&mut self, name: &str, node_number: u8) -> ProposalOutcome {
@@ -69,7 +69,7 @@ impl TestCluster {
 
     pub fn admit_as(&mut self, name: &str, node_number: u8, witness: bool) -> ProposalOutcome {
         let digest = [node_number; 32];
-        self.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 + 60) });
+        self.propose(Entry::TokenCreated { digest, expires: WallTime(NOW.0 + 60) });
         let links = vec![([10, 0, 0, node_number], 7610).into()];
         self.propose(Entry::Admitted { digest, name: name.into(), links, witness }).0
     }

@@ -45,13 +45,16 @@ fn a_node_that_shuts_down_is_clean_at_once() {
 fn a_new_boot_proves_that_the_old_one_is_over() {
     let mut log = TestCluster::new();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    let news = log.install_membership(
+    let state_changes = log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(22, 1)), (3, new_incarnation(3, 1))],
         &[],
     );
     assert!(log.lost_nodes().is_empty());
     let proof = Proof::NewBoot { seen: new_incarnation(22, 1) };
-    assert!(news.contains(&StateChange::Ended { node: NodeName::from("n2"), proof }), "{news:?}");
+    assert!(
+        state_changes.contains(&StateChange::Ended { node: NodeName::from("n2"), proof }),
+        "{state_changes:?}"
+    );
 }
 
 /// The original may be frozen behind a dead fence device while its backup boots on other hardware.
@@ -127,8 +130,13 @@ fn a_manual_confirmation_for_a_displaced_member_is_accepted() {
 #[test]
 fn a_fencing_request_applies_only_to_the_incarnation_that_it_names() {
     let mut log = TestCluster::new();
-    let wish = rota_fencing::FenceGoal::Reboot;
-    let asked = |life| Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life };
+    let goal = rota_fencing::FenceGoal::Reboot;
+    let asked = |incarnation| Entry::FenceRequested {
+        target: "n2".into(),
+        goal,
+        by: "test".into(),
+        incarnation,
+    };
     log.propose(asked(Some(new_incarnation(2, 1))));
     let n2 = NodeName::from("n2");
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
@@ -145,8 +153,9 @@ fn a_fencing_result_without_an_incarnation_does_not_end_a_later_incarnation() {
     let mut log = TestCluster::new();
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
     log.confirm_fencing("n2", new_incarnation(2, 1));
-    let wish = rota_fencing::FenceGoal::Reboot;
-    let asked = Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life: None };
+    let goal = rota_fencing::FenceGoal::Reboot;
+    let asked =
+        Entry::FenceRequested { target: "n2".into(), goal, by: "test".into(), incarnation: None };
     log.propose(asked);
     let n2 = NodeName::from("n2");
     assert!(log.state.fence_request(&n2).is_some());
@@ -166,14 +175,14 @@ fn a_fencing_result_without_an_incarnation_does_not_end_a_later_incarnation() {
 #[test]
 fn a_daemon_restart_without_a_reboot_is_not_a_node_loss() {
     let mut log = TestCluster::new();
-    let news = log.install_membership(
+    let state_changes = log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 2)), (3, new_incarnation(3, 1))],
         &[],
     );
     assert!(log.lost_nodes().is_empty());
     assert!(
-        matches!(&news[..], [StateChange::View(change)] if change.restarted.len() == 1),
-        "{news:?}"
+        matches!(&state_changes[..], [StateChange::View(change)] if change.restarted.len() == 1),
+        "{state_changes:?}"
     );
 }
 
@@ -194,13 +203,16 @@ fn a_migration_target_is_probed_when_the_source_is_fenced() {
             && log.state.instances_needing_probe().iter().all(|(_, node)| node.as_str() != "n3")
     );
     let proof = Proof::Administrator { who: "test".into() };
-    let (_, news) =
+    let (_, state_changes) =
         log.propose(Entry::Verdict(Verdict::new("n2".into(), Some(new_incarnation(2, 1)), proof)));
     assert_eq!(log.state.instances_needing_probe(), [("vm".into(), "n3".into())].into());
-    let place = |wanted: fn(&StateChange) -> bool| news.iter().position(wanted);
-    let doubt = place(|news| *news == StateChange::Doubt);
-    let ended = place(|news| matches!(news, StateChange::Ended { .. }));
-    assert!(doubt.is_some() && doubt < ended, "the old transition must not continue: {news:?}");
+    let place = |wanted: fn(&StateChange) -> bool| state_changes.iter().position(wanted);
+    let doubt = place(|state_changes| *state_changes == StateChange::ProbeDue);
+    let ended = place(|state_changes| matches!(state_changes, StateChange::Ended { .. }));
+    assert!(
+        doubt.is_some() && doubt < ended,
+        "the old transition must not continue: {state_changes:?}"
+    );
 }
 
 /// The membership was proposed before the verdict. The incarnation must not be fenced twice.
@@ -220,9 +232,9 @@ fn an_outdated_membership_does_not_revive_a_fenced_incarnation() {
 /// A partition delays the first incarnation's verdict until the second is lost.
 #[test]
 fn a_late_fencing_result_does_not_end_a_later_lost_incarnation() {
-    let verdict = |life| {
+    let verdict = |incarnation| {
         let proof = Proof::PoweredOff { devices: Vec::new() };
-        Entry::Verdict(Verdict::new("n2".into(), Some(life), proof))
+        Entry::Verdict(Verdict::new("n2".into(), Some(incarnation), proof))
     };
 
     let mut log = TestCluster::new();
@@ -232,10 +244,10 @@ fn a_late_fencing_result_does_not_end_a_later_lost_incarnation() {
         &[],
     );
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    let (_, news) = log.propose(verdict(new_incarnation(2, 1)));
+    let (_, state_changes) = log.propose(verdict(new_incarnation(2, 1)));
     assert!(log.state.is_lost(NodeId(2)));
-    let is_end = |news: &StateChange| matches!(news, StateChange::Ended { .. });
-    assert!(!news.iter().any(is_end), "the plan would go on");
+    let is_end = |state_changes: &StateChange| matches!(state_changes, StateChange::Ended { .. });
+    assert!(!state_changes.iter().any(is_end), "the plan would go on");
     log.propose(verdict(new_incarnation(22, 1)));
     assert!(log.lost_nodes().is_empty());
 }
@@ -252,8 +264,13 @@ fn the_end_of_one_boot_does_not_satisfy_a_fencing_request_for_the_next() {
     ] {
         let mut log = TestCluster::new();
         log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-        let (wish, next) = (rota_fencing::FenceGoal::Off, Some(new_incarnation(22, 1)));
-        log.propose(Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life: next });
+        let (goal, next) = (rota_fencing::FenceGoal::Off, Some(new_incarnation(22, 1)));
+        log.propose(Entry::FenceRequested {
+            target: "n2".into(),
+            goal,
+            by: "test".into(),
+            incarnation: next,
+        });
         log.propose(Entry::Verdict(Verdict::new(
             "n2".into(),
             Some(new_incarnation(2, 1)),

@@ -21,25 +21,31 @@ fn complete_rotation_step(log: &mut TestCluster) {
     for node in nodes {
         assert_eq!(log.state.keys.as_ref().map(|keys| keys.step), Some(change.step));
         let (number, step) = (change.number, change.step);
-        log.propose(Entry::KeysFollowed { node, number, step });
+        log.propose(Entry::KeyStepCompleted { node, number, step });
     }
 }
 
 #[test]
 fn a_key_rotation_advances_only_when_all_nodes_complete_each_step() {
     let mut log = TestCluster::new();
-    log.propose(Entry::KeysMade(new_keys(1)));
+    log.propose(Entry::KeyRotationStarted(new_keys(1)));
     let is_at = |log: &TestCluster, step| {
         let change = log.state.keys.as_ref().expect("a change");
         (change.step, change.in_use.iter().copied().collect::<Vec<_>>()) == step
     };
     assert!(is_at(&log, (RotationStep::Accept, vec![0])));
-    assert!(matches!(log.propose(Entry::KeysMade(new_keys(2))).0, ProposalOutcome::Refused(_)));
+    assert!(matches!(
+        log.propose(Entry::KeyRotationStarted(new_keys(2))).0,
+        ProposalOutcome::Refused(_)
+    ));
     complete_rotation_step(&mut log);
     assert!(is_at(&log, (RotationStep::Use, vec![0, 1])));
     complete_rotation_step(&mut log);
     assert!(is_at(&log, (RotationStep::Forget, vec![1])));
-    assert!(matches!(log.propose(Entry::KeysMade(new_keys(2))).0, ProposalOutcome::Done(_)));
+    assert!(matches!(
+        log.propose(Entry::KeyRotationStarted(new_keys(2))).0,
+        ProposalOutcome::Done(_)
+    ));
 }
 
 #[test]
@@ -49,9 +55,9 @@ fn removing_a_node_replaces_a_key_rotation_in_progress() {
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1))],
         &[(3, new_incarnation(3, 1))],
     );
-    log.propose(Entry::KeysMade(new_keys(1)));
+    log.propose(Entry::KeyRotationStarted(new_keys(1)));
     let digest = [9; 32];
-    log.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 + 60) });
+    log.propose(Entry::TokenCreated { digest, expires: WallTime(NOW.0 + 60) });
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(3), keys: Some(new_keys(2)) });
     assert!(matches!(answer, ProposalOutcome::Done(_)));
     let change = log.state.keys.clone().expect("a change");
@@ -72,7 +78,7 @@ fn a_removed_node_with_valid_keys_is_recorded_until_the_next_rotation() {
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(3), keys: None });
     assert!(matches!(answer, ProposalOutcome::Done(_)));
     assert_eq!(log.state.left_with_keys, Some(("n3".into(), NOW)));
-    log.propose(Entry::KeysMade(new_keys(1)));
+    log.propose(Entry::KeyRotationStarted(new_keys(1)));
     assert_eq!(log.state.left_with_keys, None);
 }
 
@@ -88,7 +94,7 @@ fn addresses_on_link(link: u8) -> BTreeMap<NodeName, std::net::SocketAddr> {
 fn pass_link_test(log: &mut TestCluster) {
     let number = log.state.links.as_ref().expect("a trial").number;
     for node in log.state.view.members.keys().copied().collect::<Vec<_>>() {
-        log.propose(Entry::LinksTried { node, number, refused: None });
+        log.propose(Entry::LinkChangeTested { node, number, refused: None });
     }
 }
 
@@ -99,7 +105,8 @@ fn links_of(log: &TestCluster, node: u32) -> Vec<std::net::SocketAddr> {
 #[test]
 fn links_change_when_every_member_agrees_and_keep_their_numbers() {
     let mut log = TestCluster::new();
-    let request = |log: &mut TestCluster, request| log.propose(Entry::LinksWanted(request)).0;
+    let request =
+        |log: &mut TestCluster, request| log.propose(Entry::LinkChangeRequested(request)).0;
     assert!(
         matches!(request(&mut log, LinkChangeRequest::Remove(0)), ProposalOutcome::Refused(_)),
         "the last one"
@@ -130,10 +137,10 @@ fn links_change_when_every_member_agrees_and_keep_their_numbers() {
 #[test]
 fn a_failed_test_or_an_offline_node_cancels_a_link_change() {
     let mut log = TestCluster::new();
-    log.propose(Entry::LinksWanted(LinkChangeRequest::Add(addresses_on_link(1))));
+    log.propose(Entry::LinkChangeRequested(LinkChangeRequest::Add(addresses_on_link(1))));
     let tried = |refused: Option<&str>| {
         let refused = refused.map(Into::into);
-        Entry::LinksTried { node: NodeId(2), number: 1, refused }
+        Entry::LinkChangeTested { node: NodeId(2), number: 1, refused }
     };
     log.propose(tried(Some("no such address")));
     let refused = |log: &TestCluster| {
@@ -142,13 +149,14 @@ fn a_failed_test_or_an_offline_node_cancels_a_link_change() {
     };
     assert!(refused(&log));
 
-    log.propose(Entry::LinksWanted(LinkChangeRequest::Add(addresses_on_link(1))));
+    log.propose(Entry::LinkChangeRequested(LinkChangeRequest::Add(addresses_on_link(1))));
     log.install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1))],
         &[(3, new_incarnation(3, 1))],
     );
     assert!(refused(&log), "n3 went away");
-    let (answer, _) = log.propose(Entry::LinksWanted(LinkChangeRequest::Add(addresses_on_link(1))));
+    let (answer, _) =
+        log.propose(Entry::LinkChangeRequested(LinkChangeRequest::Add(addresses_on_link(1))));
     assert!(matches!(answer, ProposalOutcome::Refused(_)), "n3 is away");
     assert_eq!(links_of(&log, 1), [link_address(1, 0)]);
 }

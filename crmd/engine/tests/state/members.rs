@@ -22,13 +22,13 @@ fn a_join_token_is_single_use_and_expires() {
         "no such secret"
     );
 
-    log.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 - 1) });
+    log.propose(Entry::TokenCreated { digest, expires: WallTime(NOW.0 - 1) });
     assert!(
         matches!(log.propose(join_request("n7")).0, ProposalOutcome::Refused(_)),
         "has expired"
     );
 
-    log.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 + 60) });
+    log.propose(Entry::TokenCreated { digest, expires: WallTime(NOW.0 + 60) });
     assert!(matches!(log.propose(join_request("n7")).0, ProposalOutcome::Admitted(_)));
     assert!(matches!(log.propose(join_request("n8")).0, ProposalOutcome::Refused(_)), "used");
 }
@@ -71,11 +71,11 @@ fn removing_a_node_drops_its_fencing_request() {
         &[(2, new_incarnation(2, 1))],
     );
     let request = rota_fencing::FenceGoal::Off;
-    log.propose(Entry::FenceAsked {
+    log.propose(Entry::FenceRequested {
         target: "n2".into(),
-        wish: request,
+        goal: request,
         by: "test".into(),
-        life: None,
+        incarnation: None,
     });
     log.propose(Entry::Removed { node: NodeId(2), keys: None });
     log.admit("n2", 9);
@@ -97,9 +97,12 @@ fn foreign_configuration(log: &TestCluster) -> Change {
 fn an_imported_configuration_adds_no_unknown_nodes() {
     let mut log = TestCluster::new();
     let change = foreign_configuration(&log);
-    let (answer, news) = log.propose(Entry::Change(change));
+    let (answer, state_changes) = log.propose(Entry::Change(change));
     assert!(matches!(answer, ProposalOutcome::Done(_)), "{answer:?}");
-    assert!(news.contains(&StateChange::LeftOut(vec!["stranger".into()])), "{news:?}");
+    assert!(
+        state_changes.contains(&StateChange::LeftOut(vec!["stranger".into()])),
+        "{state_changes:?}"
+    );
     let nodes = &log.state.cib.config.nodes;
     let named: Vec<(&str, &str)> =
         nodes.iter().map(|node| (node.id.as_str(), node.uname.as_str())).collect();

@@ -19,11 +19,11 @@ fn is_n2_booting(log: &TestCluster) -> bool {
 
 #[test]
 fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
-    let note = |outcome, wish| {
+    let note = |outcome, goal| {
         Entry::FencingNote(HistoryEntry {
             target: "n2".into(),
             incarnation: Some(new_incarnation(2, 1)),
-            wish,
+            goal,
             requested_by: "n1".into(),
             why: "test".into(),
             outcome,
@@ -45,33 +45,34 @@ fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
 
     // A power-off is requested before the reboot's verdict is committed.
     let mut log = TestCluster::new();
-    let (target, life) = request_n2_off(&mut log);
+    let (target, incarnation) = request_n2_off(&mut log);
     log.propose(note(off(), FenceGoal::Reboot));
     let proof = Proof::PoweredOff { devices: Vec::new() };
-    log.propose(Entry::Verdict(Verdict::new(target, life, proof)));
+    log.propose(Entry::Verdict(Verdict::new(target, incarnation, proof)));
     assert!(!log.has_fence_requests() && !owed(&log), "who asked was told that it is off");
 }
 
 /// Requests that n2 stays off. Returns the target and its incarnation.
 fn request_n2_off(log: &mut TestCluster) -> (NodeName, Option<rota_types::Incarnation>) {
-    let (target, life) = (NodeName::from("n2"), Some(new_incarnation(2, 1)));
-    log.propose(Entry::FenceAsked {
+    let (target, incarnation) = (NodeName::from("n2"), Some(new_incarnation(2, 1)));
+    log.propose(Entry::FenceRequested {
         target: target.clone(),
-        wish: FenceGoal::Off,
+        goal: FenceGoal::Off,
         by: "a".into(),
-        life,
+        incarnation,
     });
-    (target, life)
+    (target, incarnation)
 }
 
 /// Seed 130004952: the power-on of an older reboot is committed last.
 #[test]
 fn the_completion_of_an_older_reboot_does_not_override_a_power_off() {
     let mut log = TestCluster::new();
-    let (target, life) = request_n2_off(&mut log);
+    let (target, incarnation) = request_n2_off(&mut log);
     let proof = Proof::PoweredOff { devices: Vec::new() };
-    log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
-    let reboot = HistoryEntry::cancelled(target.clone(), life, FenceGoal::Reboot, "b".into());
+    log.propose(Entry::Verdict(Verdict::new(target.clone(), incarnation, proof)));
+    let reboot =
+        HistoryEntry::cancelled(target.clone(), incarnation, FenceGoal::Reboot, "b".into());
     log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..reboot }));
     assert_eq!(n2_power(&log), PowerState::HeldOff);
 }
@@ -79,12 +80,12 @@ fn the_completion_of_an_older_reboot_does_not_override_a_power_off() {
 /// A later DC could otherwise reboot an older incarnation, and so power the host on.
 #[test]
 fn a_requested_power_off_is_recorded_for_later_dcs() {
-    let off = |log: &mut TestCluster, wish, proof| {
+    let off = |log: &mut TestCluster, goal, proof| {
         let (target, by) = (NodeName::from("n2"), "test".into());
         // An incarnation that was never a member.
-        let life = Some(new_incarnation(22, 1));
-        log.propose(Entry::FenceAsked { target: target.clone(), wish, by, life });
-        log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
+        let incarnation = Some(new_incarnation(22, 1));
+        log.propose(Entry::FenceRequested { target: target.clone(), goal, by, incarnation });
+        log.propose(Entry::Verdict(Verdict::new(target.clone(), incarnation, proof)));
         n2_power(log) == PowerState::HeldOff
     };
     let seen_off = || Proof::PoweredOff { devices: Vec::new() };
@@ -196,8 +197,13 @@ fn a_late_fencing_result_releases_no_resource_that_a_newer_incarnation_left_runn
 fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
     let (mut log, target) = (TestCluster::new(), NodeName::from("n2"));
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    let (old, wish) = (Some(new_incarnation(2, 1)), FenceGoal::Reboot);
-    log.propose(Entry::FenceAsked { target: target.clone(), wish, by: "test".into(), life: old });
+    let (old, goal) = (Some(new_incarnation(2, 1)), FenceGoal::Reboot);
+    log.propose(Entry::FenceRequested {
+        target: target.clone(),
+        goal,
+        by: "test".into(),
+        incarnation: old,
+    });
     log.propose(Entry::Verdict(Verdict::new(
         target.clone(),
         old,
@@ -216,11 +222,11 @@ fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
 fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
     let (target, old, new) = (NodeName::from("n2"), new_incarnation(2, 1), new_incarnation(22, 1));
     let others = [(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))];
-    let is_repeated = |wish, joins: bool, leaves: bool| {
+    let is_repeated = |goal, joins: bool, leaves: bool| {
         let mut log = TestCluster::new();
 
         log.install_membership(&others, &[]);
-        let job = HistoryEntry::cancelled(target.clone(), Some(old), wish, "test".into());
+        let job = HistoryEntry::cancelled(target.clone(), Some(old), goal, "test".into());
         let off = Proof::PoweredOff { devices: Vec::new() };
         log.propose(Entry::Verdict(Verdict::new(target.clone(), Some(old), off)));
         if joins {
@@ -232,10 +238,10 @@ fn a_power_on_that_is_reported_after_the_node_has_joined_is_not_repeated() {
         log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..job }));
         is_n2_booting(&log)
     };
-    for wish in [FenceGoal::Reboot, FenceGoal::On] {
-        assert!(is_repeated(wish, false, false), "the host has not booted yet");
+    for goal in [FenceGoal::Reboot, FenceGoal::On] {
+        assert!(is_repeated(goal, false, false), "the host has not booted yet");
         for leaves in [false, true] {
-            assert!(!is_repeated(wish, true, leaves), "{wish:?}, shut down: {leaves}");
+            assert!(!is_repeated(goal, true, leaves), "{goal:?}, shut down: {leaves}");
         }
     }
 }

@@ -34,8 +34,9 @@ fn a_private_attribute_changes_no_cib_and_triggers_no_transition() {
     let mut log = TestCluster::new();
     let before = log.state.cib.clone();
     // The scheduler would read this attribute if it were public.
-    let (answer, news) = log.propose(private_write("n2", "master-db", NewValue::Set("5".into())));
-    assert_eq!((answer, news), (ProposalOutcome::Done(before.header.version), vec![]));
+    let (answer, state_changes) =
+        log.propose(private_write("n2", "master-db", NewValue::Set("5".into())));
+    assert_eq!((answer, state_changes), (ProposalOutcome::Done(before.header.version), vec![]));
     assert_eq!(log.private_value("n2", "master-db"), Some("5"));
     log.propose(private_write("n2", "master-db", NewValue::Add(2)));
     assert_eq!(log.private_value("n2", "master-db"), Some("7"));
@@ -70,8 +71,12 @@ fn the_first_write_decides_whether_an_attribute_is_private() {
     assert_eq!(log.state.cib, before);
 
     log.propose(public_write(1, "master-db", "5"));
-    let (_, news) = log.propose(private_write("n2", "master-db", NewValue::Set("6".into())));
-    assert_eq!((news, log.private_value("n2", "master-db")), (vec![StateChange::Status], None));
+    let (_, state_changes) =
+        log.propose(private_write("n2", "master-db", NewValue::Set("6".into())));
+    assert_eq!(
+        (state_changes, log.private_value("n2", "master-db")),
+        (vec![StateChange::Status], None)
+    );
     // The scheduler would not see a private shutdown request.
     log.propose(private_write("n2", "shutdown", NewValue::Set("1".into())));
     assert_eq!(log.private_value("n2", "shutdown"), None);

@@ -18,8 +18,8 @@ fn an_outdated_membership_entry_is_refused() {
 #[test]
 fn a_duplicate_proposal_is_applied_once() {
     let mut log = TestCluster::new();
-    let id = ProposalId { node: NodeId(2), life: new_incarnation(2, 1), number: 7 };
-    let entry = Entry::TokenMade { digest: [9; 32], expires: WallTime(NOW.0 + 60) };
+    let id = ProposalId { node: NodeId(2), incarnation: new_incarnation(2, 1), number: 7 };
+    let entry = Entry::TokenCreated { digest: [9; 32], expires: WallTime(NOW.0 + 60) };
     let proposal = Proposal { settled_below: 1, ..Proposal::new(id, NOW, entry) };
     assert!(log.state.apply(&proposal).answer.is_some());
     let after_first = log.state.clone();
@@ -32,7 +32,7 @@ fn a_duplicate_proposal_is_applied_once() {
 fn a_late_duplicate_from_an_older_incarnation_is_ignored() {
     let mut log = TestCluster::new();
     let propose = |log: &mut TestCluster, start, number, standby: &str| {
-        let id = ProposalId { node: NodeId(2), life: new_incarnation(2, start), number };
+        let id = ProposalId { node: NodeId(2), incarnation: new_incarnation(2, start), number };
         let change = AttributeChange {
             node: "2".into(),
             name: "standby".into(),
@@ -76,8 +76,11 @@ fn a_no_op_entry_triggers_no_transition() {
         }))
     };
     assert_eq!(log.propose(set("master-db", "5")).1, [StateChange::Status]);
-    let (answer, news) = log.propose(set("master-db", "5"));
-    assert_eq!((answer, news), (ProposalOutcome::Done(log.state.cib.header.version), vec![]));
+    let (answer, state_changes) = log.propose(set("master-db", "5"));
+    assert_eq!(
+        (answer, state_changes),
+        (ProposalOutcome::Done(log.state.cib.header.version), vec![])
+    );
     // Neither does an attribute that the scheduler does not read.
     assert_eq!(log.propose(set("lsn_location", "0/3000060")).1, []);
 }

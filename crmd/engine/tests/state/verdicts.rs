@@ -50,9 +50,12 @@ fn a_fenced_incarnation_cannot_rejoin() {
 
 #[test]
 fn a_new_boot_ends_the_lost_incarnation_before_the_membership_is_announced() {
-    let news = with_n3_lost().install_membership(
+    let state_changes = with_n3_lost().install_membership(
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(2, 1)), (3, new_incarnation(4, 1))],
         &[],
     );
-    assert!(matches!(news[..], [StateChange::Ended { .. }, StateChange::View(_)]), "{news:?}");
+    assert!(
+        matches!(state_changes[..], [StateChange::Ended { .. }, StateChange::View(_)]),
+        "{state_changes:?}"
+    );
 }

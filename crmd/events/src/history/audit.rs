@@ -37,7 +37,7 @@ pub(super) fn audit_event(applied: &AppliedEntry, state: &ClusterState) -> Optio
         _ => describe_entry(&applied.proposal.entry, state)
             .or_else(|| applied.attributes.iter().find_map(|it| describe_attribute(it, user))),
     };
-    Some(HistoryEvent::Altered { words: format!("{user} {}", action?).into() })
+    Some(HistoryEvent::Administered { words: format!("{user} {}", action?).into() })
 }
 
 fn describe_rolling_update(update: &RollingUpdate) -> Option<String> {
@@ -69,18 +69,21 @@ fn describe_token_change(change: &ApiTokenChange) -> String {
 fn describe_entry(entry: &Entry, state: &ClusterState) -> Option<String> {
     Some(match entry {
         Entry::Change(change) => describe_change(change, state)?,
-        Entry::TokenMade { .. } => "created a join token".to_owned(),
+        Entry::TokenCreated { .. } => "created a join token".to_owned(),
         Entry::Remote(events) => match events.first()? {
-            RemoteEvent::TokenMade { node, .. } => {
+            RemoteEvent::TokenCreated { node, .. } => {
                 format!("created a join token for {}", state.name_of(*node)?)
             }
             _ => return None,
         },
-        Entry::FenceTakenBack { target, .. } => format!("cancelled the fencing of {target}"),
+        Entry::FencingCancelled { target, .. } => format!("cancelled the fencing of {target}"),
         Entry::Verdict(verdict) => format!("confirmed the fencing of {}", verdict.target),
-        Entry::LostAfter(_) => "changed the cluster timing".to_owned(),
-        Entry::Agreed(setting) => {
-            format!("changed a setting: {}", HistoryEvent::Agreed { common: setting.clone() })
+        Entry::DetectionTime(_) => "changed the cluster timing".to_owned(),
+        Entry::SettingChanged(setting) => {
+            format!(
+                "changed a setting: {}",
+                HistoryEvent::SettingChanged { common: setting.clone() }
+            )
         }
         _ => return None,
     })

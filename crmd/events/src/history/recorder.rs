@@ -79,7 +79,7 @@ impl HistoryRecorder {
         let mut records =
             Vec::from_iter(events.map(|what| Record { at_ms: now_ms, via: None, what }));
         // A node that has not joined yet may have missed the start.
-        match state.is_member(self.me.node, self.me.life) {
+        match state.is_member(self.me.node, self.me.incarnation) {
             true => records.extend(self.services.overdue_starts(state, now_ms)),
             false => self.services.note_activity(now_ms),
         }
@@ -126,7 +126,7 @@ impl HistoryRecorder {
             true => self.unreachable_since_ms.remove(id),
             false => self.unreachable_since_ms.insert(*id, clock.now_ms),
         };
-        let kind = if *is_member { NodeChange::Heard } else { NodeChange::Unheard };
+        let kind = if *is_member { NodeChange::Reachable } else { NodeChange::Unreachable };
         Some(Record {
             at_ms: clock.now_ms,
             via: None,
@@ -187,7 +187,7 @@ impl HistoryRecorder {
         // A change must be its entry's first record, whose number is the same on every node.
         let overdue_at = all.len();
         all.extend(self.services.update_demands(&state.cib, at_ms));
-        for state_change in &applied.news {
+        for state_change in &applied.state_changes {
             if let StateChange::View(change) = state_change {
                 lost_ms = self.loss_time_ms(change, applied, state, clock).unwrap_or(lost_ms);
                 all.extend(self.membership_events(change, state));
@@ -245,7 +245,7 @@ impl HistoryRecorder {
         // If all nodes were down, none recorded the loss, so date it to when this host last ran. A loss of the
         // current incarnation is only a partition, and is dated normally.
         let is_before = |(node, incarnation): &(NodeId, Incarnation)| {
-            *node == self.me.node && *incarnation != self.me.life
+            *node == self.me.node && *incarnation != self.me.incarnation
         };
         let has_survivor = change.joined.len() < state.view.members.len();
         let were_all_down = change.lost.iter().any(is_before) && !has_survivor;
@@ -263,7 +263,7 @@ impl HistoryRecorder {
         let kinds = [
             (NodeChange::Lost, &change.lost),
             (NodeChange::Left, &change.left),
-            (NodeChange::Came, &change.joined),
+            (NodeChange::Joined, &change.joined),
             (NodeChange::Restarted, &change.restarted),
         ];
         let nodes =
@@ -286,7 +286,7 @@ impl HistoryRecorder {
             // A node that was only partitioned still runs its resources; a rebooted one has no history.
             _ => {
                 let own = state.cib.status.nodes.iter().find(|own| {
-                    kind == NodeChange::Came && own.uname == node.0 && !own.history.is_empty()
+                    kind == NodeChange::Joined && own.uname == node.0 && !own.history.is_empty()
                 });
                 (own.map(|own| tracker.restore_node(own, demands)).unwrap_or_default(), "is back")
             }
@@ -443,19 +443,19 @@ fn interruption_events(applied: &AppliedEntry, state: &ClusterState) -> Vec<Hist
 /// The record for a fencing event or an administrative request.
 fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
     if let Some(words) = describe_decision(&applied.proposal.entry, state) {
-        return applied.is_done.then(|| HistoryEvent::Altered { words: words.into() });
+        return applied.is_done.then(|| HistoryEvent::Administered { words: words.into() });
     }
     let altered = |action: &str| {
         let by = requester(applied).map(|user| format!(", by {user}")).unwrap_or_default();
-        HistoryEvent::Altered { words: format!("{action}{by}").into() }
+        HistoryEvent::Administered { words: format!("{action}{by}").into() }
     };
     Some(match &applied.proposal.entry {
         _ if !applied.is_done => return None,
         entry @ (Entry::FencingNote(_) | Entry::FencingResult(..)) if !applied.is_repeated => {
             fencing_event(entry.fencing_job()?, state)
         }
-        Entry::FenceAsked { target, by: requester, .. } => {
-            HistoryEvent::FenceAsked { target: target.clone(), by: requester.clone() }
+        Entry::FenceRequested { target, by: requester, .. } => {
+            HistoryEvent::FenceRequested { target: target.clone(), by: requester.clone() }
         }
         // Record a manual confirmation here: it has no `FencingNote`, so recovery would look unfenced.
         Entry::Verdict(Verdict { target, proof: proof @ Proof::Administrator { who }, .. }) => {
@@ -468,14 +468,14 @@ fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Optio
                 took_ms: 0,
             }
         }
-        Entry::Agreed(common) => HistoryEvent::Agreed { common: common.clone() },
+        Entry::SettingChanged(common) => HistoryEvent::SettingChanged { common: common.clone() },
         Entry::Finalize { level } => altered(&format!("upgrade finalized: feature level {level}")),
-        Entry::KeysMade(_) => altered("cluster keys rotated"),
-        Entry::LinksWanted(request) => altered(&describe_link_request(request)),
-        Entry::LinksTried { refused: Some(cause), .. } => {
-            HistoryEvent::Altered { words: format!("link change rejected: {cause}").into() }
+        Entry::KeyRotationStarted(_) => altered("cluster keys rotated"),
+        Entry::LinkChangeRequested(request) => altered(&describe_link_request(request)),
+        Entry::LinkChangeTested { refused: Some(cause), .. } => {
+            HistoryEvent::Administered { words: format!("link change rejected: {cause}").into() }
         }
-        Entry::LostAfter(time) => HistoryEvent::Timing {
+        Entry::DetectionTime(time) => HistoryEvent::Timing {
             lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()),
         },
         _ => return None,
@@ -538,7 +538,7 @@ fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> HistoryE
         }
         Outcome::Withdrawn => state.describe_withdrawal(fencing_entry, usize::MAX).to_owned(),
     };
-    let action = match fencing_entry.wish {
+    let action = match fencing_entry.goal {
         FenceGoal::Off => "off",
         FenceGoal::Reboot => "reboot",
         FenceGoal::On => "on",

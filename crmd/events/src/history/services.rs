@@ -184,7 +184,7 @@ impl ServiceRecorder {
             ..SchedulerContext::default().into_options(self.zone.clone())
         };
         let services = services(&state.cib, now, &options, &BTreeSet::new());
-        let stuck = rota_scheduler::plan(&state.cib, now, &options).stuck;
+        let stuck = rota_scheduler::plan(&state.cib, now, &options).blocked_reasons;
         let reasons: BTreeMap<&str, &str> = stuck
             .iter()
             .map(|it| (strip_instance_suffix(&it.resource), it.text.as_str()))

@@ -59,7 +59,7 @@ impl GrantedTickets {
                 })
                 .collect(),
         };
-        lines.into_iter().map(|words| HistoryEvent::Altered { words: words.into() }).collect()
+        lines.into_iter().map(|words| HistoryEvent::Administered { words: words.into() }).collect()
     }
 }
 

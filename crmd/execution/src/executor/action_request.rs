@@ -60,7 +60,8 @@ pub struct ActionRequest {
     pub task: RequestedAction,
     /// The clone notifications to send after the action completes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub afterwards: Option<Box<PostNotifications>>,
+    #[serde(rename = "afterwards")]
+    pub post_notifications: Option<Box<PostNotifications>>,
 }
 
 impl From<ActionRequestId> for IntentId {

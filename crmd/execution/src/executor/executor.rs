@@ -231,7 +231,7 @@ impl Executor {
             id,
             token,
             task: RequestedAction::Run(Box::new(request)),
-            afterwards: None,
+            post_notifications: None,
         };
         let settled = RoleSet::up_to(Role::Started);
         let row = Instance { settled, definitions, ..Instance::default() };

@@ -39,7 +39,8 @@ pub struct OperationResult {
     /// The node that ran the operation.
     pub node: NodeName,
     /// The incarnation (boot id and daemon start number) of the node that ran the operation.
-    pub life: Incarnation,
+    #[serde(rename = "life")]
+    pub incarnation: Incarnation,
     /// The action request that this result answers; `None` for a recurring monitor's results after the first.
     pub order: Option<ActionRequestId>,
     /// The instance's name.
@@ -63,7 +64,8 @@ pub struct OperationResult {
     pub listed: Option<PlugsByNode>,
     /// The clone notifications to send after this operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub afterwards: Option<Box<PostNotifications>>,
+    #[serde(rename = "afterwards")]
+    pub post_notifications: Option<Box<PostNotifications>>,
 }
 
 impl OperationResult {
@@ -77,7 +79,7 @@ impl OperationResult {
     ) -> Self {
         Self {
             node: node.clone(),
-            life: incarnation,
+            incarnation,
             order: request.map(|request| request.id),
             resource: op.resource.clone(),
             class: op.class.clone(),
@@ -88,7 +90,7 @@ impl OperationResult {
             recorded: !op.is_notification() && !is_validation(op),
             record,
             listed: None,
-            afterwards: request.and_then(|request| request.afterwards.clone()),
+            post_notifications: request.and_then(|request| request.post_notifications.clone()),
         }
     }
 

@@ -25,12 +25,12 @@ impl Executor {
                 continue;
             }
             let (id, is_notification) = (action.id, action.is_notification());
-            let begun = matches!(self.states[index], ActionState::InFlight);
+            let started = matches!(self.states[index], ActionState::InFlight);
             if is_notification || is_cancel {
                 self.abandon_action(id, ActionState::Done);
             } else {
                 is_missed = true;
-                if is_fenced || !begun {
+                if is_fenced || !started {
                     self.abandon_action(id, ActionState::WrittenOff);
                 }
             }

@@ -24,7 +24,7 @@ impl Executor {
     /// For each action, whether it is in flight or will still run after an abort, assuming that the `awaited` actions
     /// succeed.
     pub(crate) fn continuing_actions(&self, awaited: &BTreeSet<ActionId>) -> Vec<bool> {
-        let begun = &self.started_units() | &self.units_done_by_fencing(awaited);
+        let started = &self.started_units() | &self.units_done_by_fencing(awaited);
         let unit_of = |action: &Action| action.unit.map(|member| member.unit);
         let mut carried: Vec<bool> = self
             .graph
@@ -34,7 +34,7 @@ impl Executor {
                 _ if awaited.contains(&action.id) => true,
                 ActionState::InFlight => is_carried_in_flight(action),
                 ActionState::Waiting { .. } | ActionState::Ready => {
-                    unit_of(action).is_some_and(|unit| begun.contains(&unit))
+                    unit_of(action).is_some_and(|unit| started.contains(&unit))
                 }
                 ActionState::Done
                 | ActionState::Failed

@@ -156,7 +156,7 @@ fn held_action_is_dispatched_at_a_later_step() {
     let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
     let mut effects = Vec::new();
     e.step_deferring(Input::Begin, &|_| true, &mut effects);
-    assert_eq!(effects, [0_u32; 0]);
+    assert_eq!(effects, []);
     assert_eq!(step(&mut e, Input::Begin), [0]);
 }
 
@@ -176,7 +176,7 @@ fn held_action_is_dispatched_after_its_transition_is_replaced() {
     step(&mut e, confirmed(0));
     let mut effects = Vec::new();
     e.step_deferring(confirmed(1), &|action| action.id == ActionId(3), &mut effects);
-    assert_eq!(effects, [0_u32; 0]);
+    assert_eq!(effects, []);
     let mut rest = e.into_remainder().expect("the unit has begun");
     let promote = rest.ids[&ActionId(3)].0;
     assert_eq!(step(&mut rest.executor, Input::Begin), [promote]);

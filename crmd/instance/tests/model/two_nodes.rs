@@ -153,7 +153,7 @@ impl State {
         LogState {
             last: log.last,
             is_sole_voter: log.sole_voter == Some(host),
-            is_in_charge: *phase == Phase::SoleLeader,
+            can_lead: *phase == Phase::SoleLeader,
         }
     }
 }

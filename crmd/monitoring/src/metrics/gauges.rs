@@ -163,7 +163,7 @@ fn add_replica_gauges(gauges: &mut GaugeRegistry, snapshot: &StatusSnapshot) {
     gauges.add_gauge(
         "feature_level",
         "The feature level of the cluster",
-        snapshot.state.reached.into(),
+        snapshot.state.feature_level.into(),
     );
     let by_node = |value: fn(&ReplicaStatus) -> i64| {
         snapshot.replicas.iter().filter_map(move |(node, status)| {
@@ -286,7 +286,7 @@ fn add_service_gauges(gauges: &mut GaugeRegistry, report: &Status) {
 
 fn add_fencing_gauges(gauges: &mut GaugeRegistry, report: &Status) {
     let jobs = report.fencing_now.iter();
-    let now = jobs.map(|job| (vec![("node", job.target.to_string())], i64::from(job.stuck)));
+    let now = jobs.map(|job| (vec![("node", job.target.to_string())], i64::from(job.is_blocked)));
     let help =
         "Nodes that are being fenced: 1 if all devices have failed and manual action is needed";
     gauges.add_family("fencing_stuck", help, now);

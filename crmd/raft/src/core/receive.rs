@@ -104,7 +104,7 @@ impl<S: LogStore> Replica<S> {
         let data = message.snapshot.as_ref().map(|snapshot| snapshot.data.as_slice());
         let body =
             data.and_then(|data| validate::decode_snapshot_body(data).ok()).unwrap_or_default();
-        let me = body.people.iter().find(|member| member.node == self.me);
+        let me = body.members.iter().find(|member| member.node == self.me);
         me.is_some_and(|member| member.store == self.store_id.0)
     }
 

@@ -137,7 +137,7 @@ impl<S: LogStore> Replica<S> {
         let known = self.current_config().records.get(&node).copied();
         let members =
             known.map(|known| MemberRecord { votes: false, ..known }).into_iter().collect();
-        let context = ChangeContext { people: members };
+        let context = ChangeContext { members };
         let changes = vec![ChangeSingle { change_type: change_type.into(), node }];
         let change =
             ConfChange { changes, context: context.encode_to_vec(), ..ConfChange::default() };

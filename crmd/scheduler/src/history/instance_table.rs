@@ -61,7 +61,7 @@ pub(super) fn unpack_instance(
     let is_formerly_unique = rsc.anonymous && name.contains(':');
     if needs_probe && world.nodes[nid].status.online {
         if observed.role != ObservedRole::Stopped {
-            world.options.doubted.insert((name.clone(), NodeName(world.nodes[nid].name.clone())));
+            world.options.probe_due.insert((name.clone(), NodeName(world.nodes[nid].name.clone())));
         }
         // The probe expects nothing there, and aborts the transition otherwise. An instance of a
         // formerly unique clone is probed under its old name only while it counts as active.

@@ -40,7 +40,8 @@ pub(super) fn fencing_exemption(
     op: &OperationRecord,
 ) -> Option<FencingExemption> {
     let (rsc, node) = (&world.rscs[rid], NodeName(world.nodes[nid].name.clone()));
-    let is_listed = |id: &Text| world.options.spared.contains(&(id.clone(), node.clone()));
+    let is_listed =
+        |id: &Text| world.options.fencing_exemptions.contains(&(id.clone(), node.clone()));
     if op.kind() != OpKind::Stop {
         None
     } else if was_not_executed(op) {

@@ -48,7 +48,7 @@ impl ManagementState {
 pub(crate) enum FencingExemption {
     /// The agent was never run: every other node would fail in the same way.
     NotExecuted,
-    /// The resource's failed stop has already caused a fencing; see [`crate::Options::spared`].
+    /// The resource's failed stop has already caused a fencing; see [`crate::Options::fencing_exemptions`].
     AlreadyCausedFencing,
     /// Fencing the node would cost the cluster its quorum; see [`crate::Options::needed`].
     NeededForQuorum,

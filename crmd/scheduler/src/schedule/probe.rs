@@ -44,7 +44,7 @@ fn is_reachable(world: &Assignment<'_>, nid: NodeIdx) -> bool {
 /// Adds the probes that the admission check waits for and that no other rule has created.
 fn create_required_probes(world: &Assignment<'_>, acts: &mut Actions) {
     let Some(observed) = &world.options.observed else { return };
-    for (name, node) in &world.options.doubted {
+    for (name, node) in &world.options.probe_due {
         let Some(&nid) = world.node_by_name.get(&node.0) else { continue };
         let row = observed.get(&node.0).and_then(|rows| rows.get(name));
         let has_name = |rid: ResourceIdx| world.rscs[rid].history_id == *name;
@@ -108,7 +108,7 @@ fn probe_resource(
         ResourceKind::Clone(conf) => {
             if world.placement[rid].exclusive_discover
                 && world.placement[rid].scores[nid].discovery != Discovery::Exclusive
-                && world.options.doubted.is_empty()
+                && world.options.probe_due.is_empty()
             {
                 return;
             }
@@ -280,7 +280,7 @@ fn can_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
 /// Whether the instance may be active on the node. If so, it is probed even where probes are disabled.
 pub(super) fn may_be_active(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
     let node = rota_types::NodeName(world.nodes[nid].name.clone());
-    world.options.doubted.contains(&(world.rscs[rid].history_id.clone(), node))
+    world.options.probe_due.contains(&(world.rscs[rid].history_id.clone(), node))
 }
 
 /// Whether `resource-discovery=exclusive` applies. A bundle's setting covers its containers, but not their IP addresses

@@ -122,7 +122,7 @@ fn probes_for_second_instance(
 ) -> Vec<ActionIdx> {
     let rsc = &world.rscs[rid];
     let restarts_anyway = rsc.must_stop() && rsc.meta.multiple_active == MultipleActive::StopStart;
-    if world.options.doubted.is_empty()
+    if world.options.probe_due.is_empty()
         || rsc.running_on.is_empty()
         || rsc.anonymous
         || restarts_anyway

@@ -44,7 +44,7 @@ pub struct Assessment<'a> {
 impl<'a> Assessment<'a> {
     /// Prepares a check. `status` and `cib` must describe the same moment.
     pub fn from_status(status: &'a Status, cib: &'a Cib, now: WallTime, zone: &Zone) -> Self {
-        let options = status.restraint.clone().into_options(zone.clone());
+        let options = status.scheduler_context.clone().into_options(zone.clone());
         Self {
             fencing: BTreeMap::new(),
             stalled_nodes: BTreeSet::new(),
@@ -150,7 +150,7 @@ impl<'a> Assessment<'a> {
         });
         // An even number of votes is a design choice. The forecast shows whether it matters.
         let advice = even_votes_warning(status.nodes.iter().filter(|node| node.votes).count());
-        let problems = status.troubles.iter().filter(|it| Some(&it.what) != advice.as_ref());
+        let problems = status.problems.iter().filter(|it| Some(&it.what) != advice.as_ref());
         let interruptions = status.failure_detection.iter().flat_map(interruption_warnings);
         absent
             .chain(problems.map(|problem| problem.what.to_string()))

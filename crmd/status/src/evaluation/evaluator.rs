@@ -155,7 +155,7 @@ impl<'a> Simulation<'a> {
             history.operations.retain(|record| record.op_status != PENDING);
         }
         let mut evaluator = evaluator.clone();
-        evaluator.options.doubted.clear();
+        evaluator.options.probe_due.clear();
         Self { evaluator, cib, loss: None, absent: BTreeSet::new(), lost_guests: Vec::new() }
     }
 
@@ -229,7 +229,8 @@ impl<'a> Simulation<'a> {
     }
 
     fn explain(&self, id: &str, service: &Service, plan: &Plan) -> String {
-        let stuck = || plan.stuck.iter().find(|it| strip_instance_suffix(&it.resource) == id);
+        let stuck =
+            || plan.blocked_reasons.iter().find(|it| strip_instance_suffix(&it.resource) == id);
         match self.loss {
             Some((_, Scenario::NoQuorum)) => "there is no quorum".to_owned(),
             Some((lost, Scenario::Unfenced | Scenario::Frozen)) => {

@@ -58,7 +58,7 @@ impl SimulationCache {
             Some(workload) if self.harmless_workloads.contains(workload) => Vec::new(),
             _ if may_simulate => {
                 let zone = check.options.zone.clone();
-                Evaluator::new(Some(&check.status.restraint), check.now, zone)
+                Evaluator::new(Some(&check.status.scheduler_context), check.now, zone)
                     .loss(check, node, scenario)
                     .outages
             }

@@ -57,11 +57,11 @@ impl AvailabilityReport {
         let mut unknown_since_ms = None;
         for record in records {
             match record.what {
-                HistoryEvent::Node { how: NodeChange::Unheard, .. } => {
+                HistoryEvent::Node { how: NodeChange::Unreachable, .. } => {
                     unknown_since_ms = unknown_since_ms.or(Some(record.at_ms));
                 }
                 HistoryEvent::Node {
-                    how: NodeChange::Heard | NodeChange::Came | NodeChange::Lost,
+                    how: NodeChange::Reachable | NodeChange::Joined | NodeChange::Lost,
                     ..
                 } => {
                     unknown_since_ms = None;
@@ -86,7 +86,7 @@ impl AvailabilityReport {
             let at_ms = previous_end.map_or(record.at_ms, |end| end.max(record.at_ms));
             // The resource was unavailable before its first record.
             let before = || Outage::initial(since_ms.min(at_ms), at_ms);
-            let begun =
+            let started =
                 || Outage { from_ms: at_ms, to_ms: None, why: why.clone(), wanted: *planned };
             let open = outages.last_mut().filter(|outage| outage.to_ms.is_none());
             match (up, open) {
@@ -96,10 +96,10 @@ impl AvailabilityReport {
                 (false, Some(open)) if open.wanted != *planned => {
                     let from_ms = at_ms.max(open.from_ms);
                     open.to_ms = Some(from_ms);
-                    outages.push(Outage { from_ms, ..begun() });
+                    outages.push(Outage { from_ms, ..started() });
                 }
-                (false, None) if *was_down && !known => outages.extend([before(), begun()]),
-                (false, None) => outages.push(begun()),
+                (false, None) if *was_down && !known => outages.extend([before(), started()]),
+                (false, None) => outages.push(started()),
                 // The resource's node was removed manually, so no membership change recorded the loss.
                 (true, None) => outages
                     .extend(unknown_since_ms.map(|ms| Outage::without_quorum(ms, Some(at_ms)))),
@@ -274,7 +274,7 @@ mod tests {
 
     #[test]
     fn time_without_quorum_counts_if_the_resource_was_down_afterwards() {
-        let event = HistoryEvent::Node { node: "n2".into(), how: NodeChange::Unheard };
+        let event = HistoryEvent::Node { node: "n2".into(), how: NodeChange::Unreachable };
         let mut records = vec![
             availability_record(0, "web", true, false),
             Record { at_ms: 1_000, via: None, what: event },

@@ -33,9 +33,9 @@ impl HistoryEvent {
             self,
             Self::Configured(_)
                 | Self::Timing { .. }
-                | Self::Agreed { .. }
-                | Self::Altered { .. }
-                | Self::FenceAsked { .. }
+                | Self::SettingChanged { .. }
+                | Self::Administered { .. }
+                | Self::FenceRequested { .. }
         )
     }
 }
@@ -58,12 +58,12 @@ impl fmt::Display for HistoryEvent {
             }
             Self::Node { node, how: change } => {
                 let change = match change {
-                    NodeChange::Came => "joined the cluster",
+                    NodeChange::Joined => "joined the cluster",
                     NodeChange::Restarted => "restarted rotad",
                     NodeChange::Left => "left",
                     NodeChange::Lost => "was lost",
-                    NodeChange::Unheard => "is unreachable, and there is no quorum",
-                    NodeChange::Heard => "is reachable again",
+                    NodeChange::Unreachable => "is unreachable, and there is no quorum",
+                    NodeChange::Reachable => "is reachable again",
                 };
                 write!(f, "{node} {change}")
             }
@@ -80,17 +80,17 @@ impl fmt::Display for HistoryEvent {
             Self::Timing { lost_after_ms: None } => {
                 write!(f, "timing: failure detection time reset to the default")
             }
-            Self::Agreed { common: ClusterSetting::Name(name) } => {
+            Self::SettingChanged { common: ClusterSetting::Name(name) } => {
                 write!(f, "cluster renamed to {name}")
             }
-            Self::Agreed { common: ClusterSetting::LinkPriority { link, priority } } => {
+            Self::SettingChanged { common: ClusterSetting::LinkPriority { link, priority } } => {
                 write!(f, "link {link} has priority {priority}")
             }
-            Self::Agreed { common: ClusterSetting::LinkMode(mode) } => {
+            Self::SettingChanged { common: ClusterSetting::LinkMode(mode) } => {
                 write!(f, "link_mode is {}", mode.name())
             }
-            Self::Altered { words: descriptions } => f.write_str(descriptions),
-            Self::FenceAsked { target, by } => write!(f, "{by} requested fencing of {target}"),
+            Self::Administered { words: descriptions } => f.write_str(descriptions),
+            Self::FenceRequested { target, by } => write!(f, "{by} requested fencing of {target}"),
             Self::Attribute { node, name, value: Some(value) } if value.contains(' ') => {
                 write!(f, "attribute {name} of {node} is \"{value}\"")
             }

@@ -114,7 +114,8 @@ pub enum HistoryEvent {
         took_ms: u64,
     },
     /// Fencing was requested manually.
-    FenceAsked {
+    #[serde(rename = "FenceAsked")]
+    FenceRequested {
         /// The target node.
         target: NodeName,
         /// The requester.
@@ -126,12 +127,14 @@ pub enum HistoryEvent {
         lost_after_ms: Option<u64>,
     },
     /// The cluster's name, a link priority or the link mode changed.
-    Agreed {
+    #[serde(rename = "Agreed")]
+    SettingChanged {
         /// The cluster-wide setting, with its new value.
         common: rota_protocol::cluster_settings::ClusterSetting,
     },
     /// Any other administrative action, such as a key rotation or a cleanup.
-    Altered {
+    #[serde(rename = "Altered")]
+    Administered {
         /// A description of the change, for display.
         words: Text,
     },
@@ -164,7 +167,8 @@ pub enum HistoryEvent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeChange {
     /// The node joined the membership.
-    Came,
+    #[serde(rename = "Came")]
+    Joined,
     /// The node's daemon restarted without a reboot.
     Restarted,
     /// The node shut down gracefully.
@@ -172,9 +176,11 @@ pub enum NodeChange {
     /// The node left the membership without a graceful shutdown.
     Lost,
     /// The node is unreachable, and there is no quorum to record its loss.
-    Unheard,
+    #[serde(rename = "Unheard")]
+    Unreachable,
     /// The node is reachable again.
-    Heard,
+    #[serde(rename = "Heard")]
+    Reachable,
 }
 
 /// A configuration change with its inverse.

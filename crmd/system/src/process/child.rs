@@ -79,7 +79,7 @@ pub struct ProcessResult {
     pub ran: Duration,
     /// The process group, if part of it survived SIGKILL. It is blocked in the kernel, and its system call may still
     /// take effect.
-    pub stuck: Option<Pid>,
+    pub unkillable_group: Option<Pid>,
 }
 
 impl ProcessResult {
@@ -90,7 +90,7 @@ impl ProcessResult {
             stdout: String::new(),
             stderr: String::new(),
             ran: Duration::ZERO,
-            stuck: None,
+            unkillable_group: None,
         }
     }
 }
@@ -112,9 +112,9 @@ pub async fn run(invocation: Invocation, timeout: Duration, cancel: &Notify) -> 
         cancel,
     )
     .await;
-    let stuck = surviving_group(&exit, group).await;
+    let unkillable_group = surviving_group(&exit, group).await;
     let (stdout, stderr) = streams.finish();
-    ProcessResult { end: exit, stdout, stderr, ran: started_at.elapsed(), stuck }
+    ProcessResult { end: exit, stdout, stderr, ran: started_at.elapsed(), unkillable_group }
 }
 
 /// Runs an agent that reads its request from standard input and must not act late. Its group gets SIGKILL without a
@@ -153,7 +153,7 @@ pub async fn run_with_input(
     // Do not kill the group on drop any more, because its ID may now be reused.
     kill_guard.0 = None;
     let (stdout, stderr) = streams.finish();
-    ProcessResult { end: exit, stdout, stderr, ran: started_at.elapsed(), stuck: None }
+    ProcessResult { end: exit, stdout, stderr, ran: started_at.elapsed(), unkillable_group: None }
 }
 
 async fn spawn_in_group(

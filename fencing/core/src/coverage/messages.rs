@@ -26,8 +26,8 @@ pub(super) fn summarize_coverage(
             .map(|coverage| coverage.target.as_str())
             .collect()
     };
-    let unknown = named(|coverage| !coverage.is_fenceable() && !coverage.unasked.is_empty());
-    let uncovered = named(|coverage| !coverage.is_fenceable() && coverage.unasked.is_empty());
+    let unknown = named(|coverage| !coverage.is_fenceable() && !coverage.untested_from.is_empty());
+    let uncovered = named(|coverage| !coverage.is_fenceable() && coverage.untested_from.is_empty());
     let least = coverages.iter().map(|coverage| coverage.by.len().max(1)).min().unwrap_or_default();
     match (uncovered.as_slice(), unknown.as_slice()) {
         ([], []) if least == 1 => format!("{nodes} can be fenced by one other node").into(),
@@ -41,19 +41,19 @@ pub(super) fn summarize_coverage(
 
 /// The problem with one node's coverage and its remedy, if any.
 pub(super) fn describe_problem(coverage: &NodeCoverage, peer_count: usize) -> Option<Text> {
-    let (target, flaws) = (&coverage.target, coverage.flaws.join("; "));
+    let (target, config_errors) = (&coverage.target, coverage.config_errors.join("; "));
     match describe_check_problem(coverage, peer_count) {
-        found if flaws.is_empty() => found,
-        _ if coverage.devices.is_empty() => {
-            Some(format!("{target} could not be fenced: {flaws} ('rota stonith config')").into())
-        }
-        Some(found) => Some(format!("{flaws}; {found}").into()),
-        None => Some(format!("{flaws} ('rota stonith config')").into()),
+        found if config_errors.is_empty() => found,
+        _ if coverage.devices.is_empty() => Some(
+            format!("{target} could not be fenced: {config_errors} ('rota stonith config')").into(),
+        ),
+        Some(found) => Some(format!("{config_errors}; {found}").into()),
+        None => Some(format!("{config_errors} ('rota stonith config')").into()),
     }
 }
 
 fn describe_check_problem(coverage: &NodeCoverage, peer_count: usize) -> Option<Text> {
-    let NodeCoverage { target, devices, by, unasked, .. } = coverage;
+    let NodeCoverage { target, devices, by, untested_from, .. } = coverage;
     if peer_count == 0 {
         return None;
     }
@@ -67,7 +67,7 @@ fn describe_check_problem(coverage: &NodeCoverage, peer_count: usize) -> Option<
         );
     }
     if !coverage.is_fenceable() {
-        if !unasked.is_empty() {
+        if !untested_from.is_empty() {
             return None;
         }
         let why = match describe_failures(&coverage.failures) {
@@ -83,7 +83,7 @@ fn describe_check_problem(coverage: &NodeCoverage, peer_count: usize) -> Option<
         );
     }
     match by.as_slice() {
-        [only] if peer_count > 1 && unasked.is_empty() && !coverage.failures.is_empty() => Some(
+        [only] if peer_count > 1 && untested_from.is_empty() && !coverage.failures.is_empty() => Some(
             format!(
                 "only {only} could fence {target} now: {}. After fixing this, run: rota stonith check {target}",
                 describe_failures(&coverage.failures)

@@ -30,7 +30,7 @@ pub async fn preflight(params: &Params, deadline: Duration) -> PreflightReport {
     };
     let mut report = check_session(&login, end).await;
     if try_cipher_zero(login.address, &login.user, end).await {
-        report.concerns.push(CIPHER_ZERO_WARNING.into());
+        report.warnings.push(CIPHER_ZERO_WARNING.into());
     }
     report
 }
@@ -63,7 +63,7 @@ async fn check_session(login: &LoginConfig, deadline: Instant) -> PreflightRepor
         reply: state,
         round_trip: Some(round_trip),
         session: Some(format!("cipher suite {}, {privilege}", suite.number()).into()),
-        concerns: Vec::new(),
+        warnings: Vec::new(),
     }
 }
 

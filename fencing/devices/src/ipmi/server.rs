@@ -48,7 +48,7 @@ pub struct Behaviour {
     /// The cipher suites that the simulated BMC offers.
     pub suites: Vec<CipherSuite>,
     /// "Off" and "on" are accepted without effect.
-    pub stuck: bool,
+    pub ignores_commands: bool,
     /// Chassis Control answers with this code and does nothing.
     pub control_code: Option<u8>,
     /// The number of status queries that report "on" regardless of the power state, to simulate a slow host.
@@ -60,20 +60,20 @@ pub struct Behaviour {
     /// The length in bytes to which the handshake's error responses are truncated.
     pub errors_cut_to: usize,
     /// Injects network faults by dropping, duplicating or delaying datagrams.
-    pub weather: FaultInjector,
+    pub network_faults: FaultInjector,
 }
 
 impl Default for Behaviour {
     fn default() -> Self {
         Self {
             suites: vec![CipherSuite::Three, CipherSuite::Seventeen],
-            stuck: false,
+            ignores_commands: false,
             control_code: None,
             looks_before_off: 0,
             chosen: None,
             zero: false,
             errors_cut_to: 8,
-            weather: Box::new(|_, _| PacketFault::Pass),
+            network_faults: Box::new(|_, _| PacketFault::Pass),
         }
     }
 }
@@ -84,7 +84,7 @@ pub struct RequestLog {
     /// The Chassis Control commands executed, by number.
     pub controls: Vec<u8>,
     /// The number of power status queries.
-    pub looks: u32,
+    pub power_queries: u32,
     /// The number of completed handshakes.
     pub sessions: u32,
     /// The number of RAKP 3 messages received. None may follow a RAKP 2 with a wrong MAC.

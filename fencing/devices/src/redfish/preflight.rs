@@ -47,7 +47,7 @@ impl Client {
             }
             None => Some(UNVERIFIED.to_owned()),
         };
-        let concerns = warning.into_iter().chain(unverified).map(Into::into).collect();
-        Ok(PreflightReport { reply, round_trip, session: Some(session.into()), concerns })
+        let warnings = warning.into_iter().chain(unverified).map(Into::into).collect();
+        Ok(PreflightReport { reply, round_trip, session: Some(session.into()), warnings })
     }
 }

@@ -69,7 +69,7 @@ pub struct Behaviour {
     /// List the reset types in a separate resource (`@Redfish.ActionInfo`).
     pub resets_apart: bool,
     /// Resets are accepted without effect.
-    pub stuck: bool,
+    pub ignores_commands: bool,
     /// The number of status queries after a reset that report `PoweringOff` or `PoweringOn`.
     pub looks_on_the_way: u32,
     /// The systems report `Off` regardless of the power, as OpenBMC's can.
@@ -79,7 +79,7 @@ pub struct Behaviour {
     /// Sessions that can be open at once.
     pub sessions_max: usize,
     /// Chooses the fault to inject into each request.
-    pub whims: FaultInjector,
+    pub fault_injector: FaultInjector,
 }
 
 impl Default for Behaviour {
@@ -88,12 +88,12 @@ impl Default for Behaviour {
             systems: vec!["System.Embedded.1"],
             resets: vec!["On", "ForceOff", "ForceRestart", "GracefulShutdown", "PushPowerButton"],
             resets_apart: false,
-            stuck: false,
+            ignores_commands: false,
             looks_on_the_way: 0,
             reports_off: false,
             chassis: Chassis::Own,
             sessions_max: 8,
-            whims: Box::new(|_, _| RequestFault::Answered),
+            fault_injector: Box::new(|_, _| RequestFault::Answered),
         }
     }
 }
@@ -106,7 +106,7 @@ pub struct RequestLog {
     /// Connections accepted.
     pub connections: u32,
     /// The number of power status queries.
-    pub looks: u32,
+    pub power_queries: u32,
     /// Sessions ever opened.
     pub sessions: u32,
     /// The number of requests rejected for a wrong user name, password or token.

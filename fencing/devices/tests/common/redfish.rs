@@ -129,7 +129,7 @@ pub fn with_fault_sequence(
     let mut faults: Vec<RequestFault> = faults.into_iter().collect();
     faults.reverse();
     Behaviour {
-        whims: Box::new(move |requested, _| match requested == method {
+        fault_injector: Box::new(move |requested, _| match requested == method {
             true => faults.pop().unwrap_or(RequestFault::Answered),
             false => RequestFault::Answered,
         }),
@@ -140,11 +140,9 @@ pub fn with_fault_sequence(
 /// Applies this fault to every request with this method.
 pub fn with_permanent_fault(method: &'static str, fault: RequestFault) -> Behaviour {
     Behaviour {
-        whims: Box::new(
-            move |requested, _| {
-                if requested == method { fault.clone() } else { RequestFault::Answered }
-            },
-        ),
+        fault_injector: Box::new(move |requested, _| {
+            if requested == method { fault.clone() } else { RequestFault::Answered }
+        }),
         ..Behaviour::default()
     }
 }

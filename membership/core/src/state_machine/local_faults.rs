@@ -18,7 +18,7 @@ impl Membership {
         for peer in self.peers.values_mut() {
             peer.extend_timeouts(now, pause);
         }
-        effects.push(Effect::Report(Report::Overslept { by: pause }));
+        effects.push(Effect::Report(Report::WokeLate { by: pause }));
     }
 
     /// Records the progress of the local main loop.
@@ -46,7 +46,7 @@ impl Membership {
         let sending = self.peers.iter().filter_map(still_sending).collect();
         if sending != self.lost_but_sending {
             self.lost_but_sending = sending;
-            effects.push(Effect::Report(Report::StillTalking(self.lost_but_sending.clone())));
+            effects.push(Effect::Report(Report::FencedPeerAlive(self.lost_but_sending.clone())));
         }
         let suspect = |(id, peer): (&NodeId, &mut Peer)| {
             peer.check_suspicion(now, &self.options).then_some(*id)

@@ -38,8 +38,8 @@ impl Membership {
                 (reachable.iter().copied(), on_probation.iter().copied());
             ReachabilityRow {
                 incarnation,
-                hears: reachable.collect(),
-                wary: on_probation.collect(),
+                reachable_peers: reachable.collect(),
+                on_probation: on_probation.collect(),
             }
         };
         let own = row(self.incarnation, &self.reachable_peers, &self.probation_peers);

@@ -119,7 +119,7 @@ fn replay_does_not_make_a_dead_node_look_alive_to_a_restarted_one() {
     }
     let absent = |report: &Report| matches!(report, Report::PeerAbsent { .. }).then_some(());
     let ((), mut before) = again.wait_for("PeerAbsent", absent);
-    before.retain(|report| !matches!(report, Report::Overslept { .. }));
+    before.retain(|report| !matches!(report, Report::WokeLate { .. }));
     assert_eq!(before, vec![], "a recording was believed");
     let counters = again.handle.status().unwrap().counters;
     assert_eq!(counters.received, counters.rejected() + 100, "they were authentic: {counters:?}");
@@ -138,12 +138,12 @@ fn flood_affects_at_most_its_own_link() {
     let mut forged = relay.recorded[0].clone();
     *forged.last_mut().unwrap() ^= 1;
     let before = first.handle.status().unwrap();
-    let begun = Instant::now();
+    let started_at = Instant::now();
     for _ in 0..300_000 {
         // Ignore send errors from full buffers.
         let _full = attacker.send_to(&forged, address(23, 0, 1));
     }
-    let (lasted, after) = (begun.elapsed(), first.handle.status().unwrap());
+    let (lasted, after) = (started_at.elapsed(), first.handle.status().unwrap());
     println!("{lasted:?} of flood cost {:?}", after.cpu - before.cpu);
     assert!(after.counters.rejected_key > before.counters.rejected_key);
     assert_eq!(first.alarms(), vec![]);
@@ -166,9 +166,9 @@ fn kernel_filter_keeps_the_only_link_up_during_a_flood() {
     let attacker = UdpSocket::bind("127.0.0.1:0").unwrap();
     let mut rng = Lcg(24);
     let before = nodes[0].handle.status().unwrap().counters.received;
-    let (begun, mut sent) = (Instant::now(), 0);
+    let (started_at, mut sent) = (Instant::now(), 0);
     // Run long enough for the filter to be lifted and attached again.
-    while begun.elapsed() < Duration::from_secs(5) {
+    while started_at.elapsed() < Duration::from_secs(5) {
         let rubbish: Vec<u8> = (0..10).flat_map(|_| rng.next().to_le_bytes()).collect();
         for _ in 0..100 {
             let _full = attacker.send_to(&rubbish, address(24, 0, 1));

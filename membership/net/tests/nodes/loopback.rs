@@ -172,7 +172,7 @@ fn one_link_may_be_of_the_other_address_family() {
     };
     let nodes = [with_v6(1, first, second), with_v6(2, second, first)];
     nodes[0].wait_for("link 2", |report| match report {
-        Report::LinkChanged { link: LinkId(2), state: LinkState::Heard, .. } => Some(()),
+        Report::LinkChanged { link: LinkId(2), state: LinkState::Up, .. } => Some(()),
         _ => None,
     });
 }

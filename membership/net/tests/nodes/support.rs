@@ -95,7 +95,7 @@ impl Node {
         self.wait_for("full hearing", |report| match report {
             Report::HearingChanged(reachability) => {
                 let full = reachability.rows.len() == nodes
-                    && reachability.rows.values().all(|row| row.hears.len() == nodes - 1);
+                    && reachability.rows.values().all(|row| row.reachable_peers.len() == nodes - 1);
                 full.then_some(())
             }
             _ => None,
@@ -107,7 +107,7 @@ impl Node {
         let quiet = |report: &Report| {
             !matches!(
                 report,
-                Report::Overslept { .. }
+                Report::WokeLate { .. }
                     | Report::BestLinkChanged { .. }
                     | Report::LinkChanged { .. }
             )

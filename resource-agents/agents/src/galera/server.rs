@@ -171,7 +171,7 @@ impl<'a> Server<'a> {
         let mut recovery = self.command()?;
         recovery.args(["--wsrep-recover", "--skip-log-error"]);
         let result = run(&mut recovery, self.call.time_left())?;
-        let output = result.said;
+        let output = result.output;
         if !result.status.success() || !output.contains("Recovered position:") {
             let why = first_error(&output).unwrap_or_else(|| last_line(&output).to_owned());
             if !was_complete && Position::has_zero_uuid(&self.datadir) {
@@ -322,9 +322,9 @@ impl<'a> Server<'a> {
     fn query_status(&self, timeout: Duration) -> Result<Status, Failure> {
         let result = run(&mut self.client_command(STATUS_QUERY)?, timeout)?;
         if result.status.success() {
-            return Ok(parse_status_rows(&result.said));
+            return Ok(parse_status_rows(&result.output));
         }
-        let why = last_line(&result.said);
+        let why = last_line(&result.output);
         // A server error, such as too many connections or a wrong password, shows that the server is alive. Codes 2000
         // to 2999 are client errors.
         if why.strip_prefix("ERROR ").is_some_and(|code| !code.starts_with('2')) {

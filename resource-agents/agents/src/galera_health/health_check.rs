@@ -52,13 +52,13 @@ impl HealthCheck {
         ]);
         let result = run(&mut client, QUERY_TIMEOUT)?;
         if result.status.success() {
-            self.evaluate_rows(&result.said)
-        } else if AUTH_ERRORS.iter().any(|refused| result.said.contains(refused))
+            self.evaluate_rows(&result.output)
+        } else if AUTH_ERRORS.iter().any(|refused| result.output.contains(refused))
             && self.is_status_file_healthy()
         {
             Ok(())
         } else {
-            Err(Failure::generic(result.said))
+            Err(Failure::generic(result.output))
         }
     }
 

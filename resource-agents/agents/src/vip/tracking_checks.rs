@@ -68,7 +68,7 @@ pub fn run_checks(call: &AgentCall, links: &[Link]) -> Result<Vec<FailedCheck>, 
         let result = run(Command::new("/bin/sh").args(["-c", script]), call.time_left());
         let message = match result {
             Ok(result) if result.status.success() => None,
-            Ok(result) => Some(format!("'{script}': {}, {}", result.status, result.said)),
+            Ok(result) => Some(format!("'{script}': {}, {}", result.status, result.output)),
             Err(failure) => Some(format!("'{script}': {failure}")),
         };
         record("track_script".to_owned(), message, 1);

@@ -39,7 +39,7 @@ struct UnitSnapshot {
 pub(super) async fn stop_unit(
     call: &SystemctlCall<'_>,
     signals: &SignalListener,
-    stuck: &StuckAgents,
+    stuck_agents: &StuckAgents,
     unit: &str,
 ) -> Result<Verdict, ProcessResult> {
     let (units, snapshots) = snapshot_with_parts(call, unit).await?;
@@ -75,7 +75,7 @@ pub(super) async fn stop_unit(
             Some("control-group" | "mixed")
         );
         if has_command_failed || (kills_all && failed_result(after, "Result").is_some()) {
-            before.record_survivor(call, stuck).await?;
+            before.record_survivor(call, stuck_agents).await?;
         }
         while is_essential && let Some(reason) = surviving_main_process(&before.properties) {
             if call.time_left() < UNIT_POLL {
@@ -153,12 +153,12 @@ impl UnitSnapshot {
     async fn record_survivor(
         &self,
         call: &SystemctlCall<'_>,
-        stuck: &StuckAgents,
+        stuck_agents: &StuckAgents,
     ) -> Result<(), ProcessResult> {
         let deadline = Instant::now() + KILL_WAIT;
         while let Some(group) = self.cgroup.as_deref().and_then(find_process_group) {
             if Instant::now() >= deadline {
-                stuck.record_group(&call.request.resource, group);
+                stuck_agents.record_group(&call.request.resource, group);
                 break;
             }
             call.sleep(KILL_POLL).await?;

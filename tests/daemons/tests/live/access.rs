@@ -79,7 +79,7 @@ fn the_acls_of_the_named_user_apply_to_root() {
         ("reader", "-D -A //acl_target", 4),
         ("hacluster", "-D -A //acl_target", 0),
     ] {
-        let (found, said) = cluster.run(&format!("compat cibadmin -U {user} {command}"));
-        assert_eq!(found, code, "{user} {command}: {said}");
+        let (found, output) = cluster.run(&format!("compat cibadmin -U {user} {command}"));
+        assert_eq!(found, code, "{user} {command}: {output}");
     }
 }

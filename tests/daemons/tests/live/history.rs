@@ -80,9 +80,12 @@ fn slow_every_kind_of_change_can_be_undone() {
             std::thread::sleep(Duration::from_millis(20));
         };
         let number = record["number"].as_str().unwrap();
-        let said = cluster.run_ok(&format!("history undo {number} --yes --wait=60"));
-        assert!(said.contains("This would be changed:") && !said.contains("s3cret"), "{said}");
-        assert_eq!(state(), before, "{change}: {said}");
+        let output = cluster.run_ok(&format!("history undo {number} --yes --wait=60"));
+        assert!(
+            output.contains("This would be changed:") && !output.contains("s3cret"),
+            "{output}"
+        );
+        assert_eq!(state(), before, "{change}: {output}");
     }
 }
 

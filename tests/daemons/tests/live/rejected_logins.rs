@@ -45,7 +45,7 @@ impl Fixture {
         let rejections = Arc::new(AtomicU32::new(0));
         let count = Arc::clone(&rejections);
         self.bmc.with_behaviour(|behaviour| {
-            behaviour.whims = Box::new(move |_, _| {
+            behaviour.fault_injector = Box::new(move |_, _| {
                 count.fetch_add(1, Ordering::SeqCst);
                 RequestFault::Refused(401, "Base.1.12.AccessDenied", "Access is denied.")
             });
@@ -55,7 +55,9 @@ impl Fixture {
     }
 
     fn restore_password(&self) {
-        self.bmc.with_behaviour(|behaviour| behaviour.whims = Behaviour::default().whims);
+        self.bmc.with_behaviour(|behaviour| {
+            behaviour.fault_injector = Behaviour::default().fault_injector
+        });
     }
 }
 

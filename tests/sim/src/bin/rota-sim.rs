@@ -67,7 +67,7 @@ struct Args {
     firmware: bool,
     /// A node counts as lost after so many milliseconds.
     #[arg(long)]
-    lost_after: Option<u64>,
+    detection_time: Option<u64>,
     /// Administrators take back half of what they ask to be fenced.
     #[arg(long)]
     regrets: bool,
@@ -195,7 +195,7 @@ fn run_options(args: &Args, seed: u64) -> RunOptions {
         setup,
         profile,
         until,
-        lost_after: args.lost_after.map(std::time::Duration::from_millis),
+        detection_time: args.detection_time.map(std::time::Duration::from_millis),
         ..RunOptions::new(seed, args.minutes)
     }
 }

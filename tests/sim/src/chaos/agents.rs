@@ -39,7 +39,7 @@ impl World {
         };
         let operation = operations[self.rng.index(operations.len())];
         self.log(format!("* next {operation} of {resource} on {} will {fault:?}", self.name(host)));
-        let faults = &mut self.hosts[host].run.services.tricks;
+        let faults = &mut self.hosts[host].run.services.one_time_faults;
         faults.insert((resource, operation.into()), fault);
     }
 
@@ -60,7 +60,7 @@ impl World {
         if self.rng.chance(60) {
             return self.inject_broken_agent(&resource);
         }
-        let is_literal = |spec: &ResourceSpec| spec.habits.literal;
+        let is_literal = |spec: &ResourceSpec| spec.agent_options.literal;
         let spec = self.setup.pieces.as_ref().and_then(|specs| specs.find_by_primitive(&resource));
         if spec.is_some_and(is_literal) && self.rng.chance(60) {
             return self.remove_prerequisite(&resource, host);
@@ -132,7 +132,7 @@ impl World {
         fault: AgentFault,
     ) {
         self.log(format!("* next {operation} of {resource} on {} will {fault:?}", self.name(host)));
-        let faults = &mut self.hosts[host].run.services.tricks;
+        let faults = &mut self.hosts[host].run.services.one_time_faults;
         faults.insert((resource.into(), operation.into()), fault);
     }
 

@@ -30,7 +30,7 @@ impl World {
             }
             // The BMC loses power too.
             4 => {
-                self.hosts[host].card = BmcBehaviour::Dead;
+                self.hosts[host].bmc = BmcBehaviour::Dead;
                 self.power_off(host);
                 let downtime = self.rng.between(5 * SECOND, 60 * SECOND);
                 if self.rng.chance(500) {
@@ -111,7 +111,7 @@ impl World {
         if self.profile.regrets && self.rng.chance(500) {
             let within = if self.rng.chance(600) { SECOND / 4 } else { 10 * SECOND };
             let after = self.rng.between(1, within);
-            self.schedule(after, SimEvent::Client(ClientAction::TakeBack(host)));
+            self.schedule(after, SimEvent::Client(ClientAction::CancelFencing(host)));
         }
     }
 

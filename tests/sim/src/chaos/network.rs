@@ -83,7 +83,7 @@ impl World {
         let behaviours =
             [BmcBehaviour::Dead, BmcBehaviour::Slow, BmcBehaviour::Refusing, BmcBehaviour::Mute];
         let behaviour = behaviours[self.rng.index(behaviours.len())];
-        self.hosts[host].card = behaviour;
+        self.hosts[host].bmc = behaviour;
         self.log(format!("* card of {} is {behaviour:?}", self.name(host)));
         let duration = self.random_duration();
         self.schedule(duration, SimEvent::Undo(FaultEvent::Card(host)));
@@ -98,7 +98,7 @@ impl World {
         let behaviour =
             [BmcBehaviour::Liar, BmcBehaviour::NextPlug, BmcBehaviour::Denies][self.rng.index(3)];
         self.power_off(host);
-        self.hosts[host].card = behaviour;
+        self.hosts[host].bmc = behaviour;
         self.log(format!("* card of {} is {behaviour:?}", self.name(host)));
         let downtime = self.rng.between(5 * SECOND, 60 * SECOND);
         self.schedule(downtime, SimEvent::Undo(FaultEvent::Card(host)));

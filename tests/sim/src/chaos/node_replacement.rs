@@ -24,7 +24,7 @@ impl World {
         self.log(format!("* {} is to be replaced", self.name(host)));
         if self.rng.chance(400) {
             // The BMC fails too, or fencing would power the host on again.
-            self.hosts[host].card = BmcBehaviour::Dead;
+            self.hosts[host].bmc = BmcBehaviour::Dead;
             self.power_off(host);
             self.schedule(CONFIRMATION_DELAY, SimEvent::Client(ClientAction::Confirm(host)));
             self.schedule(2 * REMOVAL_DELAY, SimEvent::Undo(FaultEvent::Card(host)));

@@ -32,7 +32,7 @@ impl World {
                     }
                 }
             }
-            FaultEvent::Card(host) => self.hosts[host].card = BmcBehaviour::Good,
+            FaultEvent::Card(host) => self.hosts[host].bmc = BmcBehaviour::Good,
             FaultEvent::ButtonHeld(host) => self.on_button_held(host),
             FaultEvent::Packages => {
                 for host in &mut self.hosts {
@@ -78,10 +78,10 @@ impl World {
         self.loses = None;
         self.start_convergence_check();
         for host in 0..self.hosts.len() {
-            self.hosts[host].card = BmcBehaviour::Good;
+            self.hosts[host].bmc = BmcBehaviour::Good;
             // Otherwise a timed ban could outlast the run.
             self.hosts[host].run.services.wall_is_fast = 0;
-            self.hosts[host].run.services.tricks.clear();
+            self.hosts[host].run.services.one_time_faults.clear();
             self.hosts[host].run.services.broken.clear();
             self.hosts[host].paused_until = self.hosts[host].paused_until.min(self.now);
             self.hosts[host].hung_until = self.hosts[host].hung_until.min(self.now);

@@ -22,7 +22,7 @@ impl ClusterSetup {
                 specs.pieces.push(ResourceSpec::promotable("ms", AgentModel::Stateful));
             }
             for spec in specs.pieces.iter_mut().filter(|spec| is_promotable(spec)) {
-                spec.habits.reloads = true;
+                spec.agent_options.reloads = true;
             }
         }
         self

@@ -27,8 +27,10 @@ impl World {
         }
         if self.bug_skips_operation(&op) {
             let outcome = self.success_outcome(host_index);
-            return self
-                .schedule(50 * MS, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+            return self.schedule(
+                50 * MS,
+                SimEvent::AgentReplied(host_index, daemon_serial, run, outcome),
+            );
         }
         self.resolve_service(host_index, run, &mut op);
         self.check_service_is_free(host_index, &op);
@@ -65,7 +67,7 @@ impl World {
         if cancelled
             && let Some(RunState::Ended(outcome)) = services.runs.get(&run).map(|r| r.state.clone())
         {
-            self.schedule(0, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+            self.schedule(0, SimEvent::AgentReplied(host_index, daemon_serial, run, outcome));
         }
         self.on_agent_started(host_index, started);
         self.check_instances(host_index);
@@ -120,7 +122,7 @@ impl World {
         }
         if let Some(daemon) = &self.hosts[host_index].daemon {
             let daemon_serial = daemon.serial;
-            self.schedule(0, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+            self.schedule(0, SimEvent::AgentReplied(host_index, daemon_serial, run, outcome));
         }
     }
 

@@ -28,13 +28,13 @@ impl World {
             BmcBehaviour::Dead
         };
         let target = target.and_then(|(_, value)| self.index_by_name(&value.as_str().into()));
-        let bmc = target.map_or(otherwise, |target| self.hosts[target].card);
+        let bmc = target.map_or(otherwise, |target| self.hosts[target].bmc);
         let works = !matches!(bmc, BmcBehaviour::Dead | BmcBehaviour::Refusing)
             && !self.net.no_bmc[host_index];
         let timeout = u64::from(op.timeout_ms) * MS;
         let duration = if works { 50 * MS } else { timeout.min(5 * SECOND) };
         let outcome = AgentOutcome { rc: i32::from(!works), ..self.success_outcome(host_index) };
-        self.schedule(duration, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+        self.schedule(duration, SimEvent::AgentReplied(host_index, daemon_serial, run, outcome));
         let reply = match target {
             _ if !works => Reply::Unreachable { why: "no answer".into() },
             Some(target) => self.monitored_power(target),
@@ -81,18 +81,20 @@ impl World {
             self.name(host_index),
             order.target,
             order.action.as_str(),
-            self.hosts[target].card,
+            self.hosts[target].bmc,
         ));
         if order.action == Action::Off {
             self.maybe_kill_fence_executor(host_index);
         }
         if self.has_bug(InjectedBug::NoProof) && order.action == Action::Off {
             let reply = Reply::ProvenOff { how: "believe me".into() };
-            return self
-                .schedule(50 * MS, SimEvent::CardSaid(host_index, daemon_serial, attempt, reply));
+            return self.schedule(
+                50 * MS,
+                SimEvent::BmcReplied(host_index, daemon_serial, attempt, reply),
+            );
         }
         let behaviour =
-            if self.net.no_bmc[host_index] { BmcBehaviour::Dead } else { self.hosts[target].card };
+            if self.net.no_bmc[host_index] { BmcBehaviour::Dead } else { self.hosts[target].bmc };
         // Fence agents retry until a restarting BMC answers.
         let restart = self.hosts[target].firmware.restarting_until.saturating_sub(self.now);
         let timing = behaviour.random_timing(&mut self.rng).delayed_by(restart);
@@ -104,11 +106,14 @@ impl World {
         }
         if times_out {
             let reply = Reply::TimedOut { why: "no answer in time".into() };
-            self.schedule(timeout, SimEvent::CardSaid(host_index, daemon_serial, attempt, reply));
+            self.schedule(timeout, SimEvent::BmcReplied(host_index, daemon_serial, attempt, reply));
         }
         if matches!(behaviour, BmcBehaviour::Refusing | BmcBehaviour::Denies) {
             let reply = Reply::Refused { why: "not today".into() };
-            self.schedule(100 * MS, SimEvent::CardSaid(host_index, daemon_serial, attempt, reply));
+            self.schedule(
+                100 * MS,
+                SimEvent::BmcReplied(host_index, daemon_serial, attempt, reply),
+            );
         }
         if let Some(acts) = timing.acts_after {
             let answers_after =
@@ -138,7 +143,7 @@ impl World {
         let is_gone = self.net.no_bmc[peer] || self.hosts[peer].boot.is_none();
         let isolated = match self.net.no_bmc[host_index] {
             true => IsolatedHost::Caller,
-            false if is_gone && self.hosts.iter().all(|host| host.card != BmcBehaviour::Dead) => {
+            false if is_gone && self.hosts.iter().all(|host| host.bmc != BmcBehaviour::Dead) => {
                 IsolatedHost::Rival
             }
             false => return,
@@ -215,7 +220,7 @@ impl World {
             Action::Monitor => Reply::Works,
         };
         if let Some(later) = answers_after {
-            self.schedule(later, SimEvent::CardSaid(executor, daemon_serial, attempt, reply));
+            self.schedule(later, SimEvent::BmcReplied(executor, daemon_serial, attempt, reply));
         }
     }
 

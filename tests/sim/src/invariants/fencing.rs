@@ -235,7 +235,7 @@ impl World {
         };
         let voters = self.voters();
         let working = voters.iter().filter(|host_index| works(host_index)).count();
-        let good = self.hosts.iter().all(|host| host.card == crate::bmc::BmcBehaviour::Good);
+        let good = self.hosts.iter().all(|host| host.bmc == crate::bmc::BmcBehaviour::Good);
         for host_index in 0..self.hosts.len() {
             let waits = self.hosts[host_index].off_by_card
                 && self.hosts[host_index].boot.is_none()
@@ -271,7 +271,7 @@ impl World {
         let causes = checker.last_cause_at.iter_mut().chain(&mut self.expect.grace.last_cause_at);
         for (host_index, at) in causes.chain(&mut checker.fence_requested_at) {
             let is_bmc_faulty =
-                self.hosts[*host_index].card != crate::bmc::BmcBehaviour::Good || is_unreached;
+                self.hosts[*host_index].bmc != crate::bmc::BmcBehaviour::Good || is_unreached;
             let is_alone = working == [*host_index];
             // A manual request can wait for its turn, and is retried while its target is unclean.
             let mut daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());

@@ -66,13 +66,17 @@ impl World {
         // What expires at this very second has yet to be noticed.
         let before = self.now.saturating_sub(EXPIRY_DELAY_MAX);
         let wall = clock::wall_clock(before, self.hosts[host_index].run.services.wall_is_fast);
-        let (spared, needed) =
+        let (fencing_exemptions, needed) =
             (node.state().fencing_exemptions(), node.members_needed_for_quorum());
         let mut held_promotions = node.state().held_promotions();
         held_promotions.retain(|_, _| self.may_hold_promotions());
-        let options =
-            SchedulerContext { spared, needed, held_promotions, ..SchedulerContext::default() }
-                .into_options(Zone::default());
+        let options = SchedulerContext {
+            fencing_exemptions,
+            needed,
+            held_promotions,
+            ..SchedulerContext::default()
+        }
+        .into_options(Zone::default());
         let options = Options { explain: false, ..options };
         let graph = plan(&cib, wall, &options).graph;
         let relocated = self.relocated_resources(&graph);

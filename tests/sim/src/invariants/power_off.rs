@@ -84,7 +84,7 @@ impl World {
         }
         let faulty = self.fenceable_hosts();
         faulty.difference(&faulty_before).for_each(|host| self.record_requester_failure(*host));
-        let is_faulty = |host: &Host| host.card != BmcBehaviour::Good || !host.is_working(self.now);
+        let is_faulty = |host: &Host| host.bmc != BmcBehaviour::Good || !host.is_working(self.now);
         if self.hosts.iter().any(is_faulty) || self.disks_may_block_commits() || !faulty.is_empty()
         {
             self.expect.power_off.last_obstacle_at = Some(self.now);

@@ -133,7 +133,7 @@ impl World {
 
     pub(super) fn is_online_in_view(&self, dc: usize, host: usize) -> bool {
         let view = self.hosts[dc].daemon.as_ref().map(|daemon| &daemon.node.state().view);
-        let incarnation = self.hosts[host].daemon.as_ref().map(|daemon| daemon.life);
+        let incarnation = self.hosts[host].daemon.as_ref().map(|daemon| daemon.incarnation);
         let member = view.and_then(|view| view.members.get(&self.hosts[host].id));
         incarnation.is_some()
             && member == incarnation.as_ref()

@@ -23,7 +23,7 @@ impl World {
         });
         running.find_map(|(host, primitive, spec)| {
             let services = &self.hosts[host].run.services;
-            let level = services.levels.get(&primitive).filter(|_| spec.habits.reloads);
+            let level = services.levels.get(&primitive).filter(|_| spec.agent_options.reloads);
             let runs_as = [
                 ("edition", services.editions.get(&primitive), spec.edition),
                 ("level", level, spec.level),

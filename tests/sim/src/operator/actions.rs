@@ -306,7 +306,7 @@ impl Scenario {
     }
 
     fn cut_power_with_bmc(&mut self, host: usize) {
-        self.world.hosts[host].card = BmcBehaviour::Dead;
+        self.world.hosts[host].bmc = BmcBehaviour::Dead;
         self.cut_power(host);
         self.world.run_for(10 * SECOND);
         // One of two nodes has no quorum until it has fenced the other.
@@ -317,7 +317,7 @@ impl Scenario {
                 self.wait_for(|it| it.service_problem(index));
             }
         }
-        self.world.hosts[host].card = BmcBehaviour::Good;
+        self.world.hosts[host].bmc = BmcBehaviour::Good;
         self.world.power_on(host, 5 * SECOND);
     }
 }

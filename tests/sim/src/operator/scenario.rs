@@ -125,7 +125,7 @@ impl Scenario {
         self.settle();
         self.pending = None;
         for host in &mut self.world.hosts {
-            host.run.services.tricks.clear();
+            host.run.services.one_time_faults.clear();
             host.run.services.refreshed.clear();
         }
         if let Some(host) = self.unavailable.take() {

@@ -231,17 +231,17 @@ fn a_fencing_result_from_a_stall_is_committed_after_it() {
         s.run_for(62 * SECOND);
         s.break_disks(&[N2], World::stall_disk);
         s.run_for(5 * SECOND);
-        s.hosts[N3].card = BmcBehaviour::Dead;
+        s.hosts[N3].bmc = BmcBehaviour::Dead;
         s.command(ClientAction::SwitchOff(N3));
         // The command takes effect after the attempts of both peers, which would log its duration.
         s.run_for(17 * SECOND);
         s.power_off(N3);
         s.run_for(10 * SECOND);
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         s.run_for(15 * SECOND);
         let replica = s.node(N1).replica();
         require(replica.commit_index() == replica.last_index() && !s.is_being_fenced(N3))?;
-        s.hosts[N3].card = BmcBehaviour::Dead;
+        s.hosts[N3].bmc = BmcBehaviour::Dead;
         s.repair_disks();
         s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != N3));
         assert!(s.dc_state_matches(|state| state.fence_requests().next().is_none()));

@@ -4,7 +4,7 @@ use super::*;
 
 /// While a slow BMC reboots n3, an operator requests that n3 stay off. Returns the executing node.
 fn request_off_during_a_reboot(s: &mut Scenario) -> StepResult<usize> {
-    s.hosts[N3].card = BmcBehaviour::Slow;
+    s.hosts[N3].bmc = BmcBehaviour::Slow;
     s.command(ClientAction::Fence(N3));
     let executor = s.until_power_off_sent(N3)?;
     s.command(ClientAction::SwitchOff(N3));
@@ -22,7 +22,7 @@ fn a_rebooted_node_is_not_fenced_for_its_previous_boot() {
         s.until(|s| s.is_being_fenced(N2))?;
         s.power_on(N2, 3 * SECOND);
         s.until(|s| s.is_member(N2))?;
-        s.hosts[N2].card = BmcBehaviour::Good;
+        s.hosts[N2].bmc = BmcBehaviour::Good;
         s.assert_not_fenced(&[N2]);
         Ok(())
     });
@@ -68,7 +68,7 @@ fn a_fence_device_may_move_while_its_old_node_is_not_fenced() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.prefer("fence-n3", N2);
         s.until_idle()?;
-        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.hosts[N2].bmc = BmcBehaviour::Refusing;
         s.pause(N2, 10 * SECOND);
         s.until_requested("fence-n3_start_0")?;
         require(s.is_on(N2) && s.is_lost(N2))?;
@@ -93,7 +93,7 @@ fn the_stop_of_a_fence_device_waits_for_its_start() {
 #[test]
 fn a_dc_that_resumes_fences_no_node_for_keeping_it_on_probation() {
     check_scenario(&setup_with(db_primitive()), |s| {
-        s.hosts[N1].card = BmcBehaviour::Refusing;
+        s.hosts[N1].bmc = BmcBehaviour::Refusing;
         s.shut_down(N3)?;
         s.pause(N1, 5 * SECOND);
         s.until(|s| !s.has_quorum(N2))?;
@@ -144,8 +144,8 @@ fn a_fencing_request_survives_the_end_of_the_previous_boot() {
 fn a_surviving_node_gets_time_to_readmit_its_flapping_peers() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.pause(N1, 15 * SECOND);
-        s.hosts[N1].card = BmcBehaviour::Refusing;
-        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.hosts[N1].bmc = BmcBehaviour::Refusing;
+        s.hosts[N2].bmc = BmcBehaviour::Refusing;
         for _ in 0..7 {
             s.crash(N2, SECOND);
             s.run_for(2 * SECOND);
@@ -164,7 +164,7 @@ fn a_restarted_executor_learns_that_the_target_must_stay_off() {
         let executor = request_off_during_a_reboot(s)?;
         s.crash(executor, 100 * MS);
         s.until(|s| !s.is_on(N3))?;
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         s.until(|s| s.is_member(executor))?;
         s.crash(if executor == N1 { N2 } else { N1 }, 30 * SECOND);
         s.run_for(40 * SECOND);
@@ -178,7 +178,7 @@ fn an_earlier_reboot_does_not_power_on_a_node_that_must_stay_off() {
     check_scenario(&setup_with(db_primitive()), |s| {
         request_off_during_a_reboot(s)?;
         s.until(|s| !s.is_on(N3))?;
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         s.run_for(40 * SECOND);
         assert!(!s.is_on(N3));
         Ok(())
@@ -190,7 +190,7 @@ fn an_executor_that_missed_the_off_request_may_finish_its_reboot() {
     check_scenario(&ClusterSetup { hosts: 5, ..setup_with(db_primitive()) }, |s| {
         s.command(ClientAction::Fence(N3));
         let executor = s.until_power_off_sent(N3)?;
-        s.hosts[executor].card = BmcBehaviour::Refusing;
+        s.hosts[executor].bmc = BmcBehaviour::Refusing;
         s.crash(executor, 20 * SECOND);
         s.isolate(executor);
         s.run_for(3 * SECOND);
@@ -206,7 +206,7 @@ fn a_node_under_manual_fencing_does_not_count_towards_quorum() {
     check_scenario(&ClusterSetup { hosts: 5, ..setup_with(db_primitive()) }, |s| {
         s.move_resource("db", N2)?;
         s.shut_down(4)?;
-        s.hosts[N3].card = BmcBehaviour::Slow;
+        s.hosts[N3].bmc = BmcBehaviour::Slow;
         s.command(ClientAction::SwitchOff(N3));
         s.until_power_off_sent(N3)?;
         s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
@@ -240,7 +240,7 @@ fn a_dc_that_resumes_without_quorum_fences_no_node() {
         s.run_for(500 * MS);
         s.pause(N1, 50 * SECOND);
         s.isolate(N1);
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         s.until(|s| s.is_member(N3))?;
         s.until(|s| s.hosts[N1].is_working(s.now))?;
         s.assert_not_fenced(&[N3]);
@@ -267,16 +267,16 @@ fn either_side_of_a_cut_link_may_be_fenced_when_one_has_just_hung() {
 fn a_node_is_powered_on_although_it_shut_down_before_its_bmc_acted() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
-        s.hosts[N2].card = BmcBehaviour::Slow;
+        s.hosts[N2].bmc = BmcBehaviour::Slow;
         s.isolate(N2);
         s.until_power_off_sent(N2)?;
-        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.hosts[N2].bmc = BmcBehaviour::Refusing;
         s.reconnect(N2);
         s.command(ClientAction::Leave(N2));
         s.until(|s| s.hosts[N2].departed || !s.is_on(N2))?;
         require(s.is_on(N2))?;
         s.until(|s| !s.is_on(N2))?;
-        s.hosts[N2].card = BmcBehaviour::Good;
+        s.hosts[N2].bmc = BmcBehaviour::Good;
         s.assert_soon(|s| s.is_on(N2));
         Ok(())
     });

@@ -11,7 +11,7 @@ use crate::common::{
 
 fn db_identified_by_params() -> ResourceSpec {
     let mut db = db_primitive();
-    db.habits.literal = true;
+    db.agent_options.literal = true;
     db
 }
 
@@ -124,7 +124,7 @@ fn finalize_upgrade(world: &mut rota_sim::world::World) {
     world.run_for(30 * SECOND);
     assert_no_violation(world);
     let state = world.hosts[N2].daemon.as_ref().unwrap().node.state();
-    assert_eq!(state.reached, LATEST, "{}", log_tail(world));
+    assert_eq!(state.feature_level, LATEST, "{}", log_tail(world));
 }
 
 #[test]

@@ -13,7 +13,7 @@ fn assert_one_at_a_time(s: &mut Scenario) {
     for step in 0..9_000 {
         // A slow device times out at random, and could do so in every retry.
         if step == 3_000 {
-            s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Good);
+            s.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Good);
         }
         s.run_for(10 * MS);
         let off = hosts.clone().filter(|host| !s.is_on(*host)).count();
@@ -29,7 +29,7 @@ fn check_requests(hosts: usize, requests: &[(usize, usize)], fenced: usize) {
         let boots: Vec<_> = s.hosts.iter().map(|host| host.boot).collect();
         let rebooted =
             |s: &Scenario| (0..hosts).filter(|at| s.hosts[*at].boot != boots[*at]).count();
-        s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Slow);
+        s.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Slow);
         for &(origin, target) in requests {
             s.request_reboot(origin, target);
             s.until(|s| {
@@ -68,7 +68,7 @@ fn slow_requests_of_one_node_are_executed_in_turn() {
 fn a_request_waits_for_the_fencing_after_a_failed_stop() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
-        s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Slow);
+        s.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Slow);
         s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
         s.prefer("db", N1);
         s.until_power_off_sent(N2)?;
@@ -82,13 +82,13 @@ fn a_request_waits_for_the_fencing_after_a_failed_stop() {
 fn a_failing_request_neither_blocks_nor_overlaps_a_recovery() {
     check_scenario(&setup_with(db_primitive()), |s| {
         s.move_resource("db", N2)?;
-        s.hosts[N3].card = BmcBehaviour::Refusing;
+        s.hosts[N3].bmc = BmcBehaviour::Refusing;
         s.request_reboot(N1, N3);
         s.run_for(10 * SECOND);
         s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
         s.prefer("db", N1);
         s.assert_soon(|s| !s.is_on(N2));
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         assert_one_at_a_time(s);
         Ok(())
     });
@@ -98,12 +98,12 @@ fn a_failing_request_neither_blocks_nor_overlaps_a_recovery() {
 fn a_failing_request_neither_blocks_nor_overlaps_a_later_request() {
     check_scenario(&setup_with(db_primitive()), |s| {
         let boot = s.hosts[N3].boot;
-        s.hosts[N3].card = BmcBehaviour::Refusing;
+        s.hosts[N3].bmc = BmcBehaviour::Refusing;
         s.request_reboot(N1, N3);
         s.run_for(10 * SECOND);
         s.request_reboot(N1, N2);
         s.assert_soon(|s| !s.is_on(N2));
-        s.hosts[N3].card = BmcBehaviour::Good;
+        s.hosts[N3].bmc = BmcBehaviour::Good;
         assert_one_at_a_time(s);
         assert_eq!(s.hosts[N3].boot, boot);
         Ok(())
@@ -116,10 +116,10 @@ fn a_failed_request_fences_no_node_once_its_device_works() {
         for fault in [BmcBehaviour::Refusing, BmcBehaviour::Dead] {
             check_scenario(&setup_with(db_primitive()), |s| {
                 let boot = s.hosts[target].boot;
-                s.hosts[target].card = fault;
+                s.hosts[target].bmc = fault;
                 s.request_reboot(requester, target);
                 s.run_for(30 * SECOND);
-                s.hosts[target].card = BmcBehaviour::Good;
+                s.hosts[target].bmc = BmcBehaviour::Good;
                 assert_one_at_a_time(s);
                 assert_eq!(s.hosts[target].boot, boot, "{}", log_tail(s));
                 Ok(())
@@ -135,7 +135,7 @@ fn a_waiting_request_ends_with_its_command() {
         let setup = ClusterSetup { hosts: 5, ..setup_with(db_primitive()) };
         check_scenario(&setup, |s| {
             let (boot, target) = (s.hosts[N3].boot, s.name(N3));
-            s.hosts[3].card = BmcBehaviour::Dead;
+            s.hosts[3].bmc = BmcBehaviour::Dead;
             s.request_reboot(N1, 3);
             s.run_for(SECOND);
             s.request_reboot(N2, N3);

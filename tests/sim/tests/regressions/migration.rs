@@ -212,7 +212,7 @@ fn a_delayed_migration_does_not_begin_after_its_target_was_fenced() {
     check_scenario(&ClusterSetup { hosts: 5, ..setup_with(migratable_vm()) }, |s| {
         s.net.migrates_apart = true;
         s.move_resource("vm", N2)?;
-        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.hosts[N2].bmc = BmcBehaviour::Refusing;
         s.pause(N2, 50 * SECOND);
         s.prefer("vm", N3);
         s.until_requested("vm_migrate_to_0")?;

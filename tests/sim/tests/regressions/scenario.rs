@@ -41,14 +41,14 @@ pub struct Scenario {
 pub fn check_scenario(setup: &ClusterSetup, script: impl Fn(&mut Scenario) -> StepResult) {
     let mut last_miss = String::new();
     for seed in SEEDS {
-        let (world, reached) = run(seed, setup, &script);
+        let (world, result) = run(seed, setup, &script);
         assert!(
             world.violation.is_none(),
             "seed {seed}: {:?}\n{}",
             world.violation,
             log_tail(&world)
         );
-        let Err(step) = reached else { return };
+        let Err(step) = result else { return };
         println!("seed {seed} missed the condition at {step}");
         last_miss = log_tail(&world);
     }
@@ -65,18 +65,18 @@ fn run(
     world.profile = FaultProfile::NO_FAULTS;
     world.reports = Some(Vec::new());
     let mut s = Scenario { world, last_location_score: 0 };
-    let reached = s.create_cluster().and_then(|()| script(&mut s));
-    if reached.is_ok() {
+    let result = s.create_cluster().and_then(|()| script(&mut s));
+    if result.is_ok() {
         // The checkers get time before the repair, whose cleanups could hide a wrong state.
         s.run_for(40 * SECOND);
     }
-    if reached.is_ok() && s.violation.is_none() {
+    if result.is_ok() && s.violation.is_none() {
         s.heal();
         s.run_for(60 * SECOND);
         s.run_until_true(90 * SECOND, |world| world.convergence_problem(5 * SECOND).is_none());
         s.check_converged(5 * SECOND);
     }
-    (s.world, reached)
+    (s.world, result)
 }
 
 /// A condition of the scenario that must hold now.
@@ -122,7 +122,7 @@ impl Scenario {
 
     /// For a scenario in which a node has to be lost while one of its agents runs.
     pub fn shorten_detection_time(&mut self) {
-        let request = rota_engine::ClientRequest::LostAfter(Some(
+        let request = rota_engine::ClientRequest::DetectionTime(Some(
             rota_engine::timers::Timers::SHORT.detection(),
         ));
         self.send_request(N1, rota_sim::client::ClientAction::Change, request);
@@ -242,7 +242,7 @@ impl Scenario {
     pub fn is_member(&self, host: usize) -> bool {
         let host = &self.hosts[host];
         let Some(daemon) = &host.daemon else { return false };
-        self.dc_state_matches(|state| state.view.members.get(&host.id) == Some(&daemon.life))
+        self.dc_state_matches(|state| state.view.members.get(&host.id) == Some(&daemon.incarnation))
     }
 
     /// Whether the DC's membership has no incarnation of a node.
@@ -283,7 +283,7 @@ impl Scenario {
 
     /// Makes every BMC refuse commands, so that lost nodes survive.
     pub fn break_fencing(&mut self) {
-        self.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Refusing);
+        self.hosts.iter_mut().for_each(|host| host.bmc = BmcBehaviour::Refusing);
     }
 
     pub fn isolate(&mut self, host: usize) {

@@ -4,17 +4,17 @@ use super::*;
 
 /// A power-off of n2 times out and is cancelled, n1 is asked to shut down, and the BMC then acts.
 fn shut_down_during_a_late_power_off(s: &mut Scenario) -> StepResult {
-    s.hosts[N2].card = BmcBehaviour::Slow;
+    s.hosts[N2].bmc = BmcBehaviour::Slow;
     s.command(ClientAction::Fence(N2));
     require(s.until_power_off_sent(N2)? == N1)?;
-    s.hosts[N2].card = BmcBehaviour::Refusing;
+    s.hosts[N2].bmc = BmcBehaviour::Refusing;
     s.run_for(8_500 * MS);
     require(s.is_on(N2))?;
-    s.command(ClientAction::TakeBack(N2));
+    s.command(ClientAction::CancelFencing(N2));
     s.command(ClientAction::Leave(N1));
     s.until_reported(|event| matches!(event, LogEvent::StaysFor { .. }))?;
     s.until(|s| !s.is_on(N2))?;
-    s.hosts[N2].card = BmcBehaviour::Good;
+    s.hosts[N2].bmc = BmcBehaviour::Good;
     s.assert_soon(|s| s.is_on(N2));
     Ok(())
 }
@@ -127,17 +127,17 @@ fn a_node_powers_on_what_a_slow_bmc_powered_off_even_without_quorum() {
 #[test]
 fn a_node_that_shuts_down_after_a_late_power_off_still_powers_its_peer_on() {
     check_scenario(&ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
-        s.hosts[N2].card = BmcBehaviour::Slow;
+        s.hosts[N2].bmc = BmcBehaviour::Slow;
         s.command(ClientAction::Fence(N2));
         require(s.until_power_off_sent(N2)? == N1)?;
-        s.hosts[N2].card = BmcBehaviour::Refusing;
+        s.hosts[N2].bmc = BmcBehaviour::Refusing;
         s.run_for(8_500 * MS);
         require(s.is_on(N2))?;
-        s.command(ClientAction::TakeBack(N2));
+        s.command(ClientAction::CancelFencing(N2));
         s.until(|s| !s.is_on(N2))?;
         s.command(ClientAction::Leave(N1));
         s.run_for(4 * SECOND);
-        s.hosts[N2].card = BmcBehaviour::Good;
+        s.hosts[N2].bmc = BmcBehaviour::Good;
         s.assert_soon(|s| s.is_on(N2));
         Ok(())
     });

@@ -123,7 +123,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         let remote_args = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
         let mut answers = ssh::run_on_nodes(&others, &remote_args);
         answers.retain(|answer| {
-            !answer.said.as_ref().is_err_and(|reason| is_already_destroyed(reason))
+            !answer.output.as_ref().is_err_and(|reason| is_already_destroyed(reason))
         });
         ssh::print_results(&answers, &remote_args)?;
     }

@@ -142,7 +142,7 @@ fn set_link_priority(link: u32, priority: u8) -> Result<(), Error> {
 /// # Errors
 /// When the cluster refuses the link mode.
 pub fn set_link_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
-    client.submit(&ClientRequest::Agree(ClusterSetting::LinkMode(mode)))?;
+    client.submit(&ClientRequest::ChangeSetting(ClusterSetting::LinkMode(mode)))?;
     out!("{}", describe_link_mode(mode));
     Ok(())
 }

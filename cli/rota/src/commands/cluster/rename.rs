@@ -54,7 +54,7 @@ pub fn rename_cluster(args: &CommandArgs<'_>) -> Result<(), Error> {
     let dependent_rules =
         ["#cluster-name", "#site-name"].map(|word| references::ids_containing(&cib.config, word));
     require_force(args, "these rules may depend on the cluster's name", &dependent_rules.concat())?;
-    client.submit(&ClientRequest::Agree(ClusterSetting::Name((*name).into())))?;
+    client.submit(&ClientRequest::ChangeSetting(ClusterSetting::Name((*name).into())))?;
     out!("The cluster is now named {name}.");
     Ok(())
 }
@@ -238,7 +238,7 @@ fn require_force(args: &CommandArgs<'_>, problem: &str, ids: &[String]) -> Resul
         eprintln!("warning: {problem}: {}", ids.join(", "));
         return Ok(());
     }
-    Err(Error::Doubted(format!(
+    Err(Error::NeedsForce(format!(
         "{problem}: {}. Nothing was changed; to continue anyway, use --force",
         ids.join(", ")
     )))

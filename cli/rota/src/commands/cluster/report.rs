@@ -47,7 +47,7 @@ fn write_report(args: &CommandArgs<'_>) -> Result<(), Error> {
     let mut report = Report::collect(&config_dir, period)?;
     let [from, to] =
         [period.from_ms, period.to_ms].map(|ms| ms.map_or("none".to_owned(), |ms| ms.to_string()));
-    for HostResult { host, said: output } in
+    for HostResult { host, output } in
         ssh::run_on_nodes(&others, &["cluster", "report-files", &from, &to])
     {
         // A login script may print lines of its own.

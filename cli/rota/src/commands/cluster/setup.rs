@@ -198,7 +198,7 @@ fn check_ssh_access(new_nodes: &[&NewNode<'_>]) -> Result<(), Error> {
     let hosts: Vec<SshHost<'_>> = new_nodes.iter().map(|new_node| new_node.ssh_host()).collect();
     let answers = ssh::run_in_parallel(ssh::connect_timeout(), &hosts, &["--version"]);
     let failed = answers.iter().filter_map(|answer| {
-        let reason = answer.said.as_ref().err()?;
+        let reason = answer.output.as_ref().err()?;
         Some(format!("\n  {}: {reason}", answer.host))
     });
     let failed: String = failed.collect();

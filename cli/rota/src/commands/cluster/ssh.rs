@@ -56,7 +56,7 @@ pub struct HostResult {
     /// The name of the host that the command ran on.
     pub host: String,
     /// The command's standard output on success, or its error message on failure.
-    pub said: Result<String, String>,
+    pub output: Result<String, String>,
 }
 
 /// Runs `rota` with `args` on all `hosts` in parallel, over ssh.
@@ -78,7 +78,7 @@ pub fn run_on_nodes_with_timeout(
 pub fn run_in_parallel(timeout: Duration, hosts: &[SshHost<'_>], args: &[&str]) -> Vec<HostResult> {
     let run = |host: &SshHost<'_>| HostResult {
         host: host.name.to_owned(),
-        said: run_with_address_fallback(timeout, host, &rota(args), "")
+        output: run_with_address_fallback(timeout, host, &rota(args), "")
             .map_err(|error| error.to_string()),
     };
     std::thread::scope(|scope| {
@@ -189,7 +189,7 @@ fn capture(command: &mut Command, input: &str) -> Result<String, SshError> {
 /// When any host failed. The message gives the command to run there.
 pub fn print_results(results: &[HostResult], args: &[&str]) -> Result<(), Error> {
     let mut failed = String::new();
-    for HostResult { host, said: output } in results {
+    for HostResult { host, output } in results {
         match output {
             Ok(output) => {
                 let prefix = format!("{host}: ");

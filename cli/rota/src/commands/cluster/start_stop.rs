@@ -236,7 +236,7 @@ fn warn_about_outages(cib: &Cib, report: &rota_status::Status, is_leaving: impl 
     let leaving =
         Vec::from_iter(report.nodes.iter().map(|it| it.name.as_str()).filter(|it| is_leaving(it)));
     let evaluator = Evaluator::new(
-        Some(&report.restraint),
+        Some(&report.scheduler_context),
         rota_client::host::clock::now(),
         rota_settings::system_zone(),
     );
@@ -476,7 +476,7 @@ mod tests {
             name: format!("n{id}").as_str().into(),
             state: *state,
             votes: true,
-            life: None,
+            incarnation: None,
             witness: false,
         });
         nodes.collect()

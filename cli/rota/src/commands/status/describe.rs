@@ -84,7 +84,7 @@ pub(crate) fn describe_resource_with(
         _ => "",
     };
     let role = if is_unknown { "Unknown" } else { &resource.role };
-    let mut state = resource.doing.as_deref().unwrap_or(role).to_owned();
+    let mut state = resource.pending_state.as_deref().unwrap_or(role).to_owned();
     for name in &resource.nodes {
         state += &format!(" {name}{}", mark(name));
     }
@@ -129,7 +129,7 @@ mod tests {
             name: "n1".into(),
             state,
             votes: true,
-            life: None,
+            incarnation: None,
             witness: false,
             watchdog_s: None,
         };
@@ -139,7 +139,7 @@ mod tests {
             parents: Vec::new(),
             role: "Started".into(),
             nodes: vec!["n1".into()],
-            doing: None,
+            pending_state: None,
             failed: false,
             managed: true,
             blocked: false,

@@ -158,9 +158,9 @@ fn render_fence_race(race: &FenceRaceTiming, out: &mut StyledText) {
 
 fn render_report(outcome: &CheckReport) -> StyledText {
     let CheckReport { reach: coverage, query_failures, fence_race } = outcome;
-    let mut out = StyledText::from(render_table(&coverage.looks));
-    for device in sorted_unique(coverage.looks.iter().map(|check| check.device.0.as_str())) {
-        let device_checks = || coverage.looks.iter().filter(|check| check.device.0 == *device);
+    let mut out = StyledText::from(render_table(&coverage.checks));
+    for device in sorted_unique(coverage.checks.iter().map(|check| check.device.0.as_str())) {
+        let device_checks = || coverage.checks.iter().filter(|check| check.device.0 == *device);
         let sessions: BTreeSet<&str> =
             device_checks().filter_map(|check| check.session.as_deref()).collect();
         let trips = device_checks().filter_map(|check| check.round_trip_us);
@@ -169,9 +169,9 @@ fn render_report(outcome: &CheckReport) -> StyledText {
             *out.in_colour(None) +=
                 &format!("{device}: {session}{}\n", slowest.as_deref().unwrap_or_default());
         }
-        let concerns: BTreeSet<&str> =
-            device_checks().flat_map(|l| &l.concerns).map(|c| c.as_str()).collect();
-        concerns.iter().for_each(|concern| {
+        let warnings: BTreeSet<&str> =
+            device_checks().flat_map(|l| &l.warnings).map(|c| c.as_str()).collect();
+        warnings.iter().for_each(|concern| {
             *out.in_colour(Colour::Red) += &format!("  ! {device}: {concern}\n")
         });
     }
@@ -190,7 +190,7 @@ fn render_report(outcome: &CheckReport) -> StyledText {
         *out.in_colour(Colour::Red) += &format!("  ! {}\n", cover.describe_failures());
     }
     coverage
-        .troubles
+        .problems
         .iter()
         .for_each(|problem| *out.in_colour(Colour::Red) += &format!("  ! {problem}\n"));
     out.push_str(&format!("{}.\n", coverage.verdict));
@@ -258,7 +258,7 @@ mod tests {
 
     fn device_check(node: &str, reply: Reply) -> DeviceCheck {
         DeviceCheck {
-            misleads: false,
+            controls_wrong_host: false,
             node: node.into(),
             device: "fence-n2".into(),
             target: Some("n2".into()),
@@ -267,7 +267,7 @@ mod tests {
             took_ms: 12,
             round_trip_us: Some(400),
             session: Some("cipher suite 17, operator".into()),
-            concerns: vec!["it has a hole".into()],
+            warnings: vec!["it has a hole".into()],
         }
     }
 
@@ -283,7 +283,7 @@ mod tests {
                       fence-n2  n2   on, 12 ms  NO        n/a (self)\n";
         assert_eq!(render_table(&checks), expected);
         let coverage = CoverageReport {
-            looks: checks,
+            checks,
             verdict: "n2 can be fenced".into(),
             ..CoverageReport::default()
         };

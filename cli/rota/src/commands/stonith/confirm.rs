@@ -43,7 +43,7 @@ pub fn confirm_fencing(args: &CommandArgs<'_>) -> Result<(), Error> {
                 ""
             };
             let held = report
-                .restraint
+                .scheduler_context
                 .held_promotions
                 .iter()
                 .filter(|(_, holder)| holder.as_str() == node);
@@ -91,7 +91,7 @@ fn query_power_status(client: &mut Client, report: &Status, node: &str) -> Vec<D
     let targets_node =
         |check: &DeviceCheck| check.target.as_ref().is_some_and(|name| name.as_str() == node);
     let known =
-        client.test_fence_devices("", &[]).map(|coverage| coverage.looks).unwrap_or_default();
+        client.test_fence_devices("", &[]).map(|coverage| coverage.checks).unwrap_or_default();
     let mut devices: BTreeSet<String> = known
         .iter()
         .filter(|check| targets_node(check))
@@ -111,7 +111,7 @@ fn query_power_status(client: &mut Client, report: &Status, node: &str) -> Vec<D
         let Ok(coverage) = client.test_fence_devices(executor.name.as_str(), &devices) else {
             continue;
         };
-        found = coverage.looks;
+        found = coverage.checks;
         found.retain(|check| targets_node(check) && check.node == executor.name);
         if found.iter().any(DeviceCheck::succeeded) {
             break;

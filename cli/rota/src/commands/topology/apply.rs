@@ -232,7 +232,7 @@ fn run_edit_command(
         agents,
         local_node: None,
         now: now(),
-        restraint: None,
+        scheduler_context: None,
         zone: zone(),
         softdog_device: rota_client::host::watchdogs::selected_softdog,
     };

@@ -98,7 +98,7 @@ impl<'s> Permissions<'s> {
             ClientRequest::Dampened(write) => self.check_dampening(write),
             ClientRequest::Ticket(_) => Err(Denial::Change),
             ClientRequest::Fence { target, .. }
-            | ClientRequest::TakeBack { target, .. }
+            | ClientRequest::CancelFencing { target, .. }
             | ClientRequest::Confirm { target, .. }
             | ClientRequest::Unblock(target) => Err(Denial::Fence(target.0.clone())),
             _ => Err(Denial::Administration),

@@ -33,7 +33,7 @@ impl AdminService {
         let node = cluster::await_remote_enrollment(self.inputs(), name.to_string()).await?;
         let seconds = lifetime.as_secs();
         self.issue_token(caller, |digest| {
-            ClientRequest::Remote(RemoteEvent::TokenMade { node, digest, seconds })
+            ClientRequest::Remote(RemoteEvent::TokenCreated { node, digest, seconds })
         })
         .await
     }

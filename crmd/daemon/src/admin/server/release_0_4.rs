@@ -164,14 +164,16 @@ fn parse_alter(request: wire::AlterRequest) -> Result<ClientRequest, String> {
     Ok(match request.what.ok_or("the request names no setting")? {
         What::Keys(_) => ClientRequest::RotateKeys,
         What::Link(it) => ClientRequest::Links(LinkChangeRequest::parse(it.link, it.addresses)?),
-        What::Timing(it) => ClientRequest::LostAfter(it.lost_after_ms.map(Duration::from_millis)),
+        What::Timing(it) => {
+            ClientRequest::DetectionTime(it.lost_after_ms.map(Duration::from_millis))
+        }
         What::Finalize(_) => ClientRequest::Finalize,
-        What::Name(name) => ClientRequest::Agree(ClusterSetting::Name(name.into())),
+        What::Name(name) => ClientRequest::ChangeSetting(ClusterSetting::Name(name.into())),
         What::Priority(it) => {
-            ClientRequest::Agree(ClusterSetting::link_priority(it.link, it.priority)?)
+            ClientRequest::ChangeSetting(ClusterSetting::link_priority(it.link, it.priority)?)
         }
         What::LinkMode(name) => match LinkMode::from_name(&name) {
-            Some(mode) => ClientRequest::Agree(ClusterSetting::LinkMode(mode)),
+            Some(mode) => ClientRequest::ChangeSetting(ClusterSetting::LinkMode(mode)),
             None => return Err(format!("there is no link_mode {name:?}")),
         },
     })

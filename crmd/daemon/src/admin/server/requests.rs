@@ -58,8 +58,8 @@ impl AdminService {
         self.complete(caller, &mut request).await?;
         match request {
             ClientRequest::Change(change) => self.change_cib(caller, change).await,
-            ClientRequest::Fence { target, wish, .. } => {
-                self.fence_node(caller, target, wish).await
+            ClientRequest::Fence { target, goal, .. } => {
+                self.fence_node(caller, target, goal).await
             }
             ClientRequest::Links(change) => self.change_links(caller, change).await,
             ClientRequest::CreateJoinToken(lifetime) => {
@@ -80,7 +80,8 @@ impl AdminService {
         let resolve = |name: &NodeName| fence::resolve_node_name(self.inputs(), name.to_string());
         let author = caller.user.author();
         match request {
-            ClientRequest::Fence { target, by, .. } | ClientRequest::TakeBack { target, by } => {
+            ClientRequest::Fence { target, by, .. }
+            | ClientRequest::CancelFencing { target, by } => {
                 (*target, *by) = (resolve(target).await?, author);
             }
             ClientRequest::Confirm { target, by } => {
@@ -105,7 +106,7 @@ impl AdminService {
                 cluster::resolve_link_change(self.inputs(), change).await?
             }
             ClientRequest::Dampened(write) => write.delay = whole_millis(write.delay),
-            ClientRequest::LostAfter(time) => *time = time.map(whole_millis),
+            ClientRequest::DetectionTime(time) => *time = time.map(whole_millis),
             ClientRequest::Finalize => cluster::await_comparison(self.inputs()).await,
             ClientRequest::Ticket(update) => {
                 for action in update.actions.clone() {
@@ -140,11 +141,11 @@ impl AdminService {
         self.commit_submission(submission, caller.wait).await.map(commit::encode_reply)
     }
 
-    async fn fence_node(&self, caller: &Caller, target: NodeName, wish: FenceGoal) -> SubmitResult {
+    async fn fence_node(&self, caller: &Caller, target: NodeName, goal: FenceGoal) -> SubmitResult {
         let by = caller.user.author();
-        let waiter = FenceWaiter::new(self.inputs(), &target, wish).await?;
+        let waiter = FenceWaiter::new(self.inputs(), &target, goal).await?;
         let guard = fence::CancelOnDrop::new(self.inputs(), target.clone(), by.clone());
-        let reply = self.commit(caller, ClientRequest::Fence { target, wish, by }).await?;
+        let reply = self.commit(caller, ClientRequest::Fence { target, goal, by }).await?;
         if reply.is_err() {
             return Ok(commit::encode_reply(reply));
         }

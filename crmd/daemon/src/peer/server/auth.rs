@@ -60,7 +60,7 @@ mod tests {
     use std::sync::Arc;
     use std::task::{Context, Poll};
 
-    use rota_rpc::peer::Looks;
+    use rota_rpc::peer::DeviceChecks;
     use rota_rpc::peer::peer_client::PeerClient;
     use rota_rpc::peer::peer_server::PeerServer;
     use rota_settings::{CertificateAuthority, server_name};
@@ -130,7 +130,7 @@ mod tests {
             let tls = identity.into_iter().fold(tls, ClientTlsConfig::identity);
             let route = Endpoint::from_shared(format!("https://{address}")).unwrap();
             let channel = route.tls_config(tls).unwrap().connect().await.unwrap();
-            PeerClient::new(channel).hear_looks(Looks::default()).await.unwrap_err().code()
+            PeerClient::new(channel).hear_looks(DeviceChecks::default()).await.unwrap_err().code()
         };
         assert_eq!(ask(None).await, tonic::Code::Unauthenticated);
         assert_eq!(ask(Some(identity(3))).await, tonic::Code::PermissionDenied);

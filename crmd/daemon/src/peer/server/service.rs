@@ -8,7 +8,7 @@ use rota_engine::message::Message;
 use rota_rpc::peer::envelope::Body;
 use rota_rpc::peer::peer_server::Peer;
 use rota_rpc::peer::{
-    Delivered, Envelope, LinksReply, LinksRequest, Looks, NeighbourReply, NeighbourRequest,
+    Delivered, DeviceChecks, Envelope, LinksReply, LinksRequest, NeighbourReply, NeighbourRequest,
     TryDevicesRequest,
 };
 use rota_types::NodeId;
@@ -27,10 +27,10 @@ use crate::rpc::{run_blocking, shutting_down_error};
 #[tonic::async_trait]
 pub trait FencingHandler: Send + Sync {
     /// Checks these devices from this node; all of them if none is named.
-    async fn check_devices(&self, devices: &[String]) -> Result<Looks, Status>;
+    async fn check_devices(&self, devices: &[String]) -> Result<DeviceChecks, Status>;
 
     /// Records the results of another node's check.
-    fn record_checks(&self, results: &Looks) -> Result<(), Status>;
+    fn record_checks(&self, results: &DeviceChecks) -> Result<(), Status>;
 
     /// This node's address on the network of the fence devices.
     async fn own_address(&self, request: NeighbourRequest) -> Result<NeighbourReply, Status>;
@@ -157,12 +157,15 @@ impl Peer for PeerService {
     async fn try_devices(
         &self,
         request: Request<TryDevicesRequest>,
-    ) -> Result<Response<Looks>, Status> {
+    ) -> Result<Response<DeviceChecks>, Status> {
         self.authorize(&request).await?.1.mark_authenticated();
         self.handlers.fencing.check_devices(&request.get_ref().devices).await.map(Response::new)
     }
 
-    async fn hear_looks(&self, request: Request<Looks>) -> Result<Response<Delivered>, Status> {
+    async fn hear_looks(
+        &self,
+        request: Request<DeviceChecks>,
+    ) -> Result<Response<Delivered>, Status> {
         self.authorize(&request).await?;
         self.handlers.fencing.record_checks(request.get_ref())?;
         Ok(Response::new(Delivered {}))

@@ -203,7 +203,7 @@ impl FenceRace {
         let request = Request {
             target: self.peer_name.clone(),
             incarnation: Some(self.incarnation),
-            wish: if self.stays_off { FenceGoal::Off } else { FenceGoal::Reboot },
+            goal: if self.stays_off { FenceGoal::Off } else { FenceGoal::Reboot },
             delay: RequestDelay::Skip,
             anew: false,
             requested_by: "its peer".into(),

@@ -41,9 +41,9 @@ pub(super) fn add_request(
         return Err(ApplyError::UnknownNode { node: target.clone() });
     }
     // Fill in the target's incarnation, which a requester that has just started does not know yet.
-    request.life = request.life.or_else(|| state.member_incarnation(target));
+    request.incarnation = request.incarnation.or_else(|| state.member_incarnation(target));
     apply_node_event(state, target, NodeEvent::Requested(&request), at);
-    state_changes.push(StateChange::FenceAsked(target.clone()));
+    state_changes.push(StateChange::FenceRequested(target.clone()));
     Ok(())
 }
 
@@ -55,7 +55,7 @@ pub(super) fn cancel_request(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    if state.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
+    if state.watchdog_of(target).is_some_and(|armed| armed.is_reset_pending) {
         return Err(ApplyError::WatchdogResetPending { target: target.clone() });
     }
     let Some(request) = state.fence_request(target).cloned() else {
@@ -63,7 +63,7 @@ pub(super) fn cancel_request(
     };
     apply_node_event(state, target, NodeEvent::Cancelled, at);
     FencingHistory::new(state).record_cancellation(target, &request, user, at);
-    state_changes.push(StateChange::FenceTakenBack);
+    state_changes.push(StateChange::FencingCancelled);
     Ok(())
 }
 
@@ -129,7 +129,7 @@ pub(super) fn apply_verdict(
     }
     if is_earlier_boot(state, node, incarnation) {
         let is_same_boot = |request: &ManualFenceRequest| {
-            request.life.map(|old| old.boot) == Some(incarnation.boot)
+            request.incarnation.map(|old| old.boot) == Some(incarnation.boot)
         };
         if state.fence_request(target).is_some_and(is_same_boot) {
             Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
@@ -171,7 +171,7 @@ fn apply_fencing_without_incarnation(
     state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let target = &verdict.target;
-    if state.fence_request(target).is_some_and(|request| request.life.is_none()) {
+    if state.fence_request(target).is_some_and(|request| request.incarnation.is_none()) {
         Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
     }
     if state.incarnation_of(node).is_none() && !state.is_lost(node) {

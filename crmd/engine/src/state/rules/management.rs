@@ -22,7 +22,7 @@ pub(super) fn record(
     if !before.is_resumed_by(next) {
         return;
     }
-    state_changes.push(StateChange::Doubt);
+    state_changes.push(StateChange::ProbeDue);
     // The parameters in use come first: a change of the configuration still has to be applied.
     let resumed = resumed_instances(state, &before, next);
     resumed.iter().for_each(|key| Instances::new(state).request_probe(key, ProbeCause::Unknown));

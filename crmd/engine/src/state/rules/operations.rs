@@ -59,9 +59,9 @@ pub(in crate::state) fn propagate_result(
     track_notifications(state, result);
     HostLists::new(state).record_result(&key.name, result);
     let ended = if result.is_unexpected() {
-        OperationOutcome::Unexpectedly
+        OperationOutcome::Unexpected
     } else {
-        OperationOutcome::Well
+        OperationOutcome::Expected
     };
     let operation = result.record.key.clone().unwrap_or_default();
     state_changes.push(StateChange::Operation {
@@ -88,7 +88,7 @@ pub(in crate::state) fn propagate_result(
 fn track_notifications(state: &mut ClusterState, result: &OperationResult) {
     // Skip incarnations that have ended; their successors need no notification.
     let is_live = |node: &Member| state.incarnation_of(node.id).is_some() || state.is_lost(node.id);
-    let deliverable = result.afterwards.as_deref().cloned().and_then(|mut notices| {
+    let deliverable = result.post_notifications.as_deref().cloned().and_then(|mut notices| {
         notices.retain(|node, _| state.node_named(node).is_some_and(is_live)).then_some(notices)
     });
     Notifications::new(state).record_result(result, deliverable);
@@ -166,7 +166,7 @@ pub(crate) fn write_changed_rows_to_cib(
     changed.iter().for_each(|key| CibStore::new(state).write_row_to_cib_history(key, None, at));
     // Report a missing probe first, so that the DC dispatches nothing more from its outdated transition.
     if changed.iter().any(|key| InstanceReader::new(state).lacks_probe(key)) {
-        state_changes.insert(0, StateChange::Doubt);
+        state_changes.insert(0, StateChange::ProbeDue);
     }
     state_changes.push(StateChange::Instances(changed));
 }
@@ -192,6 +192,6 @@ pub(super) fn confirm_stopped(
         return Err(ApplyError::NodeIsUnclean { node: member.name });
     }
     Instances::new(state).confirm_stopped(resource, &member, at)?;
-    state_changes.push(StateChange::Doubt);
+    state_changes.push(StateChange::ProbeDue);
     Ok(())
 }

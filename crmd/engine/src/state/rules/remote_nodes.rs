@@ -50,7 +50,7 @@ fn apply_event(
     let (node, change) = match event {
         RemoteEvent::Added(nodes) => return add_remotes(state, nodes, at, changes),
         RemoteEvent::Removed(nodes) => return remove_remotes(state, nodes, at, changes),
-        RemoteEvent::TokenMade { node, digest, seconds } => {
+        RemoteEvent::TokenCreated { node, digest, seconds } => {
             let expires = WallTime(at.0.saturating_add_unsigned(*seconds));
             Arc::make_mut(&mut state.remotes).set_token(*node, *digest, expires)?;
             return Ok(());

@@ -35,7 +35,7 @@ pub(super) fn on_reboot(state: &mut ClusterState, at: WallTime) -> Result<(), Ap
     let in_use: Vec<NodeId> = in_use.map(|it| it.node.id).collect();
     for node in offline_hosts(state)
         .into_iter()
-        .filter(|_| state.reached >= RELEASE_0_5)
+        .filter(|_| state.feature_level >= RELEASE_0_5)
         .collect::<Vec<_>>()
     {
         Arc::make_mut(&mut state.remotes).set_power_check(node, Some(PowerCheck::Due))?;
@@ -58,7 +58,7 @@ pub(super) fn on_power_checked(
             forget(state, node, at)?;
         }
     }
-    state_changes.push(StateChange::Doubt);
+    state_changes.push(StateChange::ProbeDue);
     Ok(())
 }
 
@@ -85,7 +85,7 @@ pub(super) fn on_session_request(
         Arc::make_mut(&mut state.remotes).set_power_check(node, None)?;
     }
     let offline = offline_hosts(state);
-    state_changes.extend((!offline.is_empty()).then_some(StateChange::Doubt));
+    state_changes.extend((!offline.is_empty()).then_some(StateChange::ProbeDue));
     offline.into_iter().try_for_each(|node| forget(state, node, at))
 }
 

@@ -50,12 +50,12 @@ impl EventKind {
             _ if event.as_command().is_some() => Self::Administration,
             HistoryEvent::Configured(_) => Self::Configuration,
             HistoryEvent::Timing { .. }
-            | HistoryEvent::Agreed { .. }
-            | HistoryEvent::Altered { .. } => Self::Administration,
+            | HistoryEvent::SettingChanged { .. }
+            | HistoryEvent::Administered { .. } => Self::Administration,
             HistoryEvent::Planned { .. } => Self::Transition,
             HistoryEvent::Operation { .. } => Self::Operation,
             HistoryEvent::Node { .. } => Self::Membership,
-            HistoryEvent::Fencing { .. } | HistoryEvent::FenceAsked { .. } => Self::Fencing,
+            HistoryEvent::Fencing { .. } | HistoryEvent::FenceRequested { .. } => Self::Fencing,
             HistoryEvent::Attribute { .. } => Self::Attribute,
             HistoryEvent::Service { .. } => Self::Availability,
         }

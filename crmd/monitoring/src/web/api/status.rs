@@ -114,6 +114,6 @@ pub(super) async fn get(call: Call) -> Result<ClusterStatus, RequestError> {
         resources: resources.collect(),
         services: services.collect(),
         pending_actions: report.pending.iter().map(Text::to_string).collect(),
-        problems: report.troubles.iter().map(|problem| problem.what.to_string()).collect(),
+        problems: report.problems.iter().map(|problem| problem.what.to_string()).collect(),
     })
 }

@@ -46,7 +46,7 @@ impl SessionHandler {
 
     pub(super) fn choose_fault(&self, direction: Direction, datagram: &[u8]) -> PacketFault {
         let mut fault = PacketFault::Pass;
-        self.bmc.with_behaviour(|b| fault = (b.weather)(direction, payload_type(datagram)));
+        self.bmc.with_behaviour(|b| fault = (b.network_faults)(direction, payload_type(datagram)));
         fault
     }
 
@@ -310,7 +310,7 @@ fn set_privilege(data: &[u8], max: u8, level: &mut u8) -> (u8, Vec<u8>) {
 async fn execute_command(bmc: &Bmc, command: Command, data: &[u8]) -> (u8, Vec<u8>) {
     match command {
         packet::GET_CHASSIS_STATUS => {
-            bmc.lock_log().looks += 1;
+            bmc.lock_log().power_queries += 1;
             let mut slow = false;
             bmc.with_behaviour(|b| {
                 slow = b.looks_before_off > 0;
@@ -332,8 +332,8 @@ async fn execute_command(bmc: &Bmc, command: Command, data: &[u8]) -> (u8, Vec<u
 }
 
 async fn chassis_control(bmc: &Bmc, operation: Option<u8>) -> u8 {
-    let (mut code, mut stuck) = (None, false);
-    bmc.with_behaviour(|b| (code, stuck) = (b.control_code, b.stuck));
+    let (mut code, mut ignores_commands) = (None, false);
+    bmc.with_behaviour(|b| (code, ignores_commands) = (b.control_code, b.ignores_commands));
     let on = match (code, operation) {
         (Some(code), _) => return code,
         (None, Some(0)) => false,
@@ -342,7 +342,7 @@ async fn chassis_control(bmc: &Bmc, operation: Option<u8>) -> u8 {
         (None, Some(_) | None) => return 0xcc,
     };
     bmc.lock_log().controls.extend(operation);
-    match if stuck { Some(()) } else { bmc.power.set(on).await } {
+    match if ignores_commands { Some(()) } else { bmc.power.set(on).await } {
         Some(()) => 0,
         None => 0xff,
     }

@@ -29,7 +29,7 @@ impl Bmc {
     ) -> Response<ResponseBody> {
         let (head, body) = request.into_parts();
         let path = head.uri.path().trim_end_matches('/').to_owned();
-        let fault = self.with_behaviour(|b| (b.whims)(head.method.as_str(), &path));
+        let fault = self.with_behaviour(|b| (b.fault_injector)(head.method.as_str(), &path));
         if let RequestFault::Refused(status, id, text) = fault {
             return error_response(status, id, text);
         }
@@ -106,7 +106,7 @@ impl Bmc {
     }
 
     async fn get_system(&self, system: &str) -> Response<ResponseBody> {
-        locked(&self.log).looks += 1;
+        locked(&self.log).power_queries += 1;
         let Some(on) = self.power.is_on().await else {
             return error_response(500, "Base.1.12.InternalError", "The power program failed.");
         };
@@ -171,7 +171,7 @@ impl Bmc {
             let id = if to_on { "IDRAC.2.8.PSU502" } else { "IDRAC.2.8.PSU501" };
             return error_response(409, id, "The server is already in that power state.");
         }
-        if !self.with_behaviour(|b| b.stuck) && self.power.set(to_on).await.is_none() {
+        if !self.with_behaviour(|b| b.ignores_commands) && self.power.set(to_on).await.is_none() {
             return error_response(500, "Base.1.12.InternalError", "The power program failed.");
         }
         locked(&self.log).resets.push(kind.into());

@@ -49,7 +49,7 @@ impl Data {
         } else if let Some(position) = Position::from_grastate(&self.0) {
             return Ok(position);
         } else {
-            let ProgramOutput { status, said: output } = run_recovery()?;
+            let ProgramOutput { status, output } = run_recovery()?;
             if let Some(found) =
                 Position::from_recovery_output(&output).filter(|_| status.success())
             {
@@ -130,7 +130,7 @@ mod tests {
             fs::create_dir(directory.path().join(name)).unwrap();
         }
         let status = ExitStatus::from_raw(if output == FAILED { 256 } else { 0 });
-        let recovery = || Ok(ProgramOutput { status, said: output.to_owned() });
+        let recovery = || Ok(ProgramOutput { status, output: output.to_owned() });
         Data(directory.path().into()).position(recovery).ok().map(|found| found.to_string())
     }
 

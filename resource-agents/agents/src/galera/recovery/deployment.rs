@@ -166,7 +166,7 @@ impl<'a> Deployment<'a> {
         let mut command = Command::new("journalctl");
         command.args(["--quiet", "--boot", "--output=cat"]);
         command.arg(format!("--since={KOLLA_QUIET_PERIOD}")).args(["--grep", KOLLA_TASK_PATTERN]);
-        let ProgramOutput { status, said: output } = run(&mut command, self.tool_timeout())?;
+        let ProgramOutput { status, output } = run(&mut command, self.tool_timeout())?;
         // Without a match, the output is empty and the exit code depends on the version.
         if status.success() || output.is_empty() {
             return Ok(!output.is_empty());

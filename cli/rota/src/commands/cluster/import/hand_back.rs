@@ -60,7 +60,7 @@ pub(super) fn run(force: bool) -> Result<(), Error> {
     for (host, survey) in hosts.remotes.iter().zip(hosts::in_parallel(&hosts.remotes, Host::survey))
     {
         if !survey.is_ok_and(|it| it.has(Fact::PacemakerRemoteInstalled)) && !force {
-            return Err(Error::Doubted(format!(
+            return Err(Error::NeedsForce(format!(
                 "remote node {} cannot be reached or lacks Pacemaker Remote, so Pacemaker would \
                  fence it. Nothing was changed; to continue anyway, use --force",
                 host.name

@@ -106,7 +106,7 @@ fn check(source: &Source, hosts: &Hosts, version: &str, force: bool) -> Result<(
         )));
     }
     if !harm.is_empty() && !force {
-        return Err(Error::Doubted(format!(
+        return Err(Error::NeedsForce(format!(
             "parts of the cluster would not work as before. Nothing was changed. Resolve these, \
              or accept them with --force:{}",
             list(&harm)
@@ -198,7 +198,7 @@ fn check_saved_config(host: &Host, exported: &Cib) -> Result<(), Error> {
 /// Ends the maintenance mode, unless the probes have found a reason to start, stop or move a service.
 fn activate(force: bool) -> Result<(), Error> {
     let (cib, report) = Client::connect()?.cib_and_status()?;
-    let actions = checks::disturbances(cib, Some(&report.restraint));
+    let actions = checks::disturbances(cib, Some(&report.scheduler_context));
     let list = String::from_iter(actions.iter().map(|it| format!("\n  {it}")));
     if !actions.is_empty() && !force {
         return Err(Error::Unsettled(format!(

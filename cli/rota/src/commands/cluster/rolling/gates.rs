@@ -51,7 +51,7 @@ fn find_node<'s>(status: &'s Status, name: &str) -> Option<&'s NodeReport> {
 pub(super) fn boot_id<'s>(status: &'s Status, name: &str) -> Option<&'s str> {
     find_node(status, name)
         .filter(|node| node.state.is_member())?
-        .life
+        .incarnation
         .as_deref()?
         .split('/')
         .next()
@@ -111,7 +111,7 @@ impl Gates {
         if risks.is_empty() || self.force {
             return Ok((health, loss));
         }
-        Err(Error::Doubted(format!("{}. To continue anyway, use --force", risks.join("; "))))
+        Err(Error::NeedsForce(format!("{}. To continue anyway, use --force", risks.join("; "))))
     }
 
     /// Waits until the node is a member that runs nothing and that the cluster can do without.

@@ -139,7 +139,7 @@ pub(super) fn replace(old: &Progress, new: &Progress) -> Result<(), Error> {
                 agents: &agents,
                 local_node: None,
                 now: now(),
-                restraint: None,
+                scheduler_context: None,
                 zone: zone(),
                 softdog_device: rota_client::host::watchdogs::selected_softdog,
             };
