@@ -1,12 +1,12 @@
 //! Scheduler input: the agents and parameters that the instances of a live cluster run with.
 
 use rota_cib::Text;
-use rota_execution::transition::Params;
-use rota_instance::identity::{Claim, DefinitionStatus, Service};
+use rota_instance::identity::{ DefinitionStatus, };
 use rota_types::{OpKind, strip_instance_suffix};
 use rustc_hash::FxHashMap;
 
-use crate::deleted::RetainedOrdering;
+pub use crate::model::ActiveDefinition;
+use crate::model::RetainedOrdering;
 use crate::model::{NodeIdx, ResourceIdx, WorkingSet};
 
 /// The definitions in use.
@@ -16,34 +16,6 @@ pub struct Definitions {
     pub active: Vec<ActiveDefinition>,
     /// The orderings of the deleted resources that have not stopped yet.
     pub retained_orderings: Vec<RetainedOrdering>,
-}
-
-/// A definition that an instance may be running with.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ActiveDefinition {
-    /// The instance's name.
-    pub instance: Text,
-    /// The node's name.
-    pub node: Text,
-    /// The agent's class, provider and name.
-    pub agent: (Text, Option<Text>, Text),
-    /// The parameters.
-    pub params: Params,
-    /// The digest of the parameters.
-    pub digest: Text,
-    /// Whether the instance may be promoted.
-    pub may_be_promoted: bool,
-    /// Whether an action in flight ends the use of this definition.
-    pub is_being_released: bool,
-}
-
-impl ActiveDefinition {
-    /// The instance's claim on its service.
-    pub fn claim(&self, status: DefinitionStatus) -> Claim<'_> {
-        let (class, provider, name) = &self.agent;
-        let service = Service::new((class, provider.as_deref(), name), &self.params);
-        Claim::new(service, status, self.may_be_promoted)
-    }
 }
 
 impl WorkingSet<'_> {

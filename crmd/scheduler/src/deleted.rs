@@ -1,28 +1,13 @@
 //! Scheduler input: what a live cluster remembers of deleted resources until they have stopped.
 
-use rota_cib::Text;
 use rota_cib::nvset::NvSet;
 
+pub use crate::model::RetainedOrdering;
 use crate::model::{ResourceIdx, WorkingSet};
 use crate::options::Semantics;
 use crate::unpack::resources::mark_orphan;
 
 const MARKER_PREFIX: &str = "rota-deleted-";
-
-/// An ordering of an earlier configuration in which a deleted resource takes part.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RetainedOrdering {
-    /// The primitives that act first.
-    pub first: Vec<Text>,
-    /// Their action.
-    pub first_action: Text,
-    /// The primitives that wait.
-    pub then: Vec<Text>,
-    /// Their action.
-    pub then_action: Text,
-    /// Whether a blocked first action blocks the other.
-    pub is_mandatory: bool,
-}
 
 /// The empty meta set that makes a top-level resource of the scheduler's input an orphan. It is in the CIB, so that a
 /// saved transition can be recomputed.

@@ -44,7 +44,8 @@ pub use current_state::{
 pub use deleted::{RetainedOrdering, deletion_marker};
 pub use graph::agent_params;
 pub use history::multiple_active::failure_to_count;
-pub use limits::{ConfiguredLimits, FenceTrigger, ResourceLimits};
+pub use limits::{ConfiguredLimits, ResourceLimits};
+pub use model::FenceTrigger;
 pub use observers::missing_services;
 pub use options::{Options, Semantics};
 pub use plan::{InstancePlacement, Plan, plan, plan_live, plan_since, plan_with_limits};

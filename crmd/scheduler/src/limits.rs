@@ -8,7 +8,7 @@ use rota_instance::management::Management;
 use rota_types::strip_instance_suffix;
 
 use crate::assign::Assignment;
-use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx};
+use crate::model::{FenceTrigger, NodeIdx, NodeType, Requires, ResourceIdx};
 use crate::schedule::probe::is_discovery_enabled;
 
 /// The limits of all configured primitives in one scheduler run.
@@ -21,17 +21,6 @@ pub struct ConfiguredLimits {
     retired: BTreeMap<(Text, Text, Text), DefinitionStatus>,
     fence_triggers: BTreeMap<Text, FenceTrigger>,
     management: Management,
-}
-
-/// Why the scheduler fences a node even if it is online.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FenceTrigger {
-    /// An action of this resource has failed.
-    Failure(Text),
-    /// This ticket was lost.
-    Ticket(Text),
-    /// The node's `terminate` attribute is set.
-    Attribute,
 }
 
 /// The limits of a primitive, or of one instance of a globally unique clone.

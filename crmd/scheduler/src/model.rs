@@ -8,6 +8,7 @@ mod parameters;
 mod properties;
 mod resource;
 mod resource_state;
+mod retained;
 mod scores;
 mod table;
 mod working_set;
@@ -31,3 +32,5 @@ pub(crate) use self::table::{NodeIdx, ResourceIdx, Table, TableIndex, id};
 pub(crate) use self::working_set::{
     HistoryCleanup, NativeRemoteConnection, TicketInfo, WorkingSet,
 };
+pub use node::FenceTrigger;
+pub use retained::{ActiveDefinition, RetainedOrdering};

@@ -8,6 +8,17 @@ use rustc_hash::FxHashMap;
 use super::ResourceIdx;
 use crate::score::INF;
 
+/// Why the scheduler fences a node even if it is online.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FenceTrigger {
+    /// An action of this resource has failed.
+    Failure(Text),
+    /// This ticket was lost.
+    Ticket(Text),
+    /// The node's `terminate` attribute is set.
+    Attribute,
+}
+
 /// The type of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeType {
@@ -43,7 +54,7 @@ pub(crate) struct NodeAvailability {
     /// Why the node must be fenced. Only the first reason is kept.
     pub fence_reason: Option<String>,
     /// The first reason for fencing that does not depend on the membership.
-    pub fence_trigger: Option<crate::FenceTrigger>,
+    pub fence_trigger: Option<FenceTrigger>,
     /// Whether the node is shutting down.
     pub shutdown: bool,
     /// Whether a remote or guest node is being reset through its container or connection.

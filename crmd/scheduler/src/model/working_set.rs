@@ -5,12 +5,12 @@ use rota_cib::{Cib, Text, options};
 use rota_instance::identity::DefinitionStatus;
 use rustc_hash::FxHashMap;
 
+use super::retained::{ActiveDefinition, RetainedOrdering};
 use super::{
     Constraints, GuestSession, NoQuorumPolicy, Node, NodeAvailability, NodeIdx, NodeType,
     PrimitiveConf, Properties, Requires, ResourceHealth, ResourceIdx, ResourceKind, Rsc, Scores,
     Table,
 };
-use crate::definitions::ActiveDefinition;
 use crate::nvset_resolver::{NvPairs, NvSetResolver};
 use crate::options::Semantics;
 
@@ -31,7 +31,7 @@ pub(crate) struct WorkingSet<'a> {
     /// The definitions that may be in use although the configuration no longer has them.
     pub retired_definitions: Vec<(ActiveDefinition, DefinitionStatus)>,
     /// The orderings of the deleted resources that have not stopped yet.
-    pub retained_orderings: Vec<crate::deleted::RetainedOrdering>,
+    pub retained_orderings: Vec<RetainedOrdering>,
     /// Whether there is a fence device or a watchdog.
     pub has_fencer: bool,
     /// Every node, remote and guest nodes among them.
