@@ -133,7 +133,7 @@ fn log_event(event: &LogEvent, cluster: &ClusterState, name: impl Fn(&NodeId) ->
     }
 }
 
-/// Lists up to 12 resources that may be active on `nodes`; `None` if there are none, or below feature level 31.
+/// Lists up to 12 resources that may be active on `nodes`; `None` if there are none.
 fn describe_active_resources(
     nodes: impl IntoIterator<Item = NodeId>,
     cluster: &ClusterState,

@@ -388,7 +388,6 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                 }
                 Outcome::TurnedOn => "powered on again".into(),
                 Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
-                // Keep this prefix: the `crm_mon` of release f44fe766 matches it.
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
                 Outcome::Withdrawn => state.describe_withdrawal(&recorded.entry, index).into(),
             };

@@ -101,7 +101,7 @@ fn combined_availability(
     report: &Status,
 ) -> Option<AvailabilityReport> {
     let absent = report.absent_nodes();
-    // Fence devices are no services, and a daemon up to release 0.3.0 reports none.
+    // Fence devices are no services, so their own state counts.
     let is_active = |id: &str| {
         let mut all = report.resources.iter().filter(|it| strip_instance_suffix(&it.id) == id);
         all.any(|it| it.is_active(&absent) && !it.failed)
