@@ -7,6 +7,7 @@
 //! - Changes: `change` applies them, `validate` checks the result, and `id_generator` generates ids.
 //! - Rules: `evaluate` resolves rules and sets, using `index` and `date`.
 //! - Values: `options` lists the known options, and `value` and `pattern` parse values.
+//! - Access: `access` applies ACLs and hides secrets, using the XML tree and XPath of `dom`.
 //! - Helpers: `walk` visits resources and sets, `excerpt` extracts a few resources, and `suggest` suggests names.
 //!
 //! Terms and semantics are Pacemaker's ("Pacemaker Explained"). Strings are parsed into enums and numbers here.

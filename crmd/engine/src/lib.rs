@@ -18,7 +18,6 @@ mod execution;
 mod fencing;
 mod hash;
 mod host_settings;
-
 pub mod import;
 pub mod limits;
 mod log_event;

@@ -342,7 +342,7 @@ impl Remotes {
             cx.propose_for(ProposalPurpose::Remotes, Entry::Remote(events));
         }
         // Without fencing, assume that lost nodes are down; nothing else would end their pending operations.
-        if !(!is_fencing_enabled) {
+        if is_fencing_enabled {
             return;
         }
         let table = cx.state.instance_table();

@@ -145,7 +145,7 @@ impl Tickets {
     fn track_remote_nodes(&mut self, cx: &Context) {
         let (before, now) = (std::mem::take(&mut self.remote_delays), cx.now.moment);
         self.overdue_on_remotes.clear();
-        if !(cx.state.remotes().len() > 0) {
+        if cx.state.remotes().len() == 0 {
             return;
         }
         let table = cx.state.instance_table();

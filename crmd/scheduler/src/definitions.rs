@@ -1,7 +1,7 @@
 //! Scheduler input: the agents and parameters that the instances of a live cluster run with.
 
 use rota_cib::Text;
-use rota_instance::identity::{ DefinitionStatus, };
+use rota_instance::identity::DefinitionStatus;
 use rota_types::{OpKind, strip_instance_suffix};
 use rustc_hash::FxHashMap;
 

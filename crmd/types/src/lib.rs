@@ -1,4 +1,5 @@
-//! Identifier and time types shared by all crates, the duration parser, shell quoting and XML escaping.
+//! Identifier and time types shared by all crates, the duration parser, shell quoting, XML escaping and the
+//! format of OpenStack's configuration files.
 //!
 //! Each identifier is a newtype, so that a view id cannot be passed as a term.
 

@@ -28,7 +28,7 @@ impl DisplacedAddresses {
     /// `silent` are the members whose heartbeats do not arrive.
     pub fn find(silent: &BTreeSet<NodeId>, state: &ClusterState) -> Self {
         let absent = || silent.iter().copied().chain(state.lost_nodes().map(|(node, _)| node));
-        if !(absent().next().is_some()) {
+        if absent().next().is_none() {
             return Self::default();
         }
         let table = state.instance_table();

@@ -296,7 +296,7 @@ impl Gateway {
         report: Option<&Report>,
         context: &mut GatewayContext<'_>,
     ) {
-        if !(!self.streams.is_empty()) {
+        if self.streams.is_empty() {
             return;
         }
         let table = context.state.instance_table();

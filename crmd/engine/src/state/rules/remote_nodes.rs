@@ -231,7 +231,7 @@ fn may_be_fence_device(state: &ClusterState, instance: &str) -> bool {
 /// Adopts the connections of the guests whose parent is about to be probed. A member that leaves during maintenance
 /// loses its connection resources, while its guests keep their sessions.
 pub(super) fn adopt_guest_connections(state: &mut ClusterState) {
-    if !(state.remotes.has_guests()) {
+    if !state.remotes.has_guests() {
         return;
     }
     let table = state.instance_table();
@@ -300,7 +300,7 @@ pub(super) fn mark_stopped_guests_fenced(
     at: WallTime,
     state_changes: &mut Vec<StateChange>,
 ) {
-    if !(state.remotes.has_guests()) {
+    if !state.remotes.has_guests() {
         return;
     }
     let table = state.instance_table();
