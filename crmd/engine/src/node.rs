@@ -112,7 +112,7 @@ impl Node {
     /// agent journal has or will have.
     pub fn resume(&mut self, now: Now, journaled: &BTreeSet<RunId>) {
         self.cx.now = now;
-        self.execution.resume(journaled, &mut self.cx);
+        self.execution.resume(journaled, &self.cx);
     }
 
     /// Handles one input. The next iteration of the event loop executes its outputs.
@@ -270,7 +270,7 @@ impl Node {
         let now = self.cx.now;
         self.quorum_loss.agent_ended(now, run, &outcome);
         self.tickets.agent_ended(now, run, &outcome);
-        self.execution.agent_ended(run, outcome, &mut self.cx);
+        self.execution.agent_ended(run, outcome, &self.cx);
     }
 
     fn route_acknowledgement(&mut self, acknowledgement: HostAcknowledgement) {

@@ -6,9 +6,9 @@
 pub mod action_request;
 mod agent;
 mod definition;
-mod executor;
 mod instance_row;
 mod job;
+mod machine;
 pub mod notifications;
 mod persistent_state;
 pub mod record;
@@ -17,7 +17,7 @@ mod report;
 
 pub use agent::{AgentOutcome, ExecStatus, Now, PlugsByNode, RunId};
 pub use definition::{Definition, is_validation};
-pub use executor::{ExecutionPermit, Executor, Output};
 pub use instance_row::{Instance, Intent};
+pub use machine::{ExecutionPermit, Executor, Output};
 pub use persistent_state::PersistentState;
 pub use report::{OperationResult, Report};

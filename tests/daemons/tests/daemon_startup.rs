@@ -92,7 +92,7 @@ fn reload_checks_the_feature_level_of_the_new_program() {
     let check = |level: &str| {
         host.daemon_command(&host.rotad).args(["check", "--understands", level]).output().unwrap()
     };
-    assert!(check("0").status.success());
+    assert!(check(&rota_engine::level::FLOOR.to_string()).status.success());
     let refused = check("4000000000");
     assert!(
         !refused.status.success() && stdout_text(&refused).contains("feature level 4000000000")

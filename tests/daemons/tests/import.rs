@@ -31,6 +31,10 @@ fn transient_attributes(cib: &Cib) -> BTreeMap<(String, String), String> {
 /// What an import must reproduce exactly.
 fn owned_data(state: &ClusterState) -> [(&'static str, String); 12] {
     let version = state.cib.header.version;
+    // Level 35 has no use for the attribute in which the nodes announced their levels.
+    let private =
+        state.private.iter().flat_map(|(node, values)| values.iter().map(move |it| (node, it)));
+    let private = Vec::from_iter(private.filter(|(_, (name, _))| *name != "#rota-level"));
     let remotes = state.remotes().map(|it| (&it.node, &it.kind, it.key, it.token));
     let held_off =
         state.all_nodes().filter(|it| state.power_state(&it.name) == PowerState::HeldOff);
@@ -39,7 +43,7 @@ fn owned_data(state: &ClusterState) -> [(&'static str, String); 12] {
     [
         ("configuration", rota_cib::xml::write_config(&state.cib.config)),
         ("version", format!("{}.{}", version.admin_epoch, version.epoch)),
-        ("attributes", format!("{:?}", (transient_attributes(&state.cib), &state.private))),
+        ("attributes", format!("{:?}", (transient_attributes(&state.cib), private))),
         (
             "nodes",
             format!("{:?}", (&state.name, &state.roster, state.highest_id, &state.witnesses)),

@@ -3,7 +3,9 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use rota_raft::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use prost::Message as _;
+use rota_engine::state::ClusterState;
+use rota_raft::record::{Entry, HardState, Snapshot, SnapshotBody, SnapshotMeta};
 use rota_raft::{
     Bounds, LogStore, MemStore, StoreError, StoreId, SyncProgress, WriteBuffer, WriteJob,
 };
@@ -232,9 +234,13 @@ impl SimDisk {
     pub fn lower_snapshot_level(&self) {
         let mut inner = self.0.borrow_mut();
         let mut snapshot = inner.file.snapshot().expect("reading memory cannot fail");
-        let field = [&b"\xa7reached"[..], &[rota_engine::level::FLOOR as u8]].concat();
-        let at = snapshot.data.windows(field.len()).position(|it| it == field);
-        snapshot.data[at.expect("the snapshot has a level") + field.len() - 1] -= 1;
+        let mut body = SnapshotBody::decode(&snapshot.data[..]).expect("the snapshot is intact");
+        let mut state = ClusterState::decode(&body.payload).expect("the snapshot has a state");
+        assert_eq!(state.feature_level, rota_engine::level::FLOOR);
+        state.feature_level -= 1;
+        body.payload = state.encode().expect("a state has bytes");
+        body.crc = crc32fast::hash(&body.payload);
+        snapshot.data = body.encode_to_vec();
         let first = inner.file.bounds().first;
         let written = inner.file.compact(&snapshot, first).and_then(|()| inner.file.sync());
         written.expect("writing memory cannot fail");

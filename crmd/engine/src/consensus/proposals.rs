@@ -234,7 +234,6 @@ impl Proposals {
 
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
     /// appended to the local log.
-
     pub(crate) fn send(
         &mut self,
         now: Now,

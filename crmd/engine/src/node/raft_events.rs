@@ -360,7 +360,7 @@ impl Node {
             self.step_controller(controller_inputs::for_remote(node, change, is_guest, &self.cx));
             let Some(name) = self.cx.state.name_of(node).cloned() else { continue };
             if is_guest {
-                self.execution.monitor_now(&name.0, &mut self.cx);
+                self.execution.monitor_now(&name.0, &self.cx);
             } else if let RemoteChange::Joined | RemoteChange::Returned = change
                 && let Some(incarnation) = self.cx.state.incarnation_of(node)
             {

@@ -18,7 +18,7 @@ use rota_types::{Incarnation, Moment, NodeId, NodeName, Text, strip_instance_suf
 use serde::{Deserialize, Serialize};
 
 use crate::executor::agent::{AgentOutcome, Now, RunId};
-use crate::executor::executor::{ExecutionPermit, Executor, Output};
+use crate::executor::machine::{ExecutionPermit, Executor, Output};
 use crate::executor::persistent_state::PersistentState;
 use dialer::{DialDecision, Dialer};
 use local_stops::LocalStops;

@@ -70,7 +70,7 @@ impl<'a> Assessment<'a> {
         cache: &mut SimulationCache,
         has_time: impl Fn() -> bool,
     ) -> HealthReport {
-        let status = &*self.status;
+        let status = self.status;
         if !status.quorum || status.nodes.iter().any(|it| it.state == NodeCondition::Unclean) {
             return self.current();
         }
@@ -126,7 +126,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn critical_problems(&self, unavailable: &[UnavailableService]) -> Vec<String> {
-        let status = &*self.status;
+        let status = self.status;
         let quorum = (!status.quorum).then(|| format!("{} has no quorum", status.via));
         let down =
             unavailable.iter().map(|it| format!("{} is unavailable: {}", it.resource, it.reason));
@@ -136,7 +136,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn warnings(&self) -> Vec<String> {
-        let status = &*self.status;
+        let status = self.status;
         let is_enabled =
             |name: &NodeName| !status.resources.iter().any(|it| it.disabled && it.id == name.0);
         let remotes = status.remotes.iter().filter(|remote| remote.kind == RemoteKind::Remote);

@@ -9,7 +9,7 @@ use rota_types::{OpKind, Text, strip_instance_suffix};
 use super::UnmanagedResources;
 use crate::executor::action_request::FencingToken;
 use crate::executor::agent::Now;
-use crate::executor::executor::Executor;
+use crate::executor::machine::Executor;
 
 /// The timeout of a stop that no DC has scheduled.
 const TIMEOUT_MS: u32 = 60_000;
