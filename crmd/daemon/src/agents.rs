@@ -72,15 +72,12 @@ impl Agents {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::{BTreeMap, BTreeSet};
-    use std::sync::Arc;
+    use std::collections::BTreeMap;
 
-    use rota_engine::SchedulerJob;
-    use rota_engine::planner::SchedulerRunId;
     use rota_execution::transition::Task;
     use rota_host::agents::runner_request;
     use rota_runner::Config;
-    use rota_types::{NodeId, Term, Text, WallTime};
+    use rota_types::{Text, WallTime};
 
     use super::*;
 
@@ -108,22 +105,10 @@ mod tests {
             )
         };
         let cib = MIGRATION_CIB.replace("STATES", &(state(1, 0) + &state(2, 7)));
-        let job = SchedulerJob {
-            ticket: SchedulerRunId { term: Term(1), number: 1 },
-            cib: Arc::new(rota_cib::xml::read(cib.as_bytes()).expect("a good document")),
-            dc: NodeId(1),
-            expected: Vec::new(),
-            lost: Vec::new(),
-            left_running: BTreeMap::new(),
-
-            fencing_exemptions: BTreeSet::new(),
-            needed: BTreeSet::new(),
-            now: WallTime(1_700_000_000),
-            zone: Default::default(),
-            carried_over: Default::default(),
-        };
+        let cib = rota_cib::xml::read(cib.as_bytes()).expect("a good document");
+        let plan = rota_scheduler::plan(&cib, WallTime(1_700_000_000), &Default::default());
         let mut found = BTreeMap::new();
-        for action in job.run().graph.expect("a good plan").actions {
+        for action in plan.graph.actions {
             let Task::Resource(op) = action.task else { continue };
             let host = (&action.node.expect("it has a node"), &Text::from("1"));
             let request = runner_request(host, RunId(1), &op).expect("a good order");

@@ -191,7 +191,6 @@ impl SchedulerJob {
             expected: Vec::new(),
             lost: lost.cloned().collect(),
             left_running: state.resources_left_running(),
-
             fencing_exemptions: state.fencing_exemptions(),
             needed: BTreeSet::new(),
             now,
@@ -199,7 +198,6 @@ impl SchedulerJob {
             carried_over: SchedulerHistory {
                 instances: state.instances.clone(),
                 deletions: Arc::clone(&state.deletions),
-
                 lost_guests: guests.collect(),
                 held_promotions: state.held_promotions(),
                 ..SchedulerHistory::default()
@@ -212,7 +210,6 @@ impl SchedulerJob {
         let SchedulerHistory {
             instances,
             deletions,
-
             missing_probes,
             lost_guests,
             held_promotions,
@@ -223,7 +220,6 @@ impl SchedulerJob {
             carried_over: SchedulerHistory {
                 instances,
                 deletions,
-
                 missing_probes,
                 lost_guests,
                 held_promotions,

@@ -61,7 +61,7 @@ pub(crate) enum RequestError {
     TooManyWaiters,
 
     #[error("{0}")]
-    Importing(crate::import::ImportWait),
+    Importing(rota_types::Text),
     #[error(
         "the upgrade is finalized, but {0} has not confirmed that it has stored the result. It does so by itself once \
          it is running and can write to its disk; see 'rota status'"

@@ -43,7 +43,6 @@ impl Watchdog {
             fed_at: now,
             device_state: None,
             is_fed_without_lease: false,
-
             fencing_timeout: None,
         }
     }

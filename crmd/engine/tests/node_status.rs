@@ -65,10 +65,10 @@ fn a_pending_shutdown_gets_a_warning() {
 /// The node is needed for quorum and is not fenced, so the status must not assume its fencing.
 #[test]
 fn failed_stops_on_a_node_needed_for_quorum_show_as_blocked() {
-    let stuck = |id: &str, mark: &str| {
+    let stuck = |id: &str, earlier: &str| {
         format!(
-            "<lrm_resource id='{id}' class='ocf' provider='t' type='D'><lrm_rsc_op id='{id}_last_0' operation='stop'
-            call-id='2' rc-code='1' op-status='0' interval='0' transition-key='1:1:0:x' {mark}/></lrm_resource>"
+            "<lrm_resource id='{id}' class='ocf' provider='t' type='D'>{earlier}<lrm_rsc_op id='{id}_last_0' operation='stop'
+            call-id='2' rc-code='1' op-status='0' interval='0' transition-key='1:1:0:x' /></lrm_resource>"
         )
     };
     let text = format!(
@@ -79,7 +79,7 @@ fn failed_stops_on_a_node_needed_for_quorum_show_as_blocked() {
         <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>
         <lrm id='1'><lrm_resources>{}{}</lrm_resources></lrm></node_state></status></cib>",
         stuck("vip", ""),
-        stuck("db", "rota-doubted='true'")
+        stuck("db", "<lrm_rsc_op id='db_last_failure_0' operation='monitor' call-id='1' rc-code='1' op-status='0' interval='0' transition-key='1:1:7:x'/>")
     );
     let mut snapshot = StatusSnapshot::capture(&SingleNodeCluster::new().node);
     snapshot.state.cib = Arc::new(rota_cib::xml::read(text.as_bytes()).expect("a good document"));

@@ -79,7 +79,7 @@ impl SingleNodeCluster {
     }
 }
 
-fn find_scheduler_job(outputs: Vec<Output>) -> Option<SchedulerJob> {
+pub fn find_scheduler_job(outputs: Vec<Output>) -> Option<SchedulerJob> {
     outputs.into_iter().find_map(|output| match output {
         Output::Schedule(job) => Some(*job),
         _ => None,
@@ -150,9 +150,13 @@ fn a_request_whose_result_is_rejected_is_no_longer_awaited() {
 #[test]
 fn an_unanswered_request_is_abandoned() {
     let mut cluster = SingleNodeCluster::new();
-    let id = ActionRequestId { term: cluster.node.replica().term(), number: 7 };
-    let key = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
-    let operation = "start".into();
+    let id = ActionRequestId::for_local_action(
+        cluster.node.replica().term(),
+        incarnation(1).boot,
+        rota_engine::RunId(7),
+    );
+    let key = OpKey { resource: "vip".into(), operation: "stop".into(), interval: 0 };
+    let operation = "stop".into();
     let op = ResourceOp {
         resource: "vip".into(),
         operation,
@@ -164,13 +168,13 @@ fn an_unanswered_request_is_abandoned() {
     cluster.step(Input::Tick);
     cluster.now_ms += 75_000;
     cluster.step(Input::Tick);
-    assert!(cluster.has_pending_operation("vip_start_0"), "it may hang as long as that");
+    assert!(cluster.has_pending_operation("vip_stop_0"), "it may hang as long as that");
     let before = cluster.last_log_index();
     cluster.now_ms += 10_000;
     cluster.step(Input::Tick);
     cluster.step(Input::Tick);
     assert!(
-        !cluster.has_pending_operation("vip_start_0"),
+        !cluster.has_pending_operation("vip_stop_0"),
         "{:?}",
         cluster.node.pending_action_lines()
     );

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::single_node::SingleNodeCluster;
 use rota_engine::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
 use rota_engine::planner::{ExpectedEffect, ExpectedResult, SchedulerHistory, SchedulerRunId};
 use rota_engine::{RunId, SchedulerJob};
@@ -58,7 +59,11 @@ fn scheduler_job(cib: &str, expected: Vec<ExpectedResult>) -> SchedulerJob {
 
 /// Whether the scheduler considers the resource stopped: it schedules a start and no stop.
 fn schedules_only_start(expected: Vec<ExpectedResult>) -> bool {
-    let graph = scheduler_job(CIB, expected).run().graph.expect("a good plan");
+    let mut job = scheduler_job(CIB, expected);
+    // A node's job brings an instance table in which n1 is present.
+    let running = SingleNodeCluster::new().first_job;
+    job.carried_over = running.expect("the DC schedules").carried_over;
+    let graph = job.run().graph.expect("a good plan");
     let has = |operation: &str| {
         let is_match =
             |task: &Task| matches!(task, Task::Resource(op) if op.operation == operation);

@@ -225,6 +225,9 @@ fn assert_imports_despite_crashes(name: &str) -> Cluster {
     }
     cluster.start(present);
     assert_current(&cluster, present, &expected);
+    // The fixture is from another machine, so n1 may count as a copy of a host that still runs. The confirmation is
+    // refused where it is needless.
+    let _ = cluster.try_rota("n2", "stonith confirm n1 --force");
     cluster.spawn("n1");
     // A node that copies the leader's state exits once, and its supervisor starts it again.
     wait_until("n1 has a current state", || {

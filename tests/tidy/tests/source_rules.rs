@@ -267,7 +267,6 @@ fn serialized_formats_match_the_recorded_list() {
         "crmd/cib",
         "crmd/execution",
         "crmd/instance",
-        "crmd/execution",
         "crmd/protocol",
         "crmd/engine",
         "crmd/status",

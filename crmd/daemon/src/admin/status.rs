@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use rota_cib::Version;
 use rota_cib::zone::Zone;
 use rota_engine::SchedulerJob;
-use rota_engine::planner::{SchedulerHistory, SchedulerRunId};
+use rota_engine::planner::SchedulerRunId;
 use rota_engine::report::{StatusBuilder, membership_status};
 use rota_engine::state::ClusterState;
 use rota_engine::status_snapshot::StatusSnapshot;
@@ -238,19 +238,12 @@ fn compute_stop_reasons(
     let members = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
     let given_up = state.lost_remotes().filter(|(remote, _)| remote.is_being_recovered());
     let lost = members.chain(given_up.map(|(remote, _)| &remote.node.name));
+    let run = SchedulerRunId { term: Term(0), number: 0 };
     let job = SchedulerJob {
-        ticket: SchedulerRunId { term: Term(0), number: 0 },
-        cib: Arc::clone(&state.cib),
-        dc: dc.unwrap_or(NodeId(0)),
-        expected: Vec::new(),
         lost: lost.cloned().collect(),
-        left_running: state.resources_left_running(),
-
         fencing_exemptions: context.fencing_exemptions,
         needed: context.needed,
-        now: now().wall,
-        zone: zone.clone(),
-        carried_over: SchedulerHistory::default(),
+        ..SchedulerJob::new(run, state, dc.unwrap_or(NodeId(0)), now().wall, zone.clone())
     };
     // A scheduler panic must not fail the report.
     catch_unwind(AssertUnwindSafe(|| job.run().reasons.blocked_resources().clone()))

@@ -57,7 +57,11 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
     let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
     let (started, was_idle) = (Instant::now(), rota_settings::markers::is_host_idle(&run_dir));
     let result = run_and_handle_store_errors(directory, settings, &state_dir);
-    if result.is_err() && systemd::runs_under_systemd() {
+    // A node that resynchronizes may be a member already, and would be fenced if it stayed away.
+    let has_failed = result
+        .as_ref()
+        .is_err_and(|it| !matches!(it.downcast_ref(), Some(Import(ImportExit::Resynchronize))));
+    if has_failed && systemd::runs_under_systemd() {
         let wait = backoff::restart_delay(&run_dir, started.elapsed(), was_idle);
         tracing::info!("restarting in {:.1} s", wait.as_secs_f64());
         std::thread::sleep(wait);

@@ -33,6 +33,10 @@ impl Node {
             _ if self.import.is_pending() => return,
             _ => {}
         }
+        self.dispatch_message(from, message);
+    }
+
+    fn dispatch_message(&mut self, from: NodeId, message: Message) {
         self.step_membership(ToMembership::Received(from, &message));
         let cx = &mut self.cx;
         match message {

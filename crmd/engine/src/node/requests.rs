@@ -46,7 +46,7 @@ impl Node {
             self.cx.reply_done(id);
             self.cx.outputs.push(Output::Depart);
         } else {
-            self.cx.refuse(id, RequestError::Importing(wait));
+            self.cx.refuse(id, RequestError::Importing(wait.to_string().into()));
         }
     }
 

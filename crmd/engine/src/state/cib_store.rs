@@ -22,7 +22,6 @@ use crate::table::{InstanceTable, Key, Role};
 /// The CIB, kept consistent with the roster and the instance table.
 pub(crate) struct CibStore<'a> {
     cib: &'a mut Arc<Cib>,
-
     roster: &'a Roster,
     remotes: &'a RemoteNodes,
     witnesses: &'a BTreeSet<NodeId>,
@@ -33,7 +32,6 @@ impl<'a> CibStore<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
             cib: &mut state.cib,
-
             roster: &state.roster,
             remotes: &state.remotes,
             witnesses: &state.witnesses,

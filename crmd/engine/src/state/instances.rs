@@ -99,7 +99,6 @@ impl<'a> Instances<'a> {
     pub fn apply_report(
         &mut self,
         report: &Report,
-
         state_changes: &mut Vec<StateChange>,
     ) -> Result<Option<Key>, ApplyError> {
         let node = self.directory.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;

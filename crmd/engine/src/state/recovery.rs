@@ -83,7 +83,6 @@ impl ClusterState {
             highest_id: self.highest_id,
             witnesses: self.witnesses.clone(),
             remotes: Arc::new(self.remotes.without_sessions(1)),
-
             keys: self.keys.clone(),
             left_with_keys: self.left_with_keys.clone(),
             links: self.links.clone(),

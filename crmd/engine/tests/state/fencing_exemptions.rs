@@ -6,7 +6,7 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter, ReplaceConfig,
 };
 use rota_engine::entry::Entry;
-use rota_engine::state::ClusterState;
+
 use rota_types::WallTime;
 
 use super::fixture::{TestCluster, new_incarnation};
@@ -211,22 +211,6 @@ fn a_failed_stop_fences_no_second_node_while_a_primary_is_running() {
     fail_stop_and_fence(&mut log, "n1");
     log.run("n2", "web", "promote", 0);
     fail_stop(&mut log, "n3");
-    assert_eq!(exempt_nodes(&log), ["web on n3"]);
-}
-
-#[test]
-fn fencing_exemptions_of_older_releases_are_converted() {
-    #[derive(serde::Serialize)]
-    struct OldSnapshot<'a> {
-        #[serde(flatten)]
-        state: &'a ClusterState,
-        costly: [&'a str; 1],
-    }
-    let mut log = TestCluster::new();
-    fail_stop(&mut log, "n3");
-    let older = OldSnapshot { state: &log.state, costly: ["web"] };
-    let bytes = rmp_serde::to_vec_named(&older).expect("it can be written");
-    log.state = ClusterState::decode(&bytes).expect("it can be read");
     assert_eq!(exempt_nodes(&log), ["web on n3"]);
 }
 

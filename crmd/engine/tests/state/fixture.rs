@@ -125,6 +125,9 @@ impl TestCluster {
 
     /// Logs an operation that ends with this exit code.
     pub fn run(&mut self, node: &str, resource: &str, name: &str, rc: i32) {
+        if name == "start" {
+            self.record_stopped_probe(node, resource);
+        }
         let op = operation(resource, name, 0, if name == "monitor" { 7 } else { 0 });
         let report = self.request(node, &op, rc);
         self.propose(Entry::Report(Box::new(report)));

@@ -67,8 +67,8 @@ fn a_boot_on_another_machine_joins_only_after_the_original_is_fenced() {
     let mut log = TestCluster::new();
     let members = |two| [(1, new_incarnation(1, 1)), (2, two), (3, new_incarnation(3, 1))];
     log.install_membership(&members(on(7, 1)), &[]);
+    log.run("n2", "vip", "start", 0);
     log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
-    log.record_stopped_probe("n2", "vip");
 
     log.install_membership(&members(on(8, 2)), &[]);
     assert_eq!(log.lost_nodes(), BTreeMap::from([(NodeId(2), on(7, 1))]));

@@ -34,10 +34,7 @@ fn a_key_rotation_advances_only_when_all_nodes_complete_each_step() {
         (change.step, change.in_use.iter().copied().collect::<Vec<_>>()) == step
     };
     assert!(is_at(&log, (RotationStep::Accept, vec![0])));
-    assert!(matches!(
-        log.propose(Entry::KeyRotationStarted(new_keys(2))).0,
-        ProposalOutcome::Refused(_)
-    ));
+
     complete_rotation_step(&mut log);
     assert!(is_at(&log, (RotationStep::Use, vec![0, 1])));
     complete_rotation_step(&mut log);

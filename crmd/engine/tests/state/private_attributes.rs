@@ -100,7 +100,7 @@ fn private_attributes_are_cleared_when_their_node_leaves_or_is_fenced() {
 
 #[test]
 fn a_private_attribute_with_an_unknown_node_or_invalid_value_is_refused() {
-    let mut log = TestCluster::new();
+    let mut log = TestCluster::at_level(RELEASE_0_5 - 1);
     let before = log.state.private.clone();
     for (node, value) in [("far", "5"), ("n1", "a\u{1}b")] {
         let (answer, _) = log.propose(private_write(node, "lsn", NewValue::Set(value.into())));

@@ -2,9 +2,8 @@
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, InsertPosition, Item, Lifetime,
-    NewValue, RecordedOperation, ReplaceConfig,
+    NewValue, ReplaceConfig,
 };
-use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_engine::entry::Entry;
 use rota_engine::state::ProposalOutcome;
 use rota_types::{Incarnation, NodeId, NodeName};
@@ -73,15 +72,7 @@ fn a_lost_witness_needs_no_fencing() {
 #[test]
 fn a_lost_witness_with_an_active_resource_needs_fencing() {
     let mut log = with_witness();
-    let record = OperationRecord {
-        id: "vip_last_0".into(),
-        operation: "monitor".into(),
-        rc: 0,
-        ..OperationRecord::default()
-    };
-    let resource = ResourceHistory { id: "vip".into(), ..ResourceHistory::default() };
-    let found = Box::new(RecordedOperation { node: "4".into(), resource, record });
-    log.propose(Entry::Change(Change::RecordOperation(found)));
+    log.run("n4", "vip", "monitor", 0);
     lose_the_witness(&mut log);
     assert_eq!(log.membership_fields("n4"), ["false", "down", "member"]);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(4), keys: None });

@@ -92,3 +92,39 @@ pub fn ocf_code(rc: i32, op_status: i32) -> OcfCode {
         _ => OcfCode::Error,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The recorded execution status of a call, and whether it counts as a failure.
+    fn recorded(operation: &str, rc: i32, status: ExecStatus) -> (i32, bool) {
+        let interval = if operation == "monitor" { 1_000 } else { 0 };
+        let mut op = ResourceOp { operation: operation.into(), interval, ..ResourceOp::default() };
+        (op.key.operation, op.key.interval) = (operation.into(), interval);
+        let outcome = AgentOutcome { status, ..AgentOutcome::immediate(Default::default(), rc) };
+        let record = completed_record(&"n1".into(), &op, None, &outcome, 1);
+        (record.op_status, record.has_failed())
+    }
+
+    #[test]
+    fn the_execution_status_is_done_for_any_exit_code() {
+        for rc in [1, 2, 3, 6, 7, 9, 99] {
+            assert_eq!(recorded("monitor", rc, ExecStatus::Done), (0, true), "{rc}");
+        }
+        assert_eq!(recorded("monitor", 1, ExecStatus::Error), (4, true));
+        assert_eq!(recorded("monitor", 1, ExecStatus::TimedOut), (2, true));
+    }
+
+    #[test]
+    fn a_stop_that_never_ran_is_recorded_as_not_installed() {
+        assert_eq!(recorded("stop", 1, ExecStatus::NotExecuted), (7, true));
+        assert_eq!(recorded("stop", 1, ExecStatus::Error), (4, true));
+        assert_eq!(recorded("start", 1, ExecStatus::NotExecuted), (4, true));
+    }
+
+    #[test]
+    fn a_degraded_result_in_the_expected_role_is_no_failure() {
+        assert_eq!(recorded("monitor", 190, ExecStatus::Done), (0, false));
+    }
+}

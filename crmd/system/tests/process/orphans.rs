@@ -30,7 +30,9 @@ async fn agent_exits_with_caller(test: &str, signal: Signal, seconds: u64) -> bo
         return true;
     }
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", &format!("orphans::{test}")]).env(AS_CALLER, seconds.to_string());
+    command
+        .args(["--exact", &format!("process::orphans::{test}")])
+        .env(AS_CALLER, seconds.to_string());
     let mut caller = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut line = String::new();
     BufReader::new(caller.stderr.as_mut().unwrap().take(100)).read_line(&mut line).unwrap();

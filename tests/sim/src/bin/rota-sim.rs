@@ -114,7 +114,7 @@ struct Args {
     #[arg(long, conflicts_with = "rough")]
     remotes: bool,
     /// Operator actions and single faults, one at a time. Unjustified fencing, restarts and outages fail the seed.
-    #[arg(long, conflicts_with_all = ["rough", "remotes", "disks", "walls", "regrets", "drivers", "lost_after", "migrates_apart"])]
+    #[arg(long, conflicts_with_all = ["rough", "remotes", "disks", "walls", "regrets", "drivers", "detection_time", "migrates_apart"])]
     operator: bool,
     /// Only short disturbances, and one real failure at the end. Any power-off or stop before it fails the seed.
     #[arg(long, conflicts_with_all = ["rough", "operator", "disks", "walls", "regrets", "drivers"])]

@@ -30,7 +30,6 @@ impl Turns {
     /// protects, else the one that `priority-fencing-delay` favours, else the one with the lower ID.
     pub(super) fn against(
         peer: NodeId,
-
         trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
         cx: &Context,
     ) -> Self {
