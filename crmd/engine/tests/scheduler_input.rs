@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::single_node::SingleNodeCluster;
+use crate::state::fixture::TestCluster;
 use rota_engine::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
 use rota_engine::planner::{ExpectedEffect, ExpectedResult, SchedulerHistory, SchedulerRunId};
 use rota_engine::{RunId, SchedulerJob};
@@ -14,10 +14,10 @@ const CIB: &str = "
       <crm_config><cluster_property_set id='p'>
         <nvpair id='p1' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>
       <nodes><node id='1' uname='n1'/></nodes>
-      <resources><primitive id='vip' class='ocf' provider='t' type='D'/></resources><constraints/>
+      <resources><primitive id='vip' class='ocf' provider='heartbeat' type='Dummy'/></resources><constraints/>
     </configuration><status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'
-      expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='t'
-      type='D'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
+      expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='heartbeat'
+      type='Dummy'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
       call-id='1' rc-code='7' op-status='0' interval='0' transition-magic='0:7;1:1:7:x'/>
       </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
@@ -26,8 +26,8 @@ fn in_flight_operation(operation: &str, id: ActionRequestId) -> ExpectedResult {
     let op = ResourceOp {
         resource: "vip".into(),
         class: "ocf".into(),
-        provider: Some("t".into()),
-        agent: "D".into(),
+        provider: Some("heartbeat".into()),
+        agent: "Dummy".into(),
         operation: operation.into(),
         key: OpKey { resource: "vip".into(), operation: operation.into(), interval: 0 },
         ..ResourceOp::default()
@@ -60,9 +60,10 @@ fn scheduler_job(cib: &str, expected: Vec<ExpectedResult>) -> SchedulerJob {
 /// Whether the scheduler considers the resource stopped: it schedules a start and no stop.
 fn schedules_only_start(expected: Vec<ExpectedResult>) -> bool {
     let mut job = scheduler_job(CIB, expected);
-    // A node's job brings an instance table in which n1 is present.
-    let running = SingleNodeCluster::new().first_job;
-    job.carried_over = running.expect("the DC schedules").carried_over;
+    let mut log = TestCluster::new();
+    log.record_stopped_probe("n1", "vip");
+    job.carried_over =
+        SchedulerJob::new(job.ticket, &log.state, job.dc, job.now, Default::default()).carried_over;
     let graph = job.run().graph.expect("a good plan");
     let has = |operation: &str| {
         let is_match =
@@ -162,7 +163,7 @@ fn no_instance_is_promoted_while_a_departed_node_may_run_a_primary() {
     let away =
         "<node_state id='2' uname='n2' in_ccm='false' crmd='offline' join='down' expected='down'/>";
     let clone = "<clone id='c'><meta_attributes id='m'><nvpair id='m1' name='promotable' value='true'/>
-        </meta_attributes><primitive id='vip' class='ocf' provider='t' type='D'/></clone>
+        </meta_attributes><primitive id='vip' class='ocf' provider='heartbeat' type='Dummy'/></clone>
         <primitive id='bmc' class='stonith' type='fence_x'/></resources>
         <constraints><rsc_location id='l' rsc='c' role='Promoted' node='n1' score='5'/></constraints>";
     let score =
@@ -173,7 +174,7 @@ fn no_instance_is_promoted_while_a_departed_node_may_run_a_primary() {
         .replace("<node id='1' uname='n1'/>", score)
         .replace("</status>", &format!("{away}</status>"))
         .replace(
-            "<primitive id='vip' class='ocf' provider='t' type='D'/></resources><constraints/>",
+            "<primitive id='vip' class='ocf' provider='heartbeat' type='Dummy'/></resources><constraints/>",
             clone,
         );
     // The history: operation, interval in milliseconds, exit code and expected exit code.

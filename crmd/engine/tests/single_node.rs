@@ -1,7 +1,7 @@
 //! A single-node cluster for testing how a node handles requests.
 
 use rota_engine::entry::Member;
-use rota_engine::planner::SchedulerJob;
+
 use rota_engine::state::ClusterState;
 use rota_engine::{ClientRequest, Config, Input, Node, Now, Output, RequestId};
 use rota_raft::{MemStore, Replica, StoreId};
@@ -17,8 +17,6 @@ pub fn incarnation(boot: u64) -> Incarnation {
 pub struct SingleNodeCluster {
     pub node: Node,
     pub now_ms: u64,
-    /// The first scheduler run that the node has requested.
-    pub first_job: Option<SchedulerJob>,
 }
 
 impl SingleNodeCluster {
@@ -45,11 +43,9 @@ impl SingleNodeCluster {
             memory: None,
         };
         let node = Node::new(config, replica, Now { moment: Moment::from_millis(0), wall: NOW });
-        let mut alone = Self { node, now_ms: 0, first_job: None };
+        let mut alone = Self { node, now_ms: 0 };
         for _ in 0..200 {
-            let outputs = alone.step(Input::Tick);
-            alone.first_job =
-                alone.first_job.take().or(crate::rejections::find_scheduler_job(outputs));
+            alone.step(Input::Tick);
         }
         assert!(alone.node.is_quorate(), "one of one leads");
         alone

@@ -4,7 +4,7 @@ mod deleted_history;
 mod double_promotion;
 
 mod fencing_exemptions;
-mod fixture;
+pub mod fixture;
 mod host_lists;
 mod incarnations;
 mod keys_and_links;

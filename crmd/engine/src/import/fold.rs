@@ -10,6 +10,8 @@ use std::time::Duration;
 use rota_cib::Cib;
 use rota_cib::change::{self, Change, Rules};
 use rota_cib::failures;
+use rota_fencing::lifecycle::PowerState;
+use rota_fencing::{FenceGoal, HistoryEntry, Outcome};
 use rota_types::{NodeId, WallTime};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -19,6 +21,7 @@ use crate::protocol::entry::{CodecError, Entry, Proposal};
 use crate::protocol::keys::KeyRotation;
 use crate::state::cib_store::CibStore;
 use crate::state::deduplication::Deduplication;
+use crate::state::lifecycle::Lifecycle;
 use crate::state::release_0_4::{self, LEVEL_ATTRIBUTE};
 use crate::state::{ClusterState, rules};
 
@@ -28,6 +31,8 @@ const REPLACED_ROTATIONS: u32 = 5;
 const RECORDED_LEVEL: u32 = 9;
 /// From this level on, a promotion deletes the permanent scores of offline nodes.
 const OFFLINE_SCORE_RESET: u32 = 10;
+/// From this level on, a node stays held off although an earlier reboot powers it on.
+const HELD_OFF_DESPITE_REBOOT: u32 = 23;
 /// From this level on, only the leader validates edits, and only finalizing raises the level.
 const LEADER_VALIDATION: u32 = 30;
 /// From this level on, the state has the instance table.
@@ -174,6 +179,18 @@ pub(super) fn apply_current(state: &mut ClusterState, entry: &Entry, at: WallTim
     }
     if level < TICKET_LIFECYCLE && !state.remotes.fencings.is_empty() {
         Arc::make_mut(&mut state.remotes).fencings.clear();
+    }
+    if let Entry::FencingNote(job) = entry
+        && level < HELD_OFF_DESPITE_REBOOT
+        && job.outcome == Outcome::TurnedOn
+        && state.power_state(&job.target) == PowerState::HeldOff
+        && let Some(node) = state.node_named(&job.target).map(|it| it.id)
+    {
+        Lifecycle::new(state).apply_job(
+            node,
+            &HistoryEntry { goal: FenceGoal::On, ..job.clone() },
+            at,
+        );
     }
     services::widen(state, entry);
 }
