@@ -65,8 +65,10 @@ impl Appender {
 impl Projection {
     fn new(state: &ClusterState, replica: &Replica) -> Option<Self> {
         let mut state = state.clone();
-        for data in replica.unapplied_data()? {
-            state.apply(&Proposal::decode(&data).ok()?);
+        // The log also has Raft's own entries, such as the first of each term.
+        for proposal in replica.unapplied_data()?.iter().filter_map(|it| Proposal::decode(it).ok())
+        {
+            state.apply(&proposal);
         }
         Some(Self { state, term: replica.term(), needed_until: replica.last_index() })
     }

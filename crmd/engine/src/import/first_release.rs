@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rota_cib::change::{self, Change, OperationFilter, Rules};
 use rota_fencing::Proof;
-use rota_fencing::lifecycle::NodeEvent;
+use rota_fencing::lifecycle::{NodeEvent, PowerState};
 use rota_membership::View;
 use rota_types::{NodeId, NodeName, WallTime};
 
@@ -59,6 +59,12 @@ pub(super) fn apply(state: &mut ClusterState, entry: &Entry, at: WallTime) {
             apply_current(state, entry, at, 0);
         }
         _ => apply_current(state, entry, at, 0),
+    }
+    // That release did not record which nodes were to stay off.
+    let held_off =
+        state.roster.values().filter(|it| state.power_state(&it.name) == PowerState::HeldOff);
+    for node in Vec::from_iter(held_off.map(|it| it.id)) {
+        Lifecycle::new(state).release_hold(node);
     }
     // Every edit had to be based on the latest epoch, even if only attributes had changed.
     if state.cib.header.edited.is_some() {

@@ -46,6 +46,11 @@ impl<'a> Lifecycle<'a> {
         self.update(node, |record| record.step_job(job, at));
     }
 
+    /// Forgets that a node is to stay off.
+    pub fn release_hold(&mut self, node: NodeId) {
+        self.update(node, |record| record.power = PowerState::On);
+    }
+
     fn update(&mut self, node: NodeId, step: impl FnOnce(&mut NodeRecord)) {
         let name = self.directory.name_of(node);
         let from_tables = || Some(self.tables.as_ref()?.record_of(node, name, self.view));
