@@ -77,7 +77,7 @@ fn only_the_importer_checks_levels_up_to_the_floor() {
 
 #[test]
 fn applying_a_log_entry_calls_no_scheduler_code() {
-    const SCHEDULER: &str = "rota_policy";
+    const SCHEDULER: &str = "rota_scheduler";
     const RULES: [&str; 3] = ["state", "table", "import"];
     let src = repo_root().join("crmd/engine/src");
     let mut forbidden = vec![SCHEDULER.to_owned(), "planner".to_owned()];
