@@ -142,19 +142,19 @@ fn membership_events(
 }
 
 fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> Option<ClusterEvent> {
-    let nobody = || Text::from("nobody");
+    let no_executor = || Text::from("nobody");
     let (executor, failed) = match &fencing_entry.outcome {
         Outcome::Proven(Proof::PoweredOff { devices }) => {
             let node = devices.first().and_then(|device| state.name_of(device.executor));
-            (node.map_or_else(nobody, |name| name.0.clone()), None)
+            (node.map_or_else(no_executor, |name| name.0.clone()), None)
         }
         Outcome::Proven(Proof::Administrator { .. }) => (Text::from("a human"), None),
         Outcome::Proven(Proof::Watchdog { .. }) => (fencing_entry.target.0.clone(), None),
-        Outcome::TurnedOn if fencing_entry.goal == FenceGoal::On => (nobody(), None),
+        Outcome::TurnedOn if fencing_entry.goal == FenceGoal::On => (no_executor(), None),
         Outcome::OnFailed { why } if fencing_entry.goal == FenceGoal::On => {
-            (nobody(), Some(why.clone()))
+            (no_executor(), Some(why.clone()))
         }
-        Outcome::Exhausted { why } => (nobody(), Some(why.clone())),
+        Outcome::Exhausted { why } => (no_executor(), Some(why.clone())),
         // No alert is sent for the power-on half of a reboot, or for fencing that was never executed.
         Outcome::Proven(Proof::NewBoot { .. })
         | Outcome::TurnedOn

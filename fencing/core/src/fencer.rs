@@ -291,7 +291,7 @@ impl Fencer {
         effects: &mut Vec<Effect>,
     ) {
         let target = request.target.clone();
-        if request.anew && request.goal.needs_off() {
+        if request.must_repeat && request.goal.needs_off() {
             self.wrong_targets.clear_target(&target);
         }
         let stays_off = self.held_off_nodes.contains(&target);
@@ -330,8 +330,10 @@ impl Fencer {
     fn existing_verdict(&self, request: &Request) -> Option<&Verdict> {
         let incarnation = request.incarnation?;
         let verdict = self.last_verdicts.get(&request.target)?;
-        (request.goal.needs_off() && !request.anew && covers_incarnation(verdict, incarnation))
-            .then_some(verdict)
+        (request.goal.needs_off()
+            && !request.must_repeat
+            && covers_incarnation(verdict, incarnation))
+        .then_some(verdict)
     }
 
     fn record_outcomes(&mut self, effects: &[Effect]) {

@@ -47,7 +47,7 @@ pub struct OffDetector {
 struct PowerOff {
     accepted_at: Moment,
     last_response_at: Moment,
-    /// Whether the BMC has stopped responding for a while since then.
+    /// Whether the BMC has had an outage since then.
     was_interrupted: bool,
 }
 

@@ -37,7 +37,7 @@ impl PendingRequests {
         if self.iter().any(same) {
             return false;
         }
-        self.stay_off = request.goal == FenceGoal::Off || (self.stay_off && !request.anew);
+        self.stay_off = request.goal == FenceGoal::Off || (self.stay_off && !request.must_repeat);
         self.latest_number += 1;
         self.pending.push(NumberedRequest { number: self.latest_number, request });
         true

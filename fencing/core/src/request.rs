@@ -18,7 +18,7 @@ pub struct Request {
     pub delay: RequestDelay,
     /// Whether to fence again even if the incarnation's fencing was already confirmed. An operator who repeats a
     /// request has seen that the confirmation was wrong, and may have corrected a device.
-    pub anew: bool,
+    pub must_repeat: bool,
     /// The requesting subsystem or administrator.
     pub requested_by: Text,
     /// The reason, for the history and the status.

@@ -36,7 +36,7 @@ pub fn request(target: &str, goal: FenceGoal, boot: u64) -> Request {
         incarnation: boot_incarnation(boot),
         goal,
         delay: RequestDelay::Add(Duration::ZERO),
-        anew: false,
+        must_repeat: false,
         requested_by: "policy".into(),
         why: "lost".into(),
     }

@@ -39,7 +39,7 @@ fn a_manual_request_fences_again_despite_an_earlier_confirmation() {
     w.reply(1, off_reply());
     let plan = w.submit(request("n3", FenceGoal::Off, 7));
     assert_eq!(plan, ["PROVEN n3 boot 7: bmc-n3 (fence_test) by node 1: off twice"]);
-    let manual = Request { anew: true, ..request("n3", FenceGoal::Off, 7) };
+    let manual = Request { must_repeat: true, ..request("n3", FenceGoal::Off, 7) };
     assert_eq!(w.submit(manual), ["run 2 on n1: bmc-n3 off n3"]);
 }
 
@@ -319,7 +319,7 @@ fn requests_are_merged_and_off_overrides_reboot() {
 #[test]
 fn reboot_of_an_earlier_incarnation_does_not_undo_off() {
     let mut w = three_node_cluster();
-    let admin = Request { anew: true, ..request("n3", FenceGoal::Off, 8) };
+    let admin = Request { must_repeat: true, ..request("n3", FenceGoal::Off, 8) };
     w.submit(admin.clone());
     w.reply(1, off_reply());
     w.submit(request("n3", FenceGoal::Reboot, 7));
@@ -513,7 +513,7 @@ fn unfencing_devices_take_no_part_in_switching_on_again() {
     assert_eq!(after.len(), 2, "proven and noted, no on: {after:?}");
     // The pending power-on of a reboot must not unfence a node that is still running.
     assert_eq!(w.submit(request("n3", FenceGoal::On, 8)).len(), 1, "a note that it failed");
-    let manual = Request { anew: true, ..request("n3", FenceGoal::On, 8) };
+    let manual = Request { must_repeat: true, ..request("n3", FenceGoal::On, 8) };
     assert_eq!(w.submit(manual), ["run 2 on n1: fabric on n3"]);
 }
 
@@ -657,8 +657,11 @@ fn manual_request_uses_a_rejected_device_again() {
     w.reply(1, off_reply());
     assert!(w.tick_until(8_000)[1].contains("it controls another host"));
     assert_eq!(w.wake_at(60_000).len(), 2, "no device is asked: exhausted, and a note");
-    let manual =
-        Request { anew: true, requested_by: "root".into(), ..request("n3", FenceGoal::Off, 7) };
+    let manual = Request {
+        must_repeat: true,
+        requested_by: "root".into(),
+        ..request("n3", FenceGoal::Off, 7)
+    };
     assert_eq!(w.submit(manual), ["run 3 on n1: bmc-n3 off n3"]);
 }
 

@@ -38,7 +38,7 @@ async fn fence(devices: Vec<Device>, topology: Topology, goal: FenceGoal) -> Vec
         incarnation: None,
         goal,
         delay: RequestDelay::Skip,
-        anew: false,
+        must_repeat: false,
         requested_by: "test".into(),
         why: "lost".into(),
     };

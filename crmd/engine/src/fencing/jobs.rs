@@ -130,7 +130,7 @@ impl Jobs {
             incarnation: logged_incarnation(&target, &dc.cx.state),
             goal: configured::convert_fence_action(action),
             delay: RequestDelay::Add(Duration::from_secs(u64::from(delay_s))),
-            anew: false,
+            must_repeat: false,
             requested_by: dc.cx.config.name.0.clone(),
             why: cause.to_string().into(),
             target,
@@ -190,7 +190,7 @@ impl Jobs {
                 incarnation: None,
                 goal: FenceGoal::On,
                 delay: RequestDelay::Skip,
-                anew: false,
+                must_repeat: false,
                 requested_by: dc.cx.config.name.0.clone(),
                 why: FenceCause::IncompleteReboot.to_string().into(),
             };

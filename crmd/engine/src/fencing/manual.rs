@@ -333,7 +333,7 @@ impl QueuedRequest {
             incarnation: self.request.incarnation,
             goal: self.request.goal,
             delay: RequestDelay::Skip,
-            anew: self.stage == Stage::New || !self.request.goal.needs_off(),
+            must_repeat: self.stage == Stage::New || !self.request.goal.needs_off(),
             requested_by: self.request.by.clone(),
             why: self.cause().to_string().into(),
         }

@@ -101,7 +101,7 @@ fn a_requested_power_off_is_recorded_for_later_dcs() {
         &[(1, new_incarnation(1, 1)), (2, new_incarnation(23, 1)), (3, new_incarnation(3, 1))],
         &[],
     );
-    assert_eq!(n2_power(&log), PowerState::On, "somebody has switched it on");
+    assert_eq!(n2_power(&log), PowerState::On, "the node has rejoined, so it is on");
     let mut log = TestCluster::new();
     gone(&mut log);
     let reborn = Proof::NewBoot { seen: new_incarnation(23, 1) };

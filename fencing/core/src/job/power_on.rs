@@ -70,7 +70,7 @@ impl FencingJob {
         effects: &mut Vec<Effect>,
     ) {
         // A manual "on" also uses unfencing devices and those with `pcmk_reboot_action=off`.
-        let is_manual = self.requests.iter().any(|r| r.goal == FenceGoal::On && r.anew);
+        let is_manual = self.requests.iter().any(|r| r.goal == FenceGoal::On && r.must_repeat);
         let is_eligible = |id: &&DeviceId| {
             let device = context.device(id);
             device

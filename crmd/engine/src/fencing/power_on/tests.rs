@@ -260,7 +260,11 @@ fn power_on_of_a_supply_is_retried_after_the_host_returns_on_the_other() {
     };
     let mut owed = PendingPowerOns::default();
     owed.record_power_off(off_by("strip-b"), at(0));
-    assert_eq!(next_attempt(&mut owed, 10), None, "it is heard since the other one is not off yet");
+    assert_eq!(
+        next_attempt(&mut owed, 10),
+        None,
+        "the node is reachable while its other supply is on"
+    );
     owed.record_rejoin(&"n3".into(), |_| true);
     let first = next_attempt(&mut owed, 20).expect("an attempt");
     owed.record_reply(first, &Reply::Refused { why: "busy".into() }, at(20));

@@ -205,7 +205,7 @@ impl FenceRace {
             incarnation: Some(self.incarnation),
             goal: if self.stays_off { FenceGoal::Off } else { FenceGoal::Reboot },
             delay: RequestDelay::Skip,
-            anew: false,
+            must_repeat: false,
             requested_by: "its peer".into(),
             why: "it was lost in a two-node cluster".into(),
         };
